@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>All certificates and blocks that any replica has seen, whoever it is.</summary>
+/// <summary>All certificates and blocks that any replica has seen.</summary>
 internal sealed class CertificateLedger(Func<Epoch, IProtocolRules> rules)
 {
     private readonly Dictionary<(Epoch Epoch, View View), BlockId> _certified = [];
@@ -12,7 +12,6 @@ internal sealed class CertificateLedger(Func<Epoch, IProtocolRules> rules)
     private readonly HashSet<View> _chosen = [];
     private readonly List<(View View, EntryReason Reason)> _opened = [];
 
-    /// <summary>Takes note of all that a verified input proves.</summary>
     public void Note(ReplicaEvent happened)
     {
         _opened.Clear();
@@ -60,28 +59,26 @@ internal sealed class CertificateLedger(Func<Epoch, IProtocolRules> rules)
         }
     }
 
-    /// <summary>Takes note of a block.</summary>
     public void Note(Block block) => _blocks[block.Id] = block;
 
-    /// <summary>
-    /// Whether a certificate in what was noted last opens this view, or one in a decision of operators, which a replica may follow later.
-    /// </summary>
+    /// <summary>Whether a certificate in the last event, or in any earlier salvage decision, opens the view.</summary>
     public bool LastOpened(View view, EntryReason reason) => _opened.Contains((view, reason)) || _chosen.Contains(view);
 
     /// <summary>
-    /// Whether the certificates are there that commit this block, with those above it: what each variant's rules ask for, said once more.
-    /// What closes an epoch may be committed by a block above it, which is not committed itself.
+    /// Checks the commit rule independently of the protocol code. An epoch's closing block may commit through a descendant that never
+    /// commits itself.
     /// </summary>
     public bool MayCommit(Block block) =>
         IsCommitted(block)
-        || (EpochChange.In(block) is not null && _blocks.Values.Any(above => above.Epoch == block.Epoch && IsCommitted(above) && Extends(above, block)));
+        || (EpochChange.In(block) is not null
+            && _blocks.Values.Any(above => above.Epoch == block.Epoch && IsCommitted(above) && Extends(above, block)));
 
     private bool IsCommitted(Block block) => rules(block.Epoch).Name switch
     {
         "basic" => _decided.Contains(block.Id),
         "hotstuff2" => CertifiedChild(block.Id, block) is not null,
         "chained" => CertifiedChild(block.Id, block) is { } second && CertifiedChild(second, block, 1) is not null,
-        // Of a variant that is not said once more here, what holds for all of them: only what is certified commits.
+        // In every variant, only certified blocks commit.
         _ => _certified.TryGetValue((block.Epoch, block.View), out var certified) && certified == block.Id,
     };
 
@@ -111,7 +108,7 @@ internal sealed class CertificateLedger(Func<Epoch, IProtocolRules> rules)
 
     private void Certified(QuorumCertificate certificate)
     {
-        // What replicas last voted for certifies nothing.
+        // Statuses only report last votes and certify nothing.
         if (certificate.Statement.Phase == Phase.Status)
             return;
         _opened.Add((rules(certificate.Statement.Epoch).ViewOpenedBy(certificate), EntryReason.QuorumCertificate));

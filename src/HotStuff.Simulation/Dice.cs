@@ -3,8 +3,8 @@ using System.Numerics;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// The only source of chance in the simulator: xoshiro256** (Blackman and Vigna, "Scrambled linear pseudorandom number generators", 2018), seeded by SplitMix64.
-/// Whole numbers only, so that a seed gives the same row on every machine and runtime.
+/// The simulator's random generator: xoshiro256** (Blackman and Vigna, "Scrambled linear pseudorandom number generators", 2018), seeded by
+/// SplitMix64. Integer arithmetic makes it reproducible across machines and runtimes.
 /// </summary>
 public sealed class Dice
 {
@@ -13,7 +13,7 @@ public sealed class Dice
     private ulong _c;
     private ulong _d;
 
-    /// <summary>The row of this seed; any seed is as good as another.</summary>
+    /// <summary>Creates a generator from any seed.</summary>
     public Dice(ulong seed)
     {
         _a = SplitMix(ref seed);
@@ -36,26 +36,26 @@ public sealed class Dice
         return result;
     }
 
-    /// <summary>A row of its own, which later throws of this one do not change.</summary>
+    /// <summary>Derives an independent generator.</summary>
     public Dice Fork() => new(Next());
 
-    /// <summary>0 to <paramref name="bound"/> - 1; the bound is 1 or more.</summary>
+    /// <summary>A non-negative number below the positive <paramref name="bound"/>.</summary>
     public int Below(int bound) => (int)(((Next() >> 32) * (ulong)bound) >> 32);
 
-    /// <summary><paramref name="low"/> to <paramref name="high"/>, both included.</summary>
+    /// <summary>A number within inclusive bounds.</summary>
     public int Between(int low, int high) => low + Below(high - low + 1);
 
-    /// <summary><paramref name="low"/> to <paramref name="high"/>, both included, in whole microseconds, less than an hour apart.</summary>
+    /// <summary>Whole microseconds within inclusive bounds, which must be at most 35 minutes apart.</summary>
     public TimeSpan Between(TimeSpan low, TimeSpan high) =>
         low + new TimeSpan(Below((int)((high - low).Ticks / TimeSpan.TicksPerMicrosecond) + 1) * TimeSpan.TicksPerMicrosecond);
 
     /// <summary>True in <paramref name="perMille"/> of 1000 cases.</summary>
     public bool Chance(int perMille) => Below(1000) < perMille;
 
-    /// <summary>One of them.</summary>
+    /// <summary>A random item.</summary>
     public T Pick<T>(IReadOnlyList<T> items) => items[Below(items.Count)];
 
-    /// <summary>Some of 0 to <paramref name="count"/> - 1, in any order.</summary>
+    /// <summary>Distinct numbers below <paramref name="count"/>, in random order.</summary>
     public IReadOnlyList<int> Some(int howMany, int count)
     {
         var all = new int[count];
@@ -76,7 +76,7 @@ public sealed class Dice
         return Mix(state);
     }
 
-    /// <summary>The finalizer of SplitMix64: every bit of the result depends on every bit of <paramref name="value"/>.</summary>
+    /// <summary>SplitMix64's finalizer: every output bit depends on every input bit.</summary>
     internal static ulong Mix(ulong value)
     {
         value = (value ^ (value >> 30)) * 0xBF58476D1CE4E5B9;

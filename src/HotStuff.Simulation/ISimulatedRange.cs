@@ -1,14 +1,14 @@
 namespace HotStuff.Simulation;
 
-/// <summary>Many simulations under way. May be read while they run.</summary>
+/// <summary>Progress of many simulations, readable while they run.</summary>
 public interface ISimulatedRange
 {
-    /// <summary>How many there are.</summary>
+    /// <summary>Total simulations.</summary>
     long Count { get; }
 
-    /// <summary>How many have been run.</summary>
+    /// <summary>Completed simulations.</summary>
     long Done { get; }
 
-    /// <summary>In how many of them something broke.</summary>
+    /// <summary>Simulations with a violation.</summary>
     long Violated { get; }
 }

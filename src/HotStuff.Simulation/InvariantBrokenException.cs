@@ -3,27 +3,27 @@ namespace HotStuff.Simulation;
 /// <summary>An invariant of docs/protocol.md does not hold. The message starts with its name.</summary>
 public sealed class InvariantBrokenException : Exception
 {
-    /// <summary>Some invariant, which nobody named.</summary>
+    /// <summary>Reports an unnamed violation.</summary>
     public InvariantBrokenException()
     {
     }
 
-    /// <summary>The invariant and what broke it.</summary>
+    /// <summary>Reports a violation.</summary>
     public InvariantBrokenException(string message)
         : base(message)
     {
     }
 
-    /// <summary>The invariant, what broke it, and why.</summary>
+    /// <summary>Reports a violation and its cause.</summary>
     public InvariantBrokenException(string message, Exception innerException)
         : base(message, innerException)
     {
     }
 
-    /// <summary>The invariant and what broke it.</summary>
+    /// <summary>Reports a violation of the named invariant.</summary>
     public InvariantBrokenException(string invariant, string what)
         : base($"{invariant}: {what}") => Invariant = invariant;
 
-    /// <summary>The invariant's name; empty when nobody named it.</summary>
+    /// <summary>The invariant's name, or empty.</summary>
     public string Invariant { get; } = "";
 }

@@ -6,10 +6,9 @@ using HotStuff.StateMachine;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// Checks the invariants of docs/protocol.md after every step of a simulated cluster and before every effect, by <see cref="SimulatedCluster.Observe"/>,
-/// <see cref="SimulatedCluster.Doing"/> and <see cref="SimulatedCluster.Executed"/>. Throws <see cref="InvariantBrokenException"/> out of the step that broke one.
+/// Checks the invariants of docs/protocol.md after every step and before every effect. The violating step throws
+/// <see cref="InvariantBrokenException"/>. Signatures and commits are remembered across restarts and disk losses.
 /// </summary>
-/// <remarks>What was said and committed is remembered over all lives of all replicas, also what their disks lost.</remarks>
 public sealed class Invariants
 {
     [ThreadStatic]
@@ -26,7 +25,7 @@ public sealed class Invariants
     private DateTimeOffset? _time;
     private bool _isClosed;
 
-    /// <summary>Watches <paramref name="cluster"/> from now on, which has not started.</summary>
+    /// <summary>Attaches to a cluster before it starts.</summary>
     public Invariants(SimulatedCluster cluster)
         : this(cluster, DefaultJudges)
     {
@@ -45,25 +44,25 @@ public sealed class Invariants
         _model = new ModelChecker(cluster, judges.HasFlag(Judges.Model));
     }
 
-    /// <summary>How many steps were checked.</summary>
+    /// <summary>Steps checked.</summary>
     public long Steps { get; private set; }
 
-    /// <summary>How many steps of honest replicas were replayed through the model of docs/proofs.md.</summary>
+    /// <summary>Honest steps replayed through the model of docs/proofs.md.</summary>
     public long ModelSteps => _model.Steps;
 
-    /// <summary>Whether more went wrong than the model allows, so that the rest was not replayed.</summary>
+    /// <summary>Whether replay stopped because faults exceeded the model's assumptions.</summary>
     public bool IsBeyondModel => _model.IsOver;
 
-    /// <summary>How many blocks the cluster has committed: the longest chain of all replicas.</summary>
+    /// <summary>Length of the longest committed chain.</summary>
     public int Commits => _chain.Count - 1;
 
-    /// <summary>How many different commands the committed blocks order.</summary>
+    /// <summary>Distinct committed commands.</summary>
     public long Commands => _distinct[^1];
 
     /// <summary>Whether a command is in a committed block.</summary>
     public bool IsCommitted(ClientId client, long sequence) => _ordered.Contains((client, sequence));
 
-    /// <summary>An honest client gives these commands; from now on only what it gave may be committed in its name.</summary>
+    /// <summary>Registers an honest client's batch. Only registered batches may then commit in its name.</summary>
     public void Gives(CommandSegment segment)
     {
         if (!_given.TryGetValue(segment.Client, out var given))
@@ -71,7 +70,7 @@ public sealed class Invariants
         given[segment.Key] = segment.BodyDigest;
     }
 
-    /// <summary>A replica's disk was replaced by an older one: its lock may fall. What it signed before it may still not contradict.</summary>
+    /// <summary>Records a disk rollback. The lock may regress, but the replica must not contradict earlier signatures.</summary>
     public void Forgets(SimulatedReplica replica)
     {
         var memory = _memories[replica.Node];
@@ -81,7 +80,8 @@ public sealed class Invariants
     }
 
     /// <summary>
-    /// A replica's disk was replaced by an older one in a world where those who could tell it what it signed may be down or Byzantine themselves: what it signs is not checked any more, only what comes of it.
+    /// Checks only a replica's commits from now on, not its signatures. After a disk rollback, all witnesses of these may be down or
+    /// Byzantine.
     /// </summary>
     public void Excuse(SimulatedReplica replica)
     {
@@ -89,7 +89,7 @@ public sealed class Invariants
         _model.End();
     }
 
-    /// <summary>ExecutedOnce, of all replicas that run.</summary>
+    /// <summary>Checks ExecutedOnce on all running honest replicas.</summary>
     public void CheckExecuted()
     {
         foreach (var replica in _cluster.Replicas)
@@ -99,16 +99,14 @@ public sealed class Invariants
         }
     }
 
-    /// <summary>
-    /// The default judges of clusters that this thread makes. Tests set them to ask whether the model alone finds something.
-    /// </summary>
+    /// <summary>The per-thread default. Tests set it to see whether the model alone finds a violation.</summary>
     internal static Judges DefaultJudges
     {
         get => s_judges ?? Judges.Both;
         set => s_judges = value;
     }
 
-    /// <summary>Takes note of what happened, whatever it breaks.</summary>
+    /// <summary>Runs a check only for its bookkeeping.</summary>
     private static void Ignore(Action check)
     {
         try
@@ -117,7 +115,7 @@ public sealed class Invariants
         }
         catch (InvariantBrokenException)
         {
-            // Another judge decides.
+            // The model decides.
         }
     }
 
@@ -133,9 +131,12 @@ public sealed class Invariants
         for (var i = 0; i < effects.Length; i++)
         {
             if (effects[i] is Effect.BeginEpoch && i < effects.Length - 1)
-                throw new InvariantBrokenException("OneEpochAtATime", $"{replica.Id} goes on with {effects[i + 1]} after the end of its epoch");
-            if (effects[i] is Effect.EnteredView { Reason: EntryReason.QuorumCertificate or EntryReason.TimeoutCertificate } entered && !_ledger.LastOpened(entered.View, entered.Reason))
-                throw new InvariantBrokenException("EnterOnlyWithCertificate", $"{replica.Id} entered {entered.View} by {entered.Reason} on {happened}");
+                throw new InvariantBrokenException(
+                    "OneEpochAtATime", $"{replica.Id} goes on with {effects[i + 1]} after the end of its epoch");
+            if (effects[i] is Effect.EnteredView { Reason: EntryReason.QuorumCertificate or EntryReason.TimeoutCertificate } entered
+                && !_ledger.LastOpened(entered.View, entered.Reason))
+                throw new InvariantBrokenException(
+                    "EnterOnlyWithCertificate", $"{replica.Id} entered {entered.View} by {entered.Reason} on {happened}");
         }
 
         var holdings = replica.Replica.Holdings;
@@ -160,10 +161,12 @@ public sealed class Invariants
     private static void CheckRecord(SimulatedReplica replica, Witness witness, bool started)
     {
         var @lock = replica.Replica.Record.Lock.View;
-        // What was not written before a crash may be forgotten; what was, may not.
+        // A crash may lose only an unpersisted lock.
         var least = started ? replica.Disk.Record?.Lock.View ?? View.Genesis : witness.Lock;
         if (@lock < least || @lock < witness.WrittenLock)
-            throw new InvariantBrokenException("LockMonotone", $"the lock of {replica.Id} fell from {(least > witness.WrittenLock ? least : witness.WrittenLock)} to {@lock}");
+            throw new InvariantBrokenException(
+                "LockMonotone",
+                $"the lock of {replica.Id} fell from {(least > witness.WrittenLock ? least : witness.WrittenLock)} to {@lock}");
         witness.Lock = @lock;
     }
 
@@ -218,18 +221,19 @@ public sealed class Invariants
     {
         if (witness.LastVote == vote)
             return;
-        // The record that was put back says what was last voted then.
+        // A restored record contains an earlier vote.
         if (witness.HasForgotten && witness.Votes.TryGetValue(vote.Step, out var earlier) && earlier == vote)
             return;
         if (witness.LastVote is { } last && vote.Step <= last.Step)
             throw new InvariantBrokenException("VotesMonotone", $"{replica.Id} votes for {vote} after {last}");
         if (vote.View <= witness.Complained)
-            throw new InvariantBrokenException("VotesMonotone", $"{replica.Id} votes for {vote} after its complaint about {witness.Complained}");
+            throw new InvariantBrokenException(
+                "VotesMonotone", $"{replica.Id} votes for {vote} after its complaint about {witness.Complained}");
         witness.LastVote = vote;
         witness.Votes.Add(vote.Step, vote);
     }
 
-    /// <summary>A vote may be said again, also when others came after it.</summary>
+    /// <summary>A vote may be resent, even after later votes.</summary>
     private static void RequireVote(SimulatedReplica replica, Witness witness, VoteStatement vote, object signed)
     {
         RequireWritten(witness.Votes.TryGetValue(vote.Step, out var written), replica, signed);
@@ -247,7 +251,7 @@ public sealed class Invariants
         witness.LastProposal = block;
     }
 
-    /// <summary>Blocks travel undecoded here; on the wire the others would not read a larger one.</summary>
+    /// <summary>Simulated blocks skip the decoder, which would reject oversized ones.</summary>
     private static void CheckSize(SimulatedReplica replica, Block block)
     {
         var (commands, bytes) = (0, 0);
@@ -264,7 +268,11 @@ public sealed class Invariants
 
     private static void CheckComplaint(SimulatedReplica replica, Witness witness, Complaint complaint)
     {
-        RequireWritten(replica.Disk.Record is { } record && record.HighestComplaint >= complaint.Statement.View && record.LastVote == complaint.LastVote, replica, complaint);
+        RequireWritten(
+            replica.Disk.Record is { } record && record.HighestComplaint >= complaint.Statement.View
+                && record.LastVote == complaint.LastVote,
+            replica,
+            complaint);
         if (complaint.Statement.View > witness.Complained)
             witness.Complained = complaint.Statement.View;
     }
@@ -298,19 +306,22 @@ public sealed class Invariants
             if (height == _chain.Count)
                 Extend(replica, block);
             if (block.Epoch != replica.Epoch.Committee.Epoch)
-                throw new InvariantBrokenException("OneEpochAtATime", $"{replica.Id} commits {block} of {block.Epoch} in {replica.Epoch.Committee.Epoch}");
+                throw new InvariantBrokenException(
+                    "OneEpochAtATime", $"{replica.Id} commits {block} of {block.Epoch} in {replica.Epoch.Committee.Epoch}");
             if (_chain[height] != block.Id)
-                throw new InvariantBrokenException("CommitsLinear", $"{replica.Id} commits {block} where another committed {_chain[height]}");
+                throw new InvariantBrokenException(
+                    "CommitsLinear", $"{replica.Id} commits {block} where another committed {_chain[height]}");
         }
 
         if (!_ledger.MayCommit(blocks[^1]))
         {
             throw new InvariantBrokenException(
-                "NoCommitWithoutChain", $"{replica.Id} commits {blocks[^1]} without the certificates that the rules of {replica.Epoch.Rules.Name} ask for");
+                "NoCommitWithoutChain",
+                $"{replica.Id} commits {blocks[^1]} without the certificates that the rules of {replica.Epoch.Rules.Name} ask for");
         }
     }
 
-    /// <summary>Everybody begins the next epoch with the same block, right above the one that closed the last.</summary>
+    /// <summary>All replicas must open the epoch with the same child of the closing block.</summary>
     private void CheckSuccessor(SimulatedReplica replica, Effect.BeginEpoch begin)
     {
         var opening = Block.Opening(replica.Epoch.Committee.Chain, begin.Closing);
@@ -323,16 +334,19 @@ public sealed class Invariants
         }
 
         if (height >= _chain.Count || _chain[height] != opening.Id || begin.Certificate.Statement.Opening != opening.Id)
-            throw new InvariantBrokenException("OneSuccessor", $"{replica.Id} begins {opening.Epoch} with {opening} on {begin.Closing}, and not as others");
+            throw new InvariantBrokenException(
+                "OneSuccessor", $"{replica.Id} begins {opening.Epoch} with {opening} on {begin.Closing}, and not as others");
         _ledger.Note(opening);
     }
 
     private void Extend(SimulatedReplica replica, Block block)
     {
         if (_isClosed)
-            throw new InvariantBrokenException("NothingAboveClosingBlock", $"{replica.Id} commits {block} above the block that closed the epoch");
+            throw new InvariantBrokenException(
+                "NothingAboveClosingBlock", $"{replica.Id} commits {block} above the block that closed the epoch");
         if (block.Parent != _chain[^1])
-            throw new InvariantBrokenException("CommitsLinear", $"{replica.Id} commits {block} on {block.Parent} where another committed {_chain[^1]}");
+            throw new InvariantBrokenException(
+                "CommitsLinear", $"{replica.Id} commits {block} on {block.Parent} where another committed {_chain[^1]}");
         _chain.Add(block.Id);
         CheckTime(replica, block);
         if (EpochChange.In(block) is not null)
@@ -344,10 +358,13 @@ public sealed class Invariants
 
         foreach (var segment in block.Segments)
         {
-            if (_given.TryGetValue(segment.Client, out var given) && !(given.TryGetValue(segment.Key, out var body) && body == segment.BodyDigest))
-                throw new InvariantBrokenException("OnlyWhatWasGiven", $"{replica.Id} commits {segment} in {block}, which its client did not give");
+            if (_given.TryGetValue(segment.Client, out var given)
+                && !(given.TryGetValue(segment.Key, out var body) && body == segment.BodyDigest))
+                throw new InvariantBrokenException(
+                    "OnlyWhatWasGiven", $"{replica.Id} commits {segment} in {block}, which its client did not give");
             if (segment.ValidUntil < block.Height)
-                throw new InvariantBrokenException("OnlyWhatWasGiven", $"{replica.Id} commits {segment} in {block}, above the last height that its client allows");
+                throw new InvariantBrokenException(
+                    "OnlyWhatWasGiven", $"{replica.Id} commits {segment} in {block}, above the last height that its client allows");
             for (var i = 0; i < segment.Count; i++)
                 _ordered.Add((segment.Client, segment.FirstSequence + i));
         }
@@ -357,7 +374,7 @@ public sealed class Invariants
 
     private void CheckTime(SimulatedReplica replica, Block block)
     {
-        // Where statuses choose the parent, each Byzantine leader in a row may add a tolerance (Replica.IsFromTheFuture).
+        // In the one-round protocol, each consecutive Byzantine leader may add one clock tolerance (Replica.IsFromTheFuture).
         var committee = _cluster.Keys.Committee;
         var tolerances = committee.Resilience == Resilience.OneFifth ? committee.MaxFaulty + 1 : 1;
         var latest = SimulatedReplica.FirstDay + _cluster.Now + SimulatedReplica.MostAhead + (tolerances * _cluster.Options.ClockTolerance);
@@ -380,15 +397,17 @@ public sealed class Invariants
     {
         var height = (int)replica.State.Height.Number;
         if (height >= _distinct.Count || replica.State.CommandsExecuted != _distinct[height])
-            throw new InvariantBrokenException("ExecutedOnce", $"{replica.Id} executed {replica.State.CommandsExecuted} commands up to {height}, where {_distinct[^1]} are ordered in all");
+            throw new InvariantBrokenException(
+                "ExecutedOnce",
+                $"{replica.Id} executed {replica.State.CommandsExecuted} commands up to {height}, "
+                + $"where {_distinct[^1]} are ordered in all");
     }
 
-    /// <summary>What was seen of one replica, over all its lives.</summary>
+    /// <summary>One replica's history across restarts.</summary>
     private sealed class Memory
     {
         public Dictionary<Epoch, Witness> Witnesses { get; } = [];
 
-        /// <summary>The latest epoch that it began.</summary>
         public Epoch Begun { get; set; }
 
         public bool IsExcused { get; set; }
@@ -401,7 +420,7 @@ public sealed class Invariants
         }
     }
 
-    /// <summary>What was seen of one replica in one epoch, over all its lives.</summary>
+    /// <summary>One replica's history within an epoch.</summary>
     private sealed class Witness
     {
         public VoteStatement? LastVote { get; set; }

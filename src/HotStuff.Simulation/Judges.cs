@@ -1,6 +1,6 @@
 namespace HotStuff.Simulation;
 
-/// <summary>What decides whether a simulated cluster does something wrong.</summary>
+/// <summary>The checkers that may fail a simulation.</summary>
 [Flags]
 internal enum Judges
 {
@@ -10,6 +10,5 @@ internal enum Judges
     /// <summary>The model of docs/proofs.md.</summary>
     Model = 2,
 
-    /// <summary>The invariants and the model.</summary>
     Both = Invariants | Model,
 }

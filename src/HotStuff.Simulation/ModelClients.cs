@@ -4,15 +4,12 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 
-/// <summary>A simulated client session: its key is a number, and its signatures are of the kind of <see cref="ModelScheme"/>.</summary>
+/// <summary>A simulated client session with <see cref="ModelScheme"/> signatures.</summary>
 public sealed class ModelClientSigner : IClientSigner
 {
     private readonly byte[] _key = new byte[SegmentProof.KeySize];
 
-    /// <summary>The session with that key.</summary>
-    /// <param name="chain">The chain that it is for.</param>
-    /// <param name="number">The key.</param>
-    /// <param name="birth">The height at which it is born; 0 where null.</param>
+    /// <summary>Creates a session with <paramref name="number"/> as its key. The birth height defaults to 0.</summary>
     public ModelClientSigner(ChainId chain, long number, Height? birth = null)
     {
         BinaryPrimitives.WriteInt64BigEndian(_key, number);
@@ -36,7 +33,7 @@ public sealed class ModelClientSigner : IClientSigner
     }
 }
 
-/// <summary>Verifies what <see cref="ModelClientSigner"/> signs.</summary>
+/// <summary>Verifies <see cref="ModelClientSigner"/> signatures.</summary>
 public sealed class ModelClientKeys : IClientKeys
 {
     /// <inheritdoc/>

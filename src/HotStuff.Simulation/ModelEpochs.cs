@@ -5,28 +5,25 @@ using HotStuff.Crypto;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// Changes of a simulated cluster's epoch. The configuration is the list of members, the protocol variant, the most commands of a block
-/// where that changes, and the approvals as certificates of the kind of <see cref="ModelScheme"/>.
+/// Simulated changes of the committee's epoch. A configuration holds the protocol variant, members, an optional limit of commands per
+/// block, and approvals as <see cref="ModelScheme"/> certificates.
 /// </summary>
-/// <param name="committee">The epoch that is changed.</param>
 public sealed class ModelEpochs(Committee committee) : IEpochChanges
 {
     private const int Head = 8 + 1 + 1;
 
-    // Beside the variant: the most commands of a block follow the members.
+    // Flag in the variant byte: a command limit follows the members.
     private const byte WithLimit = 0x80;
 
     private static readonly ImmutableArray<string> Protocols = [.. ProtocolRules.Names];
 
-    /// <summary>A change that all who must have approved.</summary>
-    /// <param name="committee">The epoch that is changed.</param>
-    /// <param name="members">The validators of the next one, in rising order.</param>
-    /// <param name="protocol">Its variant.</param>
-    /// <param name="salvage">From where the chain goes on, when operators decide that.</param>
+    /// <summary>
+    /// Creates a fully approved change from <paramref name="committee"/> to <paramref name="members"/>, which must be in ascending order.
+    /// </summary>
     public static CommandSegment Create(Committee committee, ImmutableArray<ReplicaId> members, string protocol, Salvage? salvage = null) =>
         Create(committee, members, protocol, blockCommands: null, salvage);
 
-    /// <summary>As the other one, with another limit of blocks; the same as before where null.</summary>
+    /// <summary>A null <paramref name="blockCommands"/> keeps the limit.</summary>
     internal static CommandSegment Create(
         Committee committee, ImmutableArray<ReplicaId> members, string protocol, int? blockCommands, Salvage? salvage = null)
     {
@@ -40,10 +37,11 @@ public sealed class ModelEpochs(Committee committee) : IEpochChanges
             writer.Int32(member.Index);
         if (blockCommands is { } most)
             writer.Int32(most);
-        return EpochChange.Create(next.Epoch, (byte[])[.. buffer, .. Approve(committee, buffer), .. Approve(next, buffer)], salvage: salvage);
+        return EpochChange.Create(
+            next.Epoch, (byte[])[.. buffer, .. Approve(committee, buffer), .. Approve(next, buffer)], salvage: salvage);
     }
 
-    /// <summary>Reads a change; null when it is none.</summary>
+    /// <summary>Decodes a change; null if invalid.</summary>
     public static (Committee Next, string Protocol)? TryRead(Committee committee, CommandSegment change)
     {
         var reader = new CanonicalReader(EpochChange.ConfigurationOf(change).Span);
@@ -62,7 +60,7 @@ public sealed class ModelEpochs(Committee committee) : IEpochChanges
                 Protocols[protocol]);
     }
 
-    /// <summary>The most commands of a block from then on; null where they stay as they are.</summary>
+    /// <summary>Null if the limit is unchanged.</summary>
     internal static int? BlockCommandsOf(CommandSegment change)
     {
         var reader = new CanonicalReader(EpochChange.ConfigurationOf(change).Span);

@@ -5,8 +5,8 @@ using HotStuff.Crypto;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// Signatures for simulated replicas: 64 bits mixed of signer and statement. Anybody could forge them, so a simulated adversary must promise not to; in return a step
-/// of the simulator costs nanoseconds and not a signature, and everything else about certificates (quorums, distinct signers, exact statements) is checked as always.
+/// Simulated signatures: 64-bit hashes of signer and statement that cost nanoseconds. They are forgeable, so simulated adversaries must
+/// refrain from forging them. Quorums, distinct signers and statements are checked as usual.
 /// </summary>
 public sealed class ModelScheme(Committee committee) : IQuorumScheme
 {
@@ -82,7 +82,7 @@ public sealed class ModelScheme(Committee committee) : IQuorumScheme
 
     internal static ulong Mix(ulong seed, ReadOnlySpan<byte> statement)
     {
-        // Eight bytes at a time, each step a bijection of the state, and SplitMix64's finalizer over the last: not cryptography, but no two statements of a run collide.
+        // Each step is a bijection of the state. This is not cryptographic, but avoids collisions within a run.
         var state = Dice.Mix(seed);
         for (; statement.Length >= 8; statement = statement[8..])
             state = Dice.Mix(state ^ BinaryPrimitives.ReadUInt64LittleEndian(statement));
@@ -110,5 +110,6 @@ public sealed class ModelSigner(ReplicaId replica) : IReplicaSigner
 public sealed class ModelIdentityKeys : IIdentityKeys
 {
     /// <inheritdoc/>
-    public bool Verify(ReplicaId replica, ReadOnlySpan<byte> message, Signature signature) => signature == ModelScheme.Sign(replica, message);
+    public bool Verify(ReplicaId replica, ReadOnlySpan<byte> message, Signature signature) =>
+        signature == ModelScheme.Sign(replica, message);
 }

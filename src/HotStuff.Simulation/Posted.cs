@@ -3,9 +3,8 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 
-/// <summary>A message on the network, verified by its first receiver for all: whether it verifies is a function of its bytes.</summary>
-/// <param name="message">A <see cref="ConsensusMessage"/> or an <see cref="Effect.PassOn"/>.</param>
-/// <param name="sender">Sender of forwarded commands, which do not name it themselves; a node knows it from the authenticated link.</param>
+/// <summary>A message in flight. Verification is deterministic, so its receivers share the result.</summary>
+/// <remarks>Forwarded commands name no sender; real nodes learn it from the authenticated link.</remarks>
 internal sealed class Posted(object message, ReplicaId? sender = null)
 {
     private MessageVerifier? _verifier;
@@ -15,10 +14,9 @@ internal sealed class Posted(object message, ReplicaId? sender = null)
     /// <summary>A <see cref="ConsensusMessage"/> or an <see cref="Effect.PassOn"/>.</summary>
     public object Message => message;
 
-    /// <summary>What its arrival is to a replica, or why it is refused.</summary>
     public ReplicaEvent? Open(MessageVerifier verifier, out Refusal refusal)
     {
-        // Another one in another epoch, where a change of the epoch before is none.
+        // Each epoch has its own verifier, which rejects earlier epoch changes.
         if (_verifier != verifier)
             Verify(verifier);
         refusal = _refusal;

@@ -3,19 +3,18 @@ using HotStuff.Simulation.Model;
 
 namespace HotStuff.Simulation;
 
-/// <summary>What came of steps that nodes recorded.</summary>
-/// <param name="Replicas">How many replicas recorded any.</param>
-/// <param name="Steps">How many steps the model of docs/proofs.md has.</param>
-/// <param name="Unknown">How many were left out, because more had gone wrong before than the model allows.</param>
-/// <param name="Refusal">The first step that the model does not have, and why not; null when it has all.</param>
+/// <summary>The result of replaying recorded steps through the model of docs/proofs.md.</summary>
+/// <param name="Replicas">Replicas with a recording.</param>
+/// <param name="Steps">Accepted steps.</param>
+/// <param name="Unknown">Steps skipped after faults exceeded the model's assumptions.</param>
+/// <param name="Refusal">The first rejected step and the reason, or null.</param>
 internal sealed record RecordedRun(int Replicas, long Steps, long Unknown, string? Refusal)
 {
     /// <summary>
-    /// Replays what the nodes of a cluster recorded with <c>hotstuff node --record</c>. Files say nothing of the time: a step that needs
-    /// another replica's waits for it. Replicas without a file may have done anything.
+    /// Replays one <c>hotstuff node --record</c> file per replica. Files have no timestamps, so each step waits for its dependencies. Up to
+    /// f replicas may lack a file; they count as Byzantine.
     /// </summary>
-    /// <param name="files">A file of each replica, of all but f.</param>
-    /// <exception cref="InvalidDataException">A file is none of recorded steps, or too many are missing.</exception>
+    /// <exception cref="InvalidDataException">A file is malformed, or too many are missing.</exception>
     /// <exception cref="IOException">A file cannot be read.</exception>
     public static RecordedRun Replay(IReadOnlyList<string> files)
     {
@@ -46,7 +45,7 @@ internal sealed record RecordedRun(int Replicas, long Steps, long Unknown, strin
             while (replicas.Exists(replica => replica.Step is not null))
             {
                 var refusals = new List<(View View, string Reason)>();
-                // The others wait for what the replica that is refused in the earliest view did not do.
+                // The rejection in the earliest view blocks the other replicas.
                 if (!replicas.Aggregate(false, (moved, replica) => GoOn(replica, refusals) || moved))
                     return new RecordedRun(replicas.Count, _steps, _unknown, refusals.MinBy(refusal => refusal.View).Reason);
             }
@@ -54,8 +53,7 @@ internal sealed record RecordedRun(int Replicas, long Steps, long Unknown, strin
             return new RecordedRun(replicas.Count, _steps, _unknown, null);
         }
 
-        /// <summary>Takes a replica's steps until one is refused, perhaps because it needs another replica's.</summary>
-        /// <returns>Whether there was any.</returns>
+        /// <summary>Replays steps until one is rejected. Returns whether it made progress.</summary>
         private bool GoOn(RecordedSteps replica, List<(View View, string Reason)> refusals)
         {
             var moved = false;

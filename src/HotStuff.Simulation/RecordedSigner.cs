@@ -3,11 +3,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 
-/// <summary>
-/// The keys of a simulated replica as a signer process has them: with a record of their own, which no crash of the replica touches.
-/// </summary>
-/// <param name="signer">The keys.</param>
-/// <param name="chain">The chain.</param>
+/// <summary>A simulated signer process. Its signing record survives replica crashes.</summary>
 internal sealed class RecordedSigner(IReplicaSigner signer, ChainId chain) : IReplicaSigner
 {
     private SigningRecord _record = SigningRecord.Empty;
@@ -15,7 +11,6 @@ internal sealed class RecordedSigner(IReplicaSigner signer, ChainId chain) : IRe
     /// <inheritdoc/>
     public ReplicaId Replica => signer.Replica;
 
-    /// <summary>How often it refused.</summary>
     public int Refusals { get; private set; }
 
     /// <inheritdoc/>

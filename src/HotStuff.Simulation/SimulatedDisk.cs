@@ -3,10 +3,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// What a simulated replica's disk holds, as a write-ahead log does: <see cref="Persist"/> flushes itself and all writes before it; those after the last flush
-/// may be lost with the power, the newest first.
+/// A simulated write-ahead log. <see cref="Persist"/> flushes all writes. A power failure may lose unflushed writes, newest first.
 /// </summary>
-/// <param name="chain">The chain, whose genesis block is committed from the start.</param>
 public sealed class SimulatedDisk(ChainId chain)
 {
     private readonly Block _genesis = Block.Genesis(chain);
@@ -17,19 +15,19 @@ public sealed class SimulatedDisk(ChainId chain)
     private readonly List<Handover> _ends = [];
     private QuorumCertificate? _certificate;
 
-    /// <summary>The record last written; null when none ever was.</summary>
+    /// <summary>The last written record, or null.</summary>
     public SafetyRecord? Record { get; private set; }
 
     /// <summary>The committed blocks, oldest first, without the genesis block.</summary>
     public IReadOnlyList<Block> Committed => _committed;
 
-    /// <summary>How the epochs ended that are over.</summary>
+    /// <summary>Handovers of past epochs.</summary>
     public IReadOnlyList<Handover> Ends => _ends;
 
-    /// <summary>How many writes would be lost with the power.</summary>
+    /// <summary>Number of unflushed writes.</summary>
     public int Unflushed => _unflushed.Count;
 
-    /// <summary>Writes the record, and the block if there is one, and flushes.</summary>
+    /// <summary>Writes the record and optional block, and flushes.</summary>
     public void Persist(SafetyRecord record, Block? block)
     {
         Record = record;
@@ -38,7 +36,7 @@ public sealed class SimulatedDisk(ChainId chain)
         _unflushed.Clear();
     }
 
-    /// <summary>Writes that an epoch ended, the first block of the next one as committed and an empty record, and flushes.</summary>
+    /// <summary>Writes an epoch's handover, committed opening block and initial record, and flushes.</summary>
     public void Begin(Block opening, Handover end)
     {
         _ends.Add(end);
@@ -46,17 +44,17 @@ public sealed class SimulatedDisk(ChainId chain)
         Persist(SafetyRecord.Initial(end.End.Opening), opening);
     }
 
-    /// <summary>Writes a block, without waiting for the flush.</summary>
+    /// <summary>Writes a block without flushing.</summary>
     public void Keep(Block block)
     {
         if (Add(block))
             _unflushed.Add(new Write([block], [], _committed.Count) { CertificateBefore = _certificate });
     }
 
-    /// <summary>Writes that blocks are committed, oldest first, and forgets those that lost, without waiting for the flush.</summary>
+    /// <summary>Commits blocks, oldest first, and drops their rivals without flushing.</summary>
     public void Commit(IReadOnlyList<Block> blocks) => Commit(blocks, certificate: null);
 
-    /// <summary>The same with the certificate of the last one, if there is one.</summary>
+    /// <summary>Also stores the last block's certificate.</summary>
     internal void Commit(IReadOnlyList<Block> blocks, QuorumCertificate? certificate)
     {
         var before = _committed.Count;
@@ -70,7 +68,7 @@ public sealed class SimulatedDisk(ChainId chain)
             isDisputed |= _counts[block.Height] > 1;
         }
 
-        // Most commits have no losers, and looking at all blocks each time takes longer the longer the chain is.
+        // Most commits have no rivals and can skip this linear scan.
         var losers = isDisputed ? Losers(before) : [];
         foreach (var loser in losers)
             Remove(loser);
@@ -78,9 +76,7 @@ public sealed class SimulatedDisk(ChainId chain)
         _certificate = certificate;
     }
 
-    /// <summary>
-    /// Writes a snapshot that was fetched, as the blocks that led to it, and flushes: from now on they are the committed ones.
-    /// </summary>
+    /// <summary>Installs a fetched snapshot, represented by its blocks, and flushes.</summary>
     internal void Restart(IEnumerable<Block> blocks)
     {
         _committed.Clear();
@@ -89,7 +85,7 @@ public sealed class SimulatedDisk(ChainId chain)
         _unflushed.Clear();
     }
 
-    /// <summary>The power fails: the last <paramref name="writes"/> of the <see cref="Unflushed"/> ones are gone.</summary>
+    /// <summary>Discards the newest unflushed writes, like a power failure.</summary>
     public void Lose(int writes)
     {
         for (; writes > 0; writes--)
@@ -105,7 +101,7 @@ public sealed class SimulatedDisk(ChainId chain)
         }
     }
 
-    /// <summary>All that it holds now, flushed or not.</summary>
+    /// <summary>Copies the disk, including unflushed writes.</summary>
     public SimulatedDisk Copy()
     {
         var copy = new SimulatedDisk(chain) { Record = Record, _certificate = _certificate };
@@ -116,10 +112,10 @@ public sealed class SimulatedDisk(ChainId chain)
         return copy;
     }
 
-    /// <summary>A kept block; null when it is not here.</summary>
+    /// <summary>A stored block, or null.</summary>
     public Block? Find(BlockId id) => _blocks.TryGetValue(id, out var block) ? block : id == _genesis.Id ? _genesis : null;
 
-    /// <summary>What a replica finds when it starts.</summary>
+    /// <summary>Reads a replica's startup state.</summary>
     public RecoveredState Recover()
     {
         var last = _committed.Count > 0 ? _committed[^1] : _genesis;
@@ -130,8 +126,9 @@ public sealed class SimulatedDisk(ChainId chain)
                 uncommitted.Add(block);
         }
 
-        // By height, as a store gives them; by view where several are of one height, so that the order is a function of what is here.
-        uncommitted.Sort((left, right) => left.Height != right.Height ? left.Height.CompareTo(right.Height) : left.View.CompareTo(right.View));
+        // By height, like the real store, then by view for determinism.
+        uncommitted.Sort((left, right) =>
+            left.Height != right.Height ? left.Height.CompareTo(right.Height) : left.View.CompareTo(right.View));
         return new RecoveredState(Record ?? SafetyRecord.Initial(Block.GenesisCertificate(chain)), last, uncommitted)
         {
             Certificate = _certificate?.Block == last.Id ? _certificate : null,
@@ -139,7 +136,6 @@ public sealed class SimulatedDisk(ChainId chain)
         };
     }
 
-    /// <summary>The blocks at the heights above <paramref name="before"/> where others are committed.</summary>
     private List<Block> Losers(int before)
     {
         var losers = new List<Block>();

@@ -3,32 +3,28 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 
-/// <summary>What the replicas of a simulated cluster agree on in one epoch.</summary>
+/// <summary>A simulated epoch's configuration.</summary>
 /// <param name="Committee">The validators.</param>
-/// <param name="Rules">The rules of the variant.</param>
-/// <param name="Leaders">How leaders are chosen.</param>
-/// <param name="Verifier">Checks what replicas receive. One for all: whether a message verifies does not depend on who asks.</param>
+/// <param name="Rules">The protocol variant.</param>
+/// <param name="Leaders">The leader election.</param>
+/// <param name="Verifier">Shared, because verification is independent of the receiver.</param>
 public sealed record SimulatedEpoch(Committee Committee, IProtocolRules Rules, ILeaderElection Leaders, MessageVerifier Verifier)
 {
-    /// <summary>The limits of its blocks.</summary>
     internal ProtocolLimits Limits { get; init; } = new();
 }
 
-/// <summary>The epochs that a simulated cluster has been in.</summary>
+/// <summary>The epochs that any replica has begun.</summary>
 internal sealed class SimulatedEpochs(
     SimulatedEpoch first, Func<Committee, ILeaderElection> leaders, Func<string, IProtocolRules> rules, SimulatedKeys keys)
 {
     private readonly List<SimulatedEpoch> _all = [first];
     private readonly List<EndCertificate> _ends = [];
 
-    /// <summary>The latest that any replica has begun.</summary>
     public SimulatedEpoch Latest => _all[^1];
 
-    /// <summary>An epoch that some replica has begun.</summary>
     public SimulatedEpoch At(Epoch epoch) => _all[(int)epoch.Number];
 
-    /// <summary>The epoch after one that has ended.</summary>
-    /// <exception cref="InvariantBrokenException">It ended in another way for another replica.</exception>
+    /// <exception cref="InvariantBrokenException">Another replica ended the epoch differently.</exception>
     public SimulatedEpoch After(EndCertificate end, Block closing)
     {
         var number = (int)end.Epoch.Number;

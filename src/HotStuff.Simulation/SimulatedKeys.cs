@@ -6,21 +6,18 @@ namespace HotStuff.Simulation;
 /// <summary>The keys of a simulated committee.</summary>
 public sealed record SimulatedKeys(Committee Committee, IReadOnlyList<IReplicaSigner> Signers, Func<MessageVerifier> CreateVerifier)
 {
-    // As many as a bad time needs to be remembered at once; the default of a node is for minutes of full load.
+    // Enough for a simulation; a node's default covers minutes of full load.
     private const int RememberedShares = 256;
 
     /// <summary>Makes verifiers for later epochs; null where keys do not change.</summary>
     internal Func<Committee, QuorumCertificate, MessageVerifier>? Verifiers { get; private init; }
 
-    /// <summary>Simulated signatures (<see cref="ModelScheme"/>): fast.</summary>
+    /// <summary>Creates fast <see cref="ModelScheme"/> keys.</summary>
     public static SimulatedKeys Model(int size) => Model(size, signedCommands: false);
 
-    /// <summary>Simulated signatures (<see cref="ModelScheme"/>): fast.</summary>
-    /// <param name="size">How many replicas.</param>
-    /// <param name="signedCommands">Whether clients sign their commands (<see cref="ModelClientSigner"/>).</param>
+    /// <summary>Creates fast <see cref="ModelScheme"/> keys, optionally requiring <see cref="ModelClientSigner"/> signatures.</summary>
     public static SimulatedKeys Model(int size, bool signedCommands) => Model(size, signedCommands, Resilience.OneThird);
 
-    /// <summary>Simulated signatures (<see cref="ModelScheme"/>): fast.</summary>
     internal static SimulatedKeys Model(int size, bool signedCommands, Resilience resilience)
     {
         var committee = new Committee(new ChainId(Digest.Of("simulated"u8)), Epoch.Genesis, size) { Resilience = resilience };
@@ -31,16 +28,10 @@ public sealed record SimulatedKeys(Committee Committee, IReadOnlyList<IReplicaSi
         };
     }
 
-    /// <summary>Real keys and signatures, as a node uses them.</summary>
-    /// <param name="size">How many replicas.</param>
-    /// <param name="signatures">One of <see cref="SignatureSuites.Names"/>.</param>
+    /// <summary>Creates real keys for one of <see cref="SignatureSuites.Names"/>.</summary>
     public static SimulatedKeys Real(int size, string signatures = "ed25519") => Real(size, signedCommands: false, signatures);
 
-    /// <summary>Real keys and signatures, as a node uses them.</summary>
-    /// <param name="size">How many replicas.</param>
-    /// <param name="signedCommands">Whether clients sign their commands.</param>
-    /// <param name="signatures">One of <see cref="SignatureSuites.Names"/>.</param>
-    /// <param name="protocol">One of <see cref="ProtocolRules.Names"/>.</param>
+    /// <summary>Creates real keys for one of <see cref="SignatureSuites.Names"/> and one of <see cref="ProtocolRules.Names"/>.</summary>
     public static SimulatedKeys Real(int size, bool signedCommands, string signatures = "ed25519", string protocol = "chained")
     {
         var (genesis, keys) = KeyGenerator.Generate("simulated", size, signedCommands, protocol: protocol, signatures: signatures);

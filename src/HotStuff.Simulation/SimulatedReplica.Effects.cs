@@ -3,7 +3,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 
-/// <content>What effects do.</content>
+/// <content>The effect interpreter.</content>
 public sealed partial class SimulatedReplica
 {
     private const int LongestAnswer = 256;
@@ -23,7 +23,7 @@ public sealed partial class SimulatedReplica
                 break;
             case Effect.Broadcast broadcast:
                 var posted = new Posted(broadcast.Message);
-                // To its own id, too: a twin gets what its twin sends.
+                // Includes its own id, to reach its twin.
                 foreach (var peer in Epoch.Committee.Members)
                     _cluster.Send(Node, peer, posted);
 
@@ -53,7 +53,9 @@ public sealed partial class SimulatedReplica
 
                 break;
             case Effect.Restart restart:
-                Disk.Restart(_cluster.Replicas.First(replica => replica.HasSnapshotOf(restart.Root)).Committed.Take((int)restart.Root.Height.Number));
+                Disk.Restart(
+                    _cluster.Replicas.First(replica => replica.HasSnapshotOf(restart.Root))
+                        .Committed.Take((int)restart.Root.Height.Number));
                 Execute(Disk.Committed);
                 _cluster.Executed(this, restart.Root, []);
                 break;
@@ -97,8 +99,8 @@ public sealed partial class SimulatedReplica
     }
 
     /// <summary>
-    /// Gets blocks as a node does: from its own disk, and where that ends a run of them from the first reachable peer whose answer verifies; each time another peer comes
-    /// first, since one may be Byzantine. All answers come after one round trip.
+    /// Fetches blocks in one round trip: from disk, then from the first peer with a valid response. Peers rotate, since one may be
+    /// Byzantine.
     /// </summary>
     private void Fetch(Effect.FetchBlocks fetch)
     {
@@ -132,7 +134,7 @@ public sealed partial class SimulatedReplica
         });
     }
 
-    /// <summary>The blocks that are asked for, newest first; null when some of them are nowhere.</summary>
+    /// <summary>The requested blocks, newest first; null if any is unavailable.</summary>
     private List<Block>? Find(Effect.FetchBlocks fetch, List<SimulatedReplica> peers)
     {
         var found = new List<Block>();
@@ -147,7 +149,8 @@ public sealed partial class SimulatedReplica
 
             if (found.Count > 0 && found[^1].Height == fetch.Above.Next)
                 return found;
-            var run = peers.Select(peer => peer.Answer(missing, fetch.Above)).FirstOrDefault(run => MessageVerifier.VerifyChain(missing, run) is not null);
+            var run = peers.Select(peer => peer.Answer(missing, fetch.Above))
+                .FirstOrDefault(run => MessageVerifier.VerifyChain(missing, run) is not null);
             if (run is null)
                 return null;
             found.AddRange(run);
@@ -155,10 +158,7 @@ public sealed partial class SimulatedReplica
         }
     }
 
-    /// <summary>
-    /// The last block of the latest snapshot in this replica's epoch that a reachable peer has and a quorum has executed; null when there is
-    /// none above what is committed here.
-    /// </summary>
+    /// <summary>The last block of the peers' latest certified snapshot in this epoch; null unless it is ahead.</summary>
     private Block? FindSnapshot(List<SimulatedReplica> peers)
     {
         var (epoch, own) = (Epoch.Committee.Epoch, Disk.Committed.Count);
@@ -171,7 +171,6 @@ public sealed partial class SimulatedReplica
     private bool HasSnapshotOf(Block block) =>
         Disk.Committed.Count >= block.Height.Number && Disk.Committed[(int)block.Height.Number - 1].Id == block.Id;
 
-    /// <summary>Whether it keeps no block of a height, nor those below, because a quorum has certified a snapshot above them.</summary>
     private bool HasPruned(Height height) => height.Number < Math.Min(_cluster.Certified, Disk.Committed.Count);
 
     /// <summary>A snapshot is certified when a quorum has executed its last block.</summary>
@@ -186,14 +185,14 @@ public sealed partial class SimulatedReplica
         static bool IsIn(SimulatedEpoch epoch, SimulatedReplica replica) => epoch.Committee.Contains(replica.Id);
     }
 
-    /// <summary>What this replica answers who asks for a block and those below it: a Byzantine one whatever it likes.</summary>
     private List<Block> Answer(BlockId head, Height above)
     {
         var answer = new List<Block>();
         for (var id = head; answer.Count < LongestAnswer;)
         {
             var kept = Disk.Find(id);
-            if ((Behaviour is { } behaviour ? behaviour.Answer(id, kept) : kept) is not { } block || block.Height <= above || HasPruned(block.Height))
+            if ((Behaviour is { } behaviour ? behaviour.Answer(id, kept) : kept) is not { } block
+                || block.Height <= above || HasPruned(block.Height))
                 break;
             answer.Add(block);
             id = block.Parent;

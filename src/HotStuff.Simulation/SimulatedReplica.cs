@@ -3,16 +3,15 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation;
 
-/// <summary>A replica of a <see cref="SimulatedCluster"/>: interprets effects as a node does, against a simulated network, disk and clock.</summary>
+/// <summary>Runs a replica against a simulated network, disk and clock.</summary>
 public sealed partial class SimulatedReplica
 {
-    /// <summary>The speed of a clock that is right, see <see cref="Clock"/>.</summary>
+    /// <summary>The rate of an accurate <see cref="Clock"/>.</summary>
     public const int RightClock = 1000;
 
-    /// <summary>By how much a clock is ahead of the simulated time at most.</summary>
+    /// <summary>A clock's maximum lead over virtual time.</summary>
     internal static readonly TimeSpan MostAhead = TimeSpan.FromSeconds(7);
 
-    /// <summary>When the simulated time begins.</summary>
     internal static readonly DateTimeOffset FirstDay = DateTimeOffset.UnixEpoch.AddDays(2);
 
     private readonly SimulatedCluster _cluster;
@@ -38,30 +37,30 @@ public sealed partial class SimulatedReplica
         _succession = new Succession(id);
     }
 
-    /// <summary>Which one it is.</summary>
+    /// <summary>The replica's id.</summary>
     public ReplicaId Id { get; }
 
-    /// <summary>Its index in <see cref="SimulatedCluster.Replicas"/>; differs from its id's for the second of twins.</summary>
+    /// <summary>Its index in <see cref="SimulatedCluster.Replicas"/>, which distinguishes twins.</summary>
     public int Node { get; }
 
-    /// <summary>The epoch that it is in, or was in when it stopped.</summary>
+    /// <summary>Its latest epoch.</summary>
     public SimulatedEpoch Epoch { get; private set; }
 
-    /// <summary>Whether it is one of the validators of its epoch.</summary>
+    /// <summary>Whether it belongs to its epoch's committee.</summary>
     public bool IsValidator => Epoch.Committee.Contains(Id);
 
-    /// <summary>What it does instead of what the protocol says; null for an honest replica.</summary>
+    /// <summary>Its Byzantine behaviour; null if honest.</summary>
     public IBehaviour? Behaviour { get; set; }
 
-    /// <summary>How many milliseconds its clock counts in a second, 1 or more: its timers run out early when it is fast.</summary>
+    /// <summary>Clock rate in milliseconds per second, at least 1. Faster clocks shorten timers.</summary>
     public int Clock { get; set; } = RightClock;
 
-    /// <summary>How long a timer of this duration takes by its clock, to the tick.</summary>
+    /// <summary>Converts a local duration to virtual time.</summary>
     internal TimeSpan Lasting(TimeSpan duration) => new(duration.Ticks * RightClock / Clock);
 
     /// <summary>
-    /// What its clock shows: up to <see cref="MostAhead"/> and set every twenty seconds, also back. Replicas that differ by more than
-    /// <see cref="ReplicaOptions.ClockTolerance"/> count among the faulty ones.
+    /// Its wall clock, which leads by up to <see cref="MostAhead"/> and steps either way every twenty seconds. Skew beyond
+    /// <see cref="ReplicaOptions.ClockTolerance"/> counts as faulty.
     /// </summary>
     public DateTimeOffset TimeOfDay
     {
@@ -73,40 +72,40 @@ public sealed partial class SimulatedReplica
         }
     }
 
-    /// <summary>By how much somebody has set its clock, forward or back.</summary>
+    /// <summary>The injected clock offset.</summary>
     internal TimeSpan ClockSet { get; set; }
 
-    /// <summary>What it has written.</summary>
+    /// <summary>Its persistent state.</summary>
     public SimulatedDisk Disk { get; private set; }
 
-    /// <summary>Its signer process, which a Byzantine replica does without; null when it has none.</summary>
+    /// <summary>Its signer process, if any. Byzantine behaviours bypass it.</summary>
     internal RecordedSigner? Signer { get; private set; }
 
     /// <summary>Whether it runs.</summary>
     public bool IsUp => _replica is not null;
 
-    /// <summary>What the protocol shows of itself; only while it runs.</summary>
+    /// <summary>The protocol status; only while it runs.</summary>
     public ProtocolStatus Status => Replica.Status;
 
     /// <summary>The protocol's state machine; only while it runs.</summary>
     public Replica Replica => _replica ?? throw new InvalidOperationException($"{Id} is down");
 
-    /// <summary>The view that it last entered in this life.</summary>
+    /// <summary>The last view entered.</summary>
     public View View { get; private set; }
 
-    /// <summary>What it replicates.</summary>
+    /// <summary>The replicated state.</summary>
     public ReplicatedState State { get; private set; } = null!;
 
-    /// <summary>All blocks that its disk holds as committed, in order.</summary>
+    /// <summary>Committed blocks on disk, oldest first.</summary>
     public IReadOnlyList<Block> Committed => Disk.Committed;
 
-    /// <summary>The results of all commands that it executed in this life.</summary>
+    /// <summary>Command results since the last start.</summary>
     public IReadOnlyList<SegmentResults> Replies => _replies;
 
-    /// <summary>How often it refused something, by reason, in all its lives.</summary>
+    /// <summary>Refusal counts by reason, across restarts.</summary>
     public IReadOnlyDictionary<Refusal, int> Refusals => _refusals;
 
-    /// <summary>Starts it, or starts it again with what its disk holds.</summary>
+    /// <summary>Starts the replica from its disk.</summary>
     public void Start()
     {
         Epoch = _cluster.Epochs.At(Disk.Record?.Epoch ?? Consensus.Epoch.Genesis);
@@ -126,7 +125,6 @@ public sealed partial class SimulatedReplica
         }
     }
 
-    /// <summary>The state after these blocks, from the first one on.</summary>
     private void Execute(IEnumerable<Block> blocks)
     {
         State = new ReplicatedState(new KeyValueStore(), _cluster.Options.Limits) { LimitsIn = epoch => _cluster.Epochs.At(epoch).Limits };
@@ -134,7 +132,7 @@ public sealed partial class SimulatedReplica
             State.Execute(block);
     }
 
-    /// <summary>Stops it at once; what it wrote stays.</summary>
+    /// <summary>Stops the replica immediately, keeping its disk.</summary>
     public void Crash()
     {
         if (_replica is null)
@@ -145,9 +143,10 @@ public sealed partial class SimulatedReplica
         _cluster.Crashed(this);
     }
 
-    /// <summary>Stops it before the effect that comes after <paramref name="effects"/> others, whenever that is; at once when it is 0.</summary>
-    /// <param name="effects">How many effects are still done.</param>
-    /// <param name="whenUnflushed">Counts only effects before which something is written and not flushed.</param>
+    /// <summary>
+    /// Crashes after <paramref name="effects"/> more effects; immediately for 0. With <paramref name="whenUnflushed"/>, effects count only
+    /// while writes are unflushed.
+    /// </summary>
     public void CrashAfter(int effects, bool whenUnflushed = false)
     {
         if (effects == 0)
@@ -156,7 +155,7 @@ public sealed partial class SimulatedReplica
             (_effectsToCrash, _crashesUnflushed) = (effects, whenUnflushed);
     }
 
-    /// <summary>While it is down: puts another disk in place of its own, as somebody does who restores an old copy.</summary>
+    /// <summary>Replaces a stopped replica's disk, like restoring a backup.</summary>
     public void Replace(SimulatedDisk disk)
     {
         if (IsUp)
@@ -164,10 +163,10 @@ public sealed partial class SimulatedReplica
         Disk = disk;
     }
 
-    /// <summary>Takes <see cref="CrashAfter"/> back.</summary>
+    /// <summary>Cancels <see cref="CrashAfter"/>.</summary>
     public void StayUp() => _effectsToCrash = null;
 
-    /// <summary>Lets something happen to it, and does what it wants done.</summary>
+    /// <summary>Handles an event and performs its effects.</summary>
     public void Advance(ReplicaEvent happened)
     {
         if (_replica is null)
@@ -195,7 +194,6 @@ public sealed partial class SimulatedReplica
             Advance(new ReplicaEvent.Echoed(own));
     }
 
-    /// <summary>Begins the next epoch, as a new replica.</summary>
     private void Begin(Effect.BeginEpoch begin)
     {
         var before = Epoch.Committee;
@@ -207,7 +205,7 @@ public sealed partial class SimulatedReplica
         _succession.Note(begin.Handover);
         Array.Clear(_timers);
         Recover(stoppedCleanly: begin.KnowsItsPast);
-        // They may have nobody else to tell them.
+        // New members may not learn of the epoch otherwise.
         foreach (var joined in Epoch.Committee.Members.Where(member => member != Id && !before.Contains(member)))
             _cluster.Send(Node, joined, new Posted(new EpochEnd(Id, begin.Handover)));
         Advance(new ReplicaEvent.Started());
@@ -253,7 +251,7 @@ public sealed partial class SimulatedReplica
             Count(refusal);
     }
 
-    /// <summary>Does an effect, unless it stops before.</summary>
+    /// <summary>Returns false if the replica crashes first.</summary>
     private bool Do(Effect effect)
     {
         if (_effectsToCrash is { } left && (!_crashesUnflushed || Disk.Unflushed > 0))
@@ -274,7 +272,7 @@ public sealed partial class SimulatedReplica
 
     private void Soon(ReplicaEvent happened) => Schedule(TimeSpan.Zero, () => Advance(happened));
 
-    /// <summary>Does something later, if this life lasts so long.</summary>
+    /// <summary>A crash or epoch change cancels the action.</summary>
     private void Schedule(TimeSpan after, Action action)
     {
         var life = _replica;

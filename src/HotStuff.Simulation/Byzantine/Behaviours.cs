@@ -1,6 +1,6 @@
 namespace HotStuff.Simulation;
 
-/// <summary>The behaviours of Byzantine replicas by name. A new one is one file and one line here.</summary>
+/// <summary>Registry of Byzantine behaviours.</summary>
 public static class Behaviours
 {
     private const string MixedName = "mixed";
@@ -26,15 +26,13 @@ public static class Behaviours
         [WrongClock.Name] = (notes, random) => new WrongClock(notes, random),
     };
 
-    /// <summary>The names that <see cref="Create"/> knows.</summary>
+    /// <summary>All behaviour names.</summary>
     public static IReadOnlyList<string> Names { get; } = [.. Single.Keys, MixedName];
 
-    /// <summary>Those that a real node can show: without <see cref="Later"/>, which only the simulator does.</summary>
+    /// <summary>Behaviours for real nodes, which do not support <see cref="Later"/>.</summary>
     public static IReadOnlyList<string> WithoutDelays { get; } = [.. Single.Keys.Where(name => name != SlowName)];
 
-    /// <summary>The behaviour of that name.</summary>
-    /// <param name="name">One of <see cref="Names"/>.</param>
-    /// <param name="seed">Decides what is left to chance.</param>
+    /// <summary>Creates one of <see cref="Names"/>.</summary>
     public static IBehaviour Create(string name, int seed)
     {
         var notes = new Notebook();

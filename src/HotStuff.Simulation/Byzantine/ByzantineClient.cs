@@ -3,15 +3,13 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 
-/// <summary>A client session of a Byzantine replica's own, as anybody may have one: its commands are good ones.</summary>
+/// <summary>A valid client session owned by a Byzantine replica.</summary>
 internal sealed class ByzantineClient(long key)
 {
     private IClientSigner? _signer;
 
-    /// <summary>How many commands it has given.</summary>
     public long Given { get; private set; }
 
-    /// <summary>The next commands of this session.</summary>
     public CommandSegment Next(ByzantineContext self, params IReadOnlyList<ReadOnlyMemory<byte>> commands)
     {
         var first = Given + 1;
@@ -21,15 +19,20 @@ internal sealed class ByzantineClient(long key)
             : CommandSegment.Create(new ClientId((UInt128)key), first, commands);
     }
 
-    /// <summary>Commands in the name of somebody else, signed with this session's key.</summary>
-    public CommandSegment InNameOf(ByzantineContext self, CommandSegment segment, ReadOnlyMemory<byte> command) => self.Options.Limits.SignedCommands
-        ? CommandSegment.Create(self.Committee.Chain, new Impostor(SignerOf(self), segment.Client), segment.FirstSequence, segment.ValidUntil, Repeat(command, segment.Count))
-        : CommandSegment.Create(segment.Client, segment.FirstSequence, Repeat(command, segment.Count));
+    /// <summary>Impersonates the batch's client, signing with this session's key.</summary>
+    public CommandSegment InNameOf(ByzantineContext self, CommandSegment segment, ReadOnlyMemory<byte> command) =>
+        self.Options.Limits.SignedCommands
+            ? CommandSegment.Create(
+                self.Committee.Chain, new Impostor(SignerOf(self), segment.Client), segment.FirstSequence, segment.ValidUntil,
+                Repeat(command, segment.Count))
+            : CommandSegment.Create(segment.Client, segment.FirstSequence, Repeat(command, segment.Count));
 
     private static ReadOnlyMemory<byte>[] Repeat(ReadOnlyMemory<byte> command, int count) => [.. Enumerable.Repeat(command, count)];
 
     private IClientSigner SignerOf(ByzantineContext self) =>
-        _signer ??= self.Signer is ModelSigner ? new ModelClientSigner(self.Committee.Chain, key) : ClientSigner.Create(self.Committee.Chain, Height.Genesis);
+        _signer ??= self.Signer is ModelSigner
+            ? new ModelClientSigner(self.Committee.Chain, key)
+            : ClientSigner.Create(self.Committee.Chain, Height.Genesis);
 
     private sealed class Impostor(IClientSigner own, ClientId client) : IClientSigner
     {

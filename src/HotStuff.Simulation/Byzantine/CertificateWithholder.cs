@@ -2,9 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>
-/// Collects votes and forms no certificate of them: neither it nor anybody else proposes the next block before a timeout.
-/// </summary>
+/// <summary>Collects votes but forms no QC, which delays the next proposal.</summary>
 public sealed class CertificateWithholder(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     /// <inheritdoc/>

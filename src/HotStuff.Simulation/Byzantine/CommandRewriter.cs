@@ -3,10 +3,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation;
 
-/// <summary>
-/// Puts other commands in the place of those that clients gave, in the blocks that it proposes and in what it forwards: with the client's
-/// signature over the old ones, with one of its own, or with none.
-/// </summary>
+/// <summary>Alters the commands that it proposes or forwards. They carry the original signature, its own, or none.</summary>
 public sealed class CommandRewriter(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private static readonly byte[] Written = KeyValueCommand.Put("count"u8, "0"u8);
@@ -23,7 +20,11 @@ public sealed class CommandRewriter(Notebook notes, Random random) : Misbehaviou
                 var rewritten = Block.Create(
                     self.Committee.Chain, block.Epoch, block.View, block.Height, block.Time, block.Proposer, block.Justify,
                     [.. block.Segments.Select(segment => Rewrite(self, segment))], block.Suspensions);
-                return [new Effect.Broadcast(self.Propose(rewritten, proposal.EntryCertificate)), .. self.Votes(rewritten).SelectMany(self.ToOthers)];
+                return
+                [
+                    new Effect.Broadcast(self.Propose(rewritten, proposal.EntryCertificate)),
+                    .. self.Votes(rewritten).SelectMany(self.ToOthers)
+                ];
             case Effect.PassOn passOn:
                 Act();
                 return [passOn with { Segments = [.. passOn.Segments.Select(segment => Rewrite(self, segment))] }];
@@ -36,7 +37,6 @@ public sealed class CommandRewriter(Notebook notes, Random random) : Misbehaviou
         ? _client.InNameOf(self, segment, Written)
         : Damage(segment) ?? _client.InNameOf(self, segment, Written);
 
-    /// <summary>The same segment, signature and all, with another last byte.</summary>
     private static CommandSegment? Damage(CommandSegment segment)
     {
         var encoded = segment.Encoded.ToArray();

@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>Complains, several times over, about the current view, about coming ones and about old ones, the latter with the certificates that opened them.</summary>
+/// <summary>Repeats complaints about past, current and future views.</summary>
 public sealed class ComplaintSpammer(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private const int FarthestView = 50;
@@ -11,7 +11,7 @@ public sealed class ComplaintSpammer(Notebook notes, Random random) : Misbehavio
     /// <inheritdoc/>
     protected override IEnumerable<Effect> Besides(ByzantineContext self, ReplicaEvent happened)
     {
-        // Not on what complaints are answered with: a spammer that nourishes itself would be a flood without end.
+        // Reacting to replies would cause an endless flood.
         if (happened is ReplicaEvent.ComplaintReceived or ReplicaEvent.NextViewReceived || Random.Next(4) > 0)
             return [];
         Act();

@@ -3,8 +3,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// Votes for every block that it sees, for its parent once more in the same view, and for everything that others vote for, in every phase at once, and tells everybody.
-/// Once each: two of these would echo each other without end.
+/// Sends all peers conflicting votes: for every proposal and its parent in all phases, and for every statement that peers vote for. Each
+/// vote is sent once, or two double voters would echo each other forever.
 /// </summary>
 public sealed class DoubleVoter(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
@@ -24,7 +24,9 @@ public sealed class DoubleVoter(Notebook notes, Random random) : Misbehaviour(no
     };
 
     private IEnumerable<Effect> VotesFor(ByzantineContext self, Block block) =>
-        self.Votes(block).SelectMany(vote => InAnyOrder(vote.Statement, vote.Statement with { Block = block.Parent })).SelectMany(statement => Say(self, statement));
+        self.Votes(block)
+            .SelectMany(vote => InAnyOrder(vote.Statement, vote.Statement with { Block = block.Parent }))
+            .SelectMany(statement => Say(self, statement));
 
     private VoteStatement[] InAnyOrder(VoteStatement one, VoteStatement other) => Random.Next(2) == 0 ? [one, other] : [other, one];
 

@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>Proposes two blocks in each view that it leads, each to some of the others, a few of whom get both, and votes for both.</summary>
+/// <summary>Proposes two blocks per view to overlapping sets of peers, and votes for both.</summary>
 public sealed class EquivocatingLeader(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private readonly ByzantineClient _client = new(0xE0);
@@ -27,7 +27,6 @@ public sealed class EquivocatingLeader(Notebook notes, Random random) : Misbehav
         return [.. effects, .. self.Votes(other.Block).SelectMany(self.ToOthers)];
     }
 
-    /// <summary>The same block without its commands, or with one of the replica's own when it has none.</summary>
     private Block Other(ByzantineContext self, Block block)
     {
         IReadOnlyList<CommandSegment> segments = block.IsEmpty ? [_client.Next(self, "twice"u8.ToArray())] : [];

@@ -2,23 +2,20 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>
-/// Forwards made-up commands to everybody, a full block of them whenever it hears of somebody else's commands. So it floods while there is
-/// work, and lets the cluster stay idle afterwards.
-/// </summary>
+/// <summary>Forwards a block's worth of junk to all peers whenever real commands arrive. An idle cluster stays idle.</summary>
 public sealed class Flooder(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private const int SegmentsPerBlock = 2;
 
     private static readonly byte[] Junk = "flood"u8.ToArray();
 
-    // Above the numbers of all real clients.
+    // Above all real client numbers.
     private const long FirstClient = 0xF100_0000_0000;
 
     private ByzantineClient? _client;
     private long _clients;
 
-    /// <summary>Whether a flooder made these commands up: two of them must not answer each other without end.</summary>
+    /// <summary>Recognizes junk, so that two flooders do not trigger each other forever.</summary>
     public static bool IsMadeUp(CommandSegment segment)
     {
         foreach (var command in segment)
@@ -54,7 +51,7 @@ public sealed class Flooder(Notebook notes, Random random) : Misbehaviour(notes,
         return effects;
     }
 
-    /// <summary>Commands that all run, also when some before them get lost: none is ahead of its client's window.</summary>
+    /// <summary>Stays within the client window, so the commands execute even if earlier ones are lost.</summary>
     private CommandSegment MakeUp(ByzantineContext self, int count)
     {
         if (_client is null || _client.Given + count > self.Options.Limits.ClientWindow)

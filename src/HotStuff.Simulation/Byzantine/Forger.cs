@@ -3,8 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// Sends messages that only verification tells from good ones: forged certificates and shares, good ones in wrong places, statements of other epochs and chains,
-/// words in others' names, blocks that do not fit. For the rest it follows the protocol.
+/// Follows the protocol, but also sends invalid blocks, forged or misplaced signatures, and messages with a wrong sender, epoch or chain.
 /// </summary>
 public sealed class Forger(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
@@ -19,7 +18,7 @@ public sealed class Forger(Notebook notes, Random random) : Misbehaviour(notes, 
             return [new Effect.Send(inquiry.Sender, ForgedRecollection(self, inquiry))];
         }
 
-        // Not on answers: a forger that nourishes itself would be a flood without end.
+        // Reacting to replies would cause an endless flood.
         if (happened is ReplicaEvent.ComplaintReceived or ReplicaEvent.NextViewReceived || Random.Next(2) > 0)
             return [];
         Act();
@@ -44,12 +43,12 @@ public sealed class Forger(Notebook notes, Random random) : Misbehaviour(notes, 
         {
             0 => new NextView(Somebody(self), _certificates.Quorum(self, SomeView(self)), record.HighTc),
             1 => new NextView(self.Id(), record.HighQc, _certificates.Timeout(self, SomeView(self))),
-            // A good certificate in the name of anybody, also of nobody.
+            // A valid certificate from a random, possibly nonexistent sender.
             _ => new NextView(Somebody(self), record.HighQc, null),
         };
     }
 
-    /// <summary>What the asker is said to have signed far ahead, to keep it silent until then: with the forger's own signature, or with one for something else.</summary>
+    /// <summary>Forges the requester's signature for a distant view, to silence it until then.</summary>
     private Recollection ForgedRecollection(ByzantineContext self, Inquiry inquiry)
     {
         var none = new HeldSignatures(inquiry.Sender, null, null, null);
@@ -69,11 +68,11 @@ public sealed class Forger(Notebook notes, Random random) : Misbehaviour(notes, 
     private Vote ForgedVote(ByzantineContext self)
     {
         var statement = new VoteStatement(
-            self.Committee.Epoch, self.Replica.Status.View, self.Replica.Record.HighQc.Block, self.Rules.Phases[Random.Next(self.Rules.Phases.Count)]);
+            self.Committee.Epoch, self.Replica.Status.View, self.Replica.Record.HighQc.Block,
+            self.Rules.Phases[Random.Next(self.Rules.Phases.Count)]);
         switch (Random.Next(5))
         {
             case 0 when Notes.Votes.Count > 0:
-                // Somebody's vote for one view as the vote for another.
                 var replayed = Notes.Votes[Random.Next(Notes.Votes.Count)];
                 return replayed with { Statement = replayed.Statement with { View = replayed.Statement.View.Next } };
             case 1:
@@ -108,7 +107,6 @@ public sealed class Forger(Notebook notes, Random random) : Misbehaviour(notes, 
         }
     }
 
-    // Long ago, or far ahead of every clock.
     private DateTimeOffset? SomeTime(ByzantineContext self) =>
         self.Options.Limits.TimedBlocks ? DateTimeOffset.UnixEpoch.AddYears(Random.Next(2) * 1_000) : null;
 
@@ -122,7 +120,7 @@ public sealed class Forger(Notebook notes, Random random) : Misbehaviour(notes, 
             0 => Propose(_certificates.Quorum(self, view), view.Next, height, self.Id()),
             1 => Propose(record.HighQc, record.HighQc.View.Next, new Height(long.MaxValue / 4), self.Id()),
             2 => Propose(record.HighQc, record.HighQc.View.Next, height, Somebody(self)),
-            // Everybody suspended: nobody would be left to lead.
+            // Excludes every replica from leading.
             _ => Propose(
                 record.HighQc,
                 record.HighQc.View.Next,

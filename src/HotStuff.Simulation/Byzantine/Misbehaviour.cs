@@ -3,18 +3,16 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>
-/// A behaviour that replaces single effects of the honest core, or adds some of its own. Signs with its own keys alone.
-/// </summary>
+/// <summary>Replaces or adds effects of an honest replica, using only that replica's keys.</summary>
 public abstract class Misbehaviour(Notebook notes, Random random) : IBehaviour
 {
     /// <inheritdoc/>
     public long Acts { get; private set; }
 
-    /// <summary>What it heard so far.</summary>
+    /// <summary>Recently observed messages.</summary>
     protected Notebook Notes => notes;
 
-    /// <summary>What it decides by.</summary>
+    /// <summary>The source of randomness.</summary>
     protected Random Random => random;
 
     /// <inheritdoc/>
@@ -27,16 +25,16 @@ public abstract class Misbehaviour(Notebook notes, Random random) : IBehaviour
     /// <inheritdoc/>
     public virtual Block? Answer(BlockId id, Block? block) => block;
 
-    /// <summary>What is done instead of one effect.</summary>
+    /// <summary>Returns the replacements for an effect.</summary>
     protected virtual IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect) => [effect];
 
-    /// <summary>What is done besides, after something happened.</summary>
+    /// <summary>Returns additional effects for an event.</summary>
     protected virtual IEnumerable<Effect> Besides(ByzantineContext self, ReplicaEvent happened) => [];
 
-    /// <summary>Counts an act.</summary>
+    /// <summary>Counts a protocol deviation.</summary>
     protected void Act() => Acts++;
 
-    /// <summary>The message that an effect sends or broadcasts; null when it does neither.</summary>
+    /// <summary>The effect's outgoing message, or null.</summary>
     protected static ConsensusMessage? MessageOf(Effect effect) => effect switch
     {
         Effect.Send send => send.Message,

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>Several behaviours at a time, one after the other on the same effects; others with each view. Uses <see cref="Later"/>.</summary>
+/// <summary>Chains random behaviours, drawn anew for each view. Uses <see cref="Later"/>.</summary>
 public sealed class Mixed(Notebook notes, Random random, ImmutableArray<IBehaviour> behaviours) : IBehaviour
 {
     private const int MostAtATime = 3;

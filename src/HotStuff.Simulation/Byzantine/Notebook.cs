@@ -3,12 +3,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>
-/// What a Byzantine replica remembers of what it heard, to build forks and forgeries of it: the latest <see cref="Kept"/> of each kind.
-/// </summary>
+/// <summary>Recent messages, from which a Byzantine replica builds forks and forgeries.</summary>
 public sealed class Notebook
 {
-    /// <summary>How many of each kind are kept.</summary>
+    /// <summary>Entries kept per kind.</summary>
     public const int Kept = 256;
 
     private readonly Dictionary<BlockId, Block> _blocks = [];
@@ -22,10 +20,10 @@ public sealed class Notebook
     /// <summary>Blocks, by id.</summary>
     public IReadOnlyDictionary<BlockId, Block> Blocks => _blocks;
 
-    /// <summary>Quorum certificates, in the order in which they were first heard of.</summary>
+    /// <summary>Quorum certificates in arrival order.</summary>
     public IReadOnlyList<QuorumCertificate> Certificates => _certificates;
 
-    /// <summary>Timeout certificates, in the order in which they were first heard of.</summary>
+    /// <summary>Timeout certificates in arrival order.</summary>
     public IReadOnlyList<TimeoutCertificate> TimeoutCertificates => _timeouts;
 
     /// <summary>Proposals of others.</summary>
@@ -37,7 +35,7 @@ public sealed class Notebook
     /// <summary>Complaints of others.</summary>
     public IReadOnlyList<Complaint> Complaints => _complaints;
 
-    /// <summary>Takes note of what happened to the replica, and of what it would do.</summary>
+    /// <summary>Records an event and the replica's own proposals.</summary>
     public void Note(ReplicaEvent happened, ImmutableArray<Effect> effects)
     {
         switch (happened)

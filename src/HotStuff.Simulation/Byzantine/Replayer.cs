@@ -2,10 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>
-/// Sends again to everybody what it heard before, mostly in others' names: an old proposal, vote and complaint, and the commands of an old
-/// block. Once for each view that it enters, so that what comes of it is no reason for more.
-/// </summary>
+/// <summary>Replays an old proposal, vote, complaint and commands to all peers. Acts once per view to avoid feedback.</summary>
 public sealed class Replayer(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     /// <inheritdoc/>

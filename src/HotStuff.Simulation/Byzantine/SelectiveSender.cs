@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>Sends to a part of the others only, and to another part after a while.</summary>
+/// <summary>Sends only to a changing subset of peers.</summary>
 public sealed class SelectiveSender(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private HashSet<ReplicaId>? _part;

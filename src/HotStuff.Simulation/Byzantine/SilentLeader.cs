@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>Says nothing as a leader: neither proposes nor shows the certificates that it formed.</summary>
+/// <summary>Withholds its proposals and certificate broadcasts.</summary>
 public sealed class SilentLeader(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     /// <inheritdoc/>

@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>Proposes just before the others lose patience. Uses <see cref="Later"/>.</summary>
+/// <summary>Proposes just before the view timeout. Uses <see cref="Later"/>.</summary>
 public sealed class SlowLeader(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private const double ShareOfTimeout = 0.9;

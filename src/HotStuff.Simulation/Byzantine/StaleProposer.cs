@@ -3,8 +3,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// Hides the latest quorum certificates wherever a timeout certificate does as well: shows an older one in its NextViews, and proposes on an older certified
-/// block. In the one-round protocol it names an older vote, or none, or a block that it signed for a view to which it does not belong.
+/// Announces and extends an outdated QC after a timeout. In the one-round protocol it reports an older vote, no vote, or a block signed for
+/// the wrong view.
 /// </summary>
 public sealed class StaleProposer(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
@@ -48,7 +48,7 @@ public sealed class StaleProposer(Notebook notes, Random random) : Misbehaviour(
                 self.Signer.Sign(SignedBytes.Proposal(self.Committee.Chain, self.Committee.Epoch, own, proposal.Block.Id)));
     }
 
-    /// <summary>Once to everybody in each view: who is behind is answered, and two such replicas would answer each other for ever.</summary>
+    /// <summary>Allows one lie per peer and view. Stale messages get replies, so two liars would loop forever.</summary>
     private bool MayLie(ByzantineContext self, Effect effect)
     {
         var (to, view) = (effect is Effect.Send send ? send.To : self.Id(), self.Replica.Status.View);
@@ -63,7 +63,7 @@ public sealed class StaleProposer(Notebook notes, Random random) : Misbehaviour(
         if (self.Replica.Record.HighTc is not { } entry || entry.View.Next != block.View || Older(self, block.Justify) is not { } justify)
             return null;
         var parent = BlockOf(self, justify)!;
-        // The statuses that choose another block stay as they are.
+        // Keeps the statuses, although they select another block.
         if (block.Justify.Statement.Phase == Phase.Status)
             justify = block.Justify with { Statement = new VoteStatement(parent.Epoch, parent.View, parent.Id, Phase.Status) };
         var stale = Block.Create(
@@ -79,11 +79,11 @@ public sealed class StaleProposer(Notebook notes, Random random) : Misbehaviour(
         return self.Propose(stale, entry);
     }
 
-    /// <summary>A certificate older than <paramref name="newest"/> that a block may be built on; null when none is known.</summary>
     private QuorumCertificate? Older(ByzantineContext self, QuorumCertificate newest)
     {
-        var older = Notes.Certificates.Where(qc => qc.View < newest.View && BlockOf(self, qc) is not null).OrderByDescending(qc => qc.View).ToList();
-        // Mostly the next older one: the older, the surer it is refused.
+        var older = Notes.Certificates.Where(qc => qc.View < newest.View && BlockOf(self, qc) is not null)
+            .OrderByDescending(qc => qc.View).ToList();
+        // Prefers recent QCs, which are refused less often.
         return older.Count == 0 ? null : older[Math.Min(Random.Next(4), Random.Next(older.Count))];
     }
 

@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>Answers who asks for a block with another block, of this fork or another, or with nothing, and sometimes with the truth.</summary>
+/// <summary>Answers most block requests with a wrong block or none.</summary>
 public sealed class SyncLiar(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     /// <inheritdoc/>

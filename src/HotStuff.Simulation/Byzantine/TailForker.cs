@@ -3,8 +3,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// Cuts off the last block before each view that it leads (tail forking: Giridharan et al., "BeeGees: stayin' alive in chained BFT", arXiv 2205.11652): forms no certificate of the
-/// votes that it collects, but the timeout certificate of their view at once, and proposes a rival block to one replica alone, whose last vote this becomes.
+/// Orphans the block before its own view (tail forking: Giridharan et al., "BeeGees: stayin' alive in chained BFT", arXiv 2205.11652). It
+/// forms a TC instead of the QC, then proposes a rival block to one replica to replace its last vote.
 /// </summary>
 public sealed class TailForker(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
@@ -27,7 +27,7 @@ public sealed class TailForker(Notebook notes, Random random) : Misbehaviour(not
         }
     }
 
-    /// <summary>One of the others, who will not lead the next view: its vote must not be where it is collected anyway.</summary>
+    /// <summary>Avoids the next leader, which collects the votes anyway.</summary>
     private ReplicaId Victim(ByzantineContext self, Block block)
     {
         var next = self.Leaders.LeaderAfterTimeout(block.View.Next);

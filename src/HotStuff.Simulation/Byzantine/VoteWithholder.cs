@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>Sends no vote, and leaves its last vote out of its complaints.</summary>
+/// <summary>Withholds its votes, even from its complaints.</summary>
 public sealed class VoteWithholder(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     /// <inheritdoc/>

@@ -2,12 +2,9 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>
-/// Proposes blocks that say a wrong time: a day ahead of its clock, so little ahead that only some accept it, or before their parent.
-/// </summary>
+/// <summary>Proposes wrong block times: a day ahead, near the clock tolerance, or before the parent.</summary>
 public sealed class WrongClock(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
-    /// <summary>Its name among the <see cref="Behaviours"/>.</summary>
     internal const string Name = "wrong-clock";
 
     /// <inheritdoc/>

@@ -3,12 +3,13 @@ using HotStuff.Consensus;
 namespace HotStuff.Simulation;
 
 /// <summary>One command as its client saw it.</summary>
-/// <param name="Client">Who sent it.</param>
-/// <param name="Invoked">When it was sent, on a clock that all operations share.</param>
-/// <param name="Returned">When the answer was there; null when none came: it may have run at any time since, or may yet.</param>
-/// <param name="Command">What was sent.</param>
-/// <param name="Result">What was answered; empty when nothing was.</param>
-public sealed record HistoryOperation(ClientId Client, long Invoked, long? Returned, ReadOnlyMemory<byte> Command, ReadOnlyMemory<byte> Result)
+/// <param name="Client">The sender.</param>
+/// <param name="Invoked">Send time, on a shared clock.</param>
+/// <param name="Returned">Response time. If null, the command may take effect at any time after sending.</param>
+/// <param name="Command">The encoded command.</param>
+/// <param name="Result">The response; empty if none arrived.</param>
+public sealed record HistoryOperation(
+    ClientId Client, long Invoked, long? Returned, ReadOnlyMemory<byte> Command, ReadOnlyMemory<byte> Result)
 {
     /// <inheritdoc/>
     public override string ToString() =>
@@ -16,7 +17,7 @@ public sealed record HistoryOperation(ClientId Client, long Invoked, long? Retur
         + $"{Convert.ToHexStringLower(Command.Span)} -> {Convert.ToHexStringLower(Result.Span)}";
 }
 
-/// <summary>What clients sent and were answered, in real time. Safe to use from several threads.</summary>
+/// <summary>A thread-safe history of client invocations and responses.</summary>
 public sealed class CommandHistory
 {
     private readonly Lock _lock = new();
@@ -24,7 +25,7 @@ public sealed class CommandHistory
     private readonly List<HistoryOperation> _done = [];
     private long _next;
 
-    /// <summary>All operations; those without an answer last.</summary>
+    /// <summary>All operations, unanswered ones last.</summary>
     public IReadOnlyList<HistoryOperation> Operations
     {
         get
@@ -34,8 +35,7 @@ public sealed class CommandHistory
         }
     }
 
-    /// <summary>A command is sent.</summary>
-    /// <returns>A number to report the answer with.</returns>
+    /// <summary>Records an invocation and returns its operation number.</summary>
     public long Invoke(ClientId client, long now, ReadOnlyMemory<byte> command)
     {
         lock (_lock)
@@ -45,7 +45,7 @@ public sealed class CommandHistory
         }
     }
 
-    /// <summary>The answer came. A command that failed without its client knowing whether it ran has none.</summary>
+    /// <summary>Records a response. Commands with an unknown outcome must stay unanswered.</summary>
     public void Return(long operation, long now, ReadOnlyMemory<byte> result)
     {
         lock (_lock)

@@ -6,28 +6,25 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation;
 
-/// <summary>The value of one key; null when it has none. Bytes as Latin-1 characters, to compare by value.</summary>
+/// <summary>A key's value, or null. Bytes are held as Latin-1 text for value equality.</summary>
 public readonly record struct KeyState(string? Value)
 {
     /// <inheritdoc/>
     public override string ToString() => Value ?? "nothing";
 }
 
-/// <summary>
-/// One key of the key-value store, written down a second time, apart from <see cref="KeyValueStore"/>: what histories of clients are judged by. Scans concern many keys and
-/// have no part in such histories.
-/// </summary>
+/// <summary>An independent specification of one key of <see cref="KeyValueStore"/>. Scans span keys and are unsupported.</summary>
 public sealed class KeyModel : ISequentialModel<KeyState>
 {
     /// <inheritdoc/>
     public KeyState Initial => default;
 
-    /// <summary>The key that a command is about, as hexadecimal digits; empty for a no-op.</summary>
-    /// <exception cref="ArgumentException">It is no command about one key.</exception>
+    /// <summary>The command's key in hexadecimal; empty for a no-op.</summary>
+    /// <exception cref="ArgumentException">Not a single-key command.</exception>
     public static string KeyOf(HistoryOperation operation) => Convert.ToHexStringLower(Read(operation.Command.Span).Key);
 
-    /// <summary>The operation in words: what was sent and answered when, in milliseconds for times in microseconds.</summary>
-    /// <exception cref="ArgumentException">It is no command about one key.</exception>
+    /// <summary>Formats an operation, converting its times from microseconds to milliseconds.</summary>
+    /// <exception cref="ArgumentException">Not a single-key command.</exception>
     public static string Describe(HistoryOperation operation)
     {
         ArgumentNullException.ThrowIfNull(operation);
@@ -39,7 +36,9 @@ public sealed class KeyModel : ISequentialModel<KeyState>
             KeyValueOperation.Increment => string.Create(CultureInfo.InvariantCulture, $"increment by {read.Delta}"),
             _ => read.Operation.ToString().ToLowerInvariant(),
         };
-        var answer = KeyValueResult.TryRead(operation.Result) is { } result ? $"{result.Status} {Text(result.Value.Span)}".Trim() : Convert.ToHexStringLower(operation.Result.Span);
+        var answer = KeyValueResult.TryRead(operation.Result) is { } result
+            ? $"{result.Status} {Text(result.Value.Span)}".Trim()
+            : Convert.ToHexStringLower(operation.Result.Span);
         var when = operation.Returned is { } returned
             ? string.Create(CultureInfo.InvariantCulture, $"{operation.Invoked / 1000.0,12:0.000} .. {returned / 1000.0,12:0.000} ms")
             : string.Create(CultureInfo.InvariantCulture, $"{operation.Invoked / 1000.0,12:0.000} .. {"never",12}   ");
@@ -122,10 +121,9 @@ public sealed class KeyModel : ISequentialModel<KeyState>
 
         public ReadOnlySpan<byte> Key { get; } = key;
 
-        /// <summary>What a swap expects; null: no value.</summary>
+        /// <summary>Null if a swap expects no value.</summary>
         public string? Expected { get; } = expected;
 
-        /// <summary>What is put.</summary>
         public string? Value { get; } = value;
 
         public long Delta { get; } = delta;

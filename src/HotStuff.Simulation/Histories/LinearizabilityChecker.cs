@@ -1,35 +1,30 @@
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// Judges whether a history is linearizable: whether its operations can be put into one order that respects real time, one that ended before another began comes
-/// first, and in which a sequential service would have given the answers that clients got (Herlihy and Wing, 1990).
+/// Checks linearizability: some sequential order must respect real time and explain all responses (Herlihy and Wing, 1990).
 /// </summary>
 /// <remarks>
-/// Just-in-time linearization with a cache of configurations (Lowe, "Testing for linearizability", 2017): <see cref="PossibleStates{TState}"/>. Time and memory grow with the
-/// length of a history only linearly, and with the operations under way at the same time exponentially in the worst case; histories of different keys are judged apart, which
-/// is as strict, since linearizability is local.
+/// Uses just-in-time linearization with cached configurations (Lowe, "Testing for linearizability", 2017). Time and memory are linear in
+/// history length, and at worst exponential in concurrency. Linearizability is local, so keys are checked separately.
 /// </remarks>
 public static class LinearizabilityChecker
 {
-    /// <summary>The most operations of one part that may be under way at the same time, those that never ended among them.</summary>
+    /// <summary>Maximum concurrent operations per partition, including unanswered ones.</summary>
     public const int MaxUnderWay = 64;
 
     private const int ShownBefore = 12;
     private const int ShownStates = 8;
 
-    /// <summary>Where the history has no such order; null when there is one for each part.</summary>
-    /// <param name="history">Any operations.</param>
-    /// <param name="model">The service.</param>
-    /// <param name="partition">Which operations may affect each other: the same key, the same part.</param>
-    /// <exception cref="ArgumentException">More than <see cref="MaxUnderWay"/> operations of a part are under way at the same time.</exception>
+    /// <summary>Returns the first violation, or null. Operations in different partitions must be independent.</summary>
+    /// <exception cref="ArgumentException">A partition exceeds <see cref="MaxUnderWay"/>.</exception>
     public static LinearizabilityViolation? FindViolation<TState, TKey>(
         IEnumerable<HistoryOperation> history, ISequentialModel<TState> model, Func<HistoryOperation, TKey> partition)
         where TState : IEquatable<TState>
         where TKey : notnull =>
         history.GroupBy(partition).Select(part => FindViolation([.. part], model)).FirstOrDefault(violation => violation is not null);
 
-    /// <summary>Whether there is such an order.</summary>
-    /// <exception cref="ArgumentException">More than <see cref="MaxUnderWay"/> operations are under way at the same time.</exception>
+    /// <summary>Checks an unpartitioned history.</summary>
+    /// <exception cref="ArgumentException">The history exceeds <see cref="MaxUnderWay"/>.</exception>
     public static bool IsLinearizable<TState>(IReadOnlyList<HistoryOperation> history, ISequentialModel<TState> model)
         where TState : IEquatable<TState> => FindViolation(history, model) is null;
 
@@ -52,7 +47,8 @@ public static class LinearizabilityChecker
                 {
                     var before = ended.Skip(ended.Count - ShownBefore).ToList();
                     return new LinearizabilityViolation(
-                        history[operation], possible.UnderWay, before, [.. states.Distinct().Take(ShownStates).Select(state => $"{state}")]);
+                        history[operation], possible.UnderWay, before,
+                        [.. states.Distinct().Take(ShownStates).Select(state => $"{state}")]);
                 }
 
                 ended.Add(history[operation]);
@@ -62,7 +58,7 @@ public static class LinearizabilityChecker
         return null;
     }
 
-    /// <summary>Begins and ends in the order of their times. At the same time begins come first: that allows more orders, not fewer.</summary>
+    /// <summary>Sorts by time. Invocations precede simultaneous responses, which allows more linearizations.</summary>
     private static IEnumerable<(int Operation, bool Ends)> EventsOf(IReadOnlyList<HistoryOperation> history)
     {
         var events = new List<(long Time, bool Ends, int Operation)>(2 * history.Count);

@@ -3,9 +3,8 @@ using System.Numerics;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// The states that a service can be in at one moment of a history, each with the operations under way that have taken effect in it. When an operation ends it must have taken
-/// effect: the states are tried in which it had not, with whatever others under way take effect before it, and those stay in which its answer is right. So nothing is ever tried
-/// earlier than an answer needs it, and nothing before the last end is looked at again.
+/// The configurations possible at one point of a history. When an operation ends, pending operations are tried in every order until it has
+/// taken effect. Only configurations that explain its response survive. The search is thus lazy and never backtracks past a response.
 /// </summary>
 internal sealed class PossibleStates<TState>(ISequentialModel<TState> model)
     where TState : IEquatable<TState>
@@ -17,26 +16,24 @@ internal sealed class PossibleStates<TState>(ISequentialModel<TState> model)
     private HashSet<Configuration> _next = [];
     private ulong _used;
 
-    /// <summary>The states now, as often as there are ways to them.</summary>
+    /// <summary>May contain duplicates.</summary>
     public IEnumerable<TState> States => [.. _now.Select(configuration => configuration.State)];
 
-    /// <summary>The operations that have begun and not ended.</summary>
     public IReadOnlyList<HistoryOperation> UnderWay => [.. _underWay.OfType<HistoryOperation>()];
 
-    /// <summary>An operation begins.</summary>
-    /// <returns>A number to end it with.</returns>
+    /// <summary>Returns the operation's slot.</summary>
     public int Begin(HistoryOperation operation)
     {
         var slot = BitOperations.TrailingZeroCount(~_used);
         if (slot >= _underWay.Length)
-            throw new ArgumentException($"more than {_underWay.Length} operations are under way at the same time, from {operation} on", nameof(operation));
+            throw new ArgumentException(
+                $"more than {_underWay.Length} operations are under way at the same time, from {operation} on", nameof(operation));
         _underWay[slot] = operation;
         _used |= 1UL << slot;
         return slot;
     }
 
-    /// <summary>An operation ends with the answer that it has.</summary>
-    /// <returns>Whether that answer is possible.</returns>
+    /// <summary>Returns whether the operation's response is possible.</summary>
     public bool End(int slot)
     {
         var bit = 1UL << slot;
@@ -65,7 +62,7 @@ internal sealed class PossibleStates<TState>(ISequentialModel<TState> model)
             var slot = BitOperations.TrailingZeroCount(rest);
             var operation = _underWay[slot]!;
             var (after, result) = model.Apply(before.State, operation.Command.Span);
-            // Nobody knows what an operation without an answer was answered; one that changes nothing may as well never have run.
+            // An unanswered operation may have any result. If it changes nothing, it need not run.
             var possible = operation.Returned is null ? !after.Equals(before.State) : result.AsSpan().SequenceEqual(operation.Result.Span);
             var configuration = new Configuration(before.Taken | (1UL << slot), after);
             if (possible && _seen.Add(configuration))
@@ -73,6 +70,6 @@ internal sealed class PossibleStates<TState>(ISequentialModel<TState> model)
         }
     }
 
-    /// <summary>Which operations under way have taken effect, a bit for each, and the state after them.</summary>
+    /// <summary>A bit set of linearized pending operations, and the resulting state.</summary>
     private readonly record struct Configuration(ulong Taken, TState State);
 }

@@ -3,17 +3,13 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation.Model;
 
-/// <summary>
-/// Replays what the honest replicas of a simulated cluster do through the model of docs/proofs.md. A step that it does not have breaks the
-/// invariant ModelStep.
-/// </summary>
+/// <summary>Replays honest replicas' steps through the model of docs/proofs.md. A rejected step violates ModelStep.</summary>
 internal sealed class ModelChecker
 {
     private readonly SimulatedCluster _cluster;
     private readonly Dictionary<Epoch, ModelEpoch?> _epochs = [];
 
-    /// <param name="cluster">The cluster, which has not started.</param>
-    /// <param name="watches">Whether to replay anything. Rules of a test's own are none of the model's.</param>
+    /// <summary>Attaches before the cluster starts. Test-defined rules have no model and are skipped.</summary>
     public ModelChecker(SimulatedCluster cluster, bool watches)
     {
         _cluster = cluster;
@@ -23,13 +19,11 @@ internal sealed class ModelChecker
         cluster.Doing += Do;
     }
 
-    /// <summary>How many steps were replayed.</summary>
     public long Steps { get; private set; }
 
-    /// <summary>Whether more has gone wrong than the model allows.</summary>
+    /// <summary>Whether faults have exceeded the model's assumptions.</summary>
     public bool IsOver { get; private set; }
 
-    /// <summary>From now on more is wrong than the model allows.</summary>
     public void End() => IsOver = true;
 
     private void Observe(SimulatedReplica replica, ReplicaEvent happened, ImmutableArray<Effect> effects)
@@ -66,7 +60,7 @@ internal sealed class ModelChecker
         if (_epochs.TryGetValue(epoch, out var model))
             return model;
         var (committee, rules) = (_cluster.Epochs.At(epoch).Committee, _cluster.Epochs.At(epoch).Rules);
-        // Of twins each says what the other does not know of.
+        // Twins sign independently, so they count as faulty.
         var faulty = _cluster.Replicas.GroupBy(replica => replica.Id)
             .Where(same => committee.Contains(same.Key) && (same.Count() > 1 || same.Any(replica => replica.Behaviour is not null)))
             .Select(same => same.Key)

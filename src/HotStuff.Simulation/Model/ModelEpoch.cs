@@ -3,8 +3,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Simulation.Model;
 
 /// <summary>
-/// The steps of all replicas in one epoch, replayed through the compiled model. Blocks, replicas and views have numbers there: the opening
-/// block is 0, and Byzantine replicas come last.
+/// Replays one epoch through the compiled model, which numbers blocks, replicas and views. The opening block is 0. Byzantine replicas come
+/// last.
 /// </summary>
 internal sealed class ModelEpoch
 {
@@ -43,11 +43,9 @@ internal sealed class ModelEpoch
         _replay = Begin(FirstCapacity);
     }
 
-    /// <summary>Whether the proofs are about this variant.</summary>
     public static bool Has(string protocol) => Variants.Contains(protocol);
 
-    /// <summary>Replays a step.</summary>
-    /// <returns>Null when it is one of the model, otherwise what speaks against it; then it can be tried again later.</returns>
+    /// <summary>Replays a step and returns the reason for rejection, or null. Rejected steps may be retried.</summary>
     public string? Take(ReplicaId replica, SafetyStep step)
     {
         if (_honest.IndexOf(replica) is var number && number < 0)
@@ -99,7 +97,7 @@ internal sealed class ModelEpoch
         return true;
     }
 
-    /// <summary>The model has room for so many blocks and views; beyond that it begins anew with twice the room.</summary>
+    /// <summary>Rebuilds a full model with twice the capacity.</summary>
     private void MakeRoom()
     {
         if (_replay.blocks < _replay.capacity && _replay.complaints < _replay.capacity)
@@ -120,9 +118,7 @@ internal sealed class ModelEpoch
         return number != None && _replay.views[number] == certified.View.Number ? number : None;
     }
 
-    /// <summary>
-    /// The number of a block, which gets one when it is needed first; none when it is unknown, or no honest replica may vote for it.
-    /// </summary>
+    /// <summary>Numbers a block on first use; None if it is unknown or no honest replica may vote for it.</summary>
     private uint NumberOf(BlockId id)
     {
         var missing = new Stack<BlockOutline>();
@@ -168,7 +164,7 @@ internal sealed class ModelEpoch
 
     private bool HasSigned(uint r, uint row, uint column) => row != None && _replay.tally.has[row, column, r];
 
-    /// <summary>A proposal leaves: it is in the record, or its view was reserved there.</summary>
+    /// <summary>A sent proposal must be recorded, or its view reserved.</summary>
     private bool Propose(uint r, uint block)
     {
         if (_proposed.Contains((r, block)))
@@ -179,13 +175,12 @@ internal sealed class ModelEpoch
 
     private string? Start(uint r, RecordOutline record)
     {
-        // It may have been used before the crash.
+        // The reservation may have been used before the crash.
         _reserved.Remove(r);
-        // The last record may have been written without a trace of it.
+        // The last write may be missing from the trace.
         if (Difference(r, record) is null || Write(r, record) is null)
             return null;
-        // Otherwise it is an older one than the last that was written. A later one, whose writing a kill interrupted, may need others'
-        // votes first.
+        // Otherwise the record was rolled back. A newer record, interrupted by a kill, may need other replicas' votes replayed first.
         var (voted, @lock) = (record.LastVote, NumberOf(record.Lock));
         return !IsLater(r, record) && @lock != None && Do(replay => replay.Lose(
             r,
@@ -207,7 +202,7 @@ internal sealed class ModelEpoch
             || record.HighestComplaint.Number > Register(r, Replays.Complained) || CurrentOf(record) > Register(r, Replays.Current);
     }
 
-    /// <summary>What changed in the record, in the order in which it can have happened.</summary>
+    /// <summary>Replays the record's changes in a feasible order.</summary>
     private string? Write(uint r, RecordOutline record)
     {
         if (record.HighTc > View.Genesis && record.HighTc.Number >= Register(r, Replays.Current)
@@ -303,7 +298,7 @@ internal sealed class ModelEpoch
     private long CurrentOf(RecordOutline record) =>
         Math.Max(_rules.ViewOpenedBy(new QuorumCertificate(record.HighQc, default)).Number, record.HighTc.Number + 1);
 
-    /// <summary>What the record says otherwise than the model; null when they agree.</summary>
+    /// <summary>Describes how the record differs from the model; null if they agree.</summary>
     private string? Difference(uint r, RecordOutline record)
     {
         return Register(r, Replays.VotedView) != (record.LastVote?.View.Number ?? 0)

@@ -3,7 +3,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Simulation.Model;
 
-/// <summary>The steps that one replica recorded, read one after the other.</summary>
+/// <summary>Reads one replica's recorded steps.</summary>
 internal sealed class RecordedSteps : IDisposable
 {
     private readonly StreamReader _reader;
@@ -22,17 +22,14 @@ internal sealed class RecordedSteps : IDisposable
 
     public string Path { get; }
 
-    /// <summary>Whose they are.</summary>
     public ReplicaId Replica { get; }
 
-    /// <summary>The present one; null after the last.</summary>
+    /// <summary>The current step; null at the end.</summary>
     public SafetyStep? Step { get; private set; }
 
-    /// <summary>Where it stands.</summary>
     public string Place => $"{Path}:{_line}";
 
-    /// <summary>Goes on to the next one.</summary>
-    /// <exception cref="InvalidDataException">A line is no step, and not the last one before a death either.</exception>
+    /// <exception cref="InvalidDataException">A line is malformed, other than the last before a crash.</exception>
     public void Next()
     {
         Step = null;

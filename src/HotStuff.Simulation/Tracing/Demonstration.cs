@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>The <see cref="Scenarios"/> at length, to be watched: four replicas, messages of about ten milliseconds, views that last 200 ms at most.</summary>
+/// <summary>Longer <see cref="Scenarios"/> for viewing: four replicas, about 10 ms latency, 200 ms base timeout.</summary>
 public static class Demonstration
 {
     private const int Commands = 12;
@@ -24,17 +24,14 @@ public static class Demonstration
     };
 
     /// <summary>
-    /// Runs one of <see cref="Scenarios.Names"/>: <c>normal</c> is a row of commands without trouble; in <c>view-change</c> the first leader crashes before it proposes, the others go on
-    /// without it, and it comes back.
+    /// Runs one of <see cref="Scenarios.Names"/>. In <c>view-change</c> the first leader crashes before proposing and later returns.
+    /// <paramref name="watch"/> receives the cluster before it starts.
     /// </summary>
-    /// <param name="name">One of <see cref="Scenarios.Names"/>.</param>
-    /// <param name="protocol">One of <see cref="ProtocolRules.Names"/>.</param>
-    /// <param name="watch">Is shown the cluster before it starts.</param>
     public static IReadOnlyList<TraceEvent> Run(string name, string protocol, Action<SimulatedCluster> watch)
     {
         var cluster = new SimulatedCluster(Scenarios.Replicas, Options, protocol: protocol)
         {
-            // No two ways are equally long, so that arrows do not lie on each other.
+            // Varied latencies keep arrows from overlapping.
             Latency = envelope => TimeSpan.FromMilliseconds(9 + (((3 * envelope.FromNode) + (5 * envelope.ToNode)) % 4)),
         };
         var tracer = new Tracer(cluster);
@@ -55,7 +52,7 @@ public static class Demonstration
         leader.Crash();
         tracer.Crashed(leader.Node, 0);
         cluster.Run(TimeSpan.FromMilliseconds(20));
-        // The client asks all gateways, as one does that got no answer from the leader.
+        // The unanswered client retries at all gateways.
         foreach (var replica in cluster.Replicas)
             replica.Advance(new ReplicaEvent.CommandsArrived([Command(1)], PassedOn: true));
         SubmitAll(cluster, [0, 2, 3], 2, 4);
@@ -66,7 +63,6 @@ public static class Demonstration
         SubmitAll(cluster, [0, 1, 2, 3], 5, Commands);
     }
 
-    /// <summary>Hands commands to the gateways in turn, one after the other, and waits until all replicas that run have executed all up to the last.</summary>
     private static void SubmitAll(SimulatedCluster cluster, int[] gateways, int first, int last)
     {
         for (var sequence = first; sequence <= last; sequence++)

@@ -3,8 +3,7 @@ namespace HotStuff.Simulation;
 /// <summary>A trace as a Mermaid sequence diagram.</summary>
 public static class MermaidDiagram
 {
-    /// <summary>The diagram, line by line, without the fence around it.</summary>
-    /// <remarks>Writes are left out: every signature follows one.</remarks>
+    /// <summary>Renders the diagram without a code fence. Writes are omitted, since one precedes every signature.</summary>
     public static IEnumerable<string> Lines(IEnumerable<TraceEvent> trace, int replicas)
     {
         var events = trace.ToList();

@@ -2,16 +2,19 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>What messages are called in traces and diagrams: the names of the papers.</summary>
+/// <summary>Message labels for traces, named as in the papers.</summary>
 public sealed class MessageLabels(IProtocolRules rules)
 {
-    /// <summary>A message of the network in a few words.</summary>
+    /// <summary>Labels a message.</summary>
     public string Of(object message) => message switch
     {
         Proposal proposal => Proposed(proposal),
         Vote vote => $"{VoteName(vote.Statement.Phase)} {vote.Statement.View} {Of(vote.Statement.Block)}",
-        Complaint complaint => $"COMPLAINT {complaint.Statement.View}{(complaint.LastVote is { } vote ? $" + {VoteName(vote.Statement.Phase)} {vote.Statement.View}" : "")}",
-        NextView { TimeoutCertificate: { } certificate } next => $"NEXT-VIEW {certificate.View.Next}: TC {certificate.View}, {Of(next.HighQc)}",
+        Complaint complaint =>
+            $"COMPLAINT {complaint.Statement.View}"
+            + $"{(complaint.LastVote is { } vote ? $" + {VoteName(vote.Statement.Phase)} {vote.Statement.View}" : "")}",
+        NextView { TimeoutCertificate: { } certificate } next =>
+            $"NEXT-VIEW {certificate.View.Next}: TC {certificate.View}, {Of(next.HighQc)}",
         NextView next => $"{CertificateMessage(next.HighQc.Statement.Phase)} {Of(next.HighQc)}",
         Effect.PassOn passOn => $"COMMANDS {string.Join(' ', passOn.Segments.Select(Of))}",
         Inquiry => "INQUIRY",
@@ -25,14 +28,15 @@ public sealed class MessageLabels(IProtocolRules rules)
         _ => message.GetType().Name,
     };
 
-    /// <summary>A client's number, when it is a small one as in a world, and which of its commands.</summary>
     internal static string Of(CommandSegment segment) => EpochChange.IsChange(segment)
         ? $"change to {EpochChange.NextOf(segment)}"
-        : $"{(segment.Client.Value <= int.MaxValue ? $"c{segment.Client.Value}" : segment.Client)}:{segment.FirstSequence}{(segment.Count > 1 ? $"-{segment.FirstSequence + segment.Count - 1}" : "")}";
+        : $"{(segment.Client.Value <= int.MaxValue ? $"c{segment.Client.Value}" : segment.Client)}:{segment.FirstSequence}"
+            + $"{(segment.Count > 1 ? $"-{segment.FirstSequence + segment.Count - 1}" : "")}";
 
     internal static string Of(BlockId block) => block.ToString()[..6];
 
-    internal static string Of(Block block) => $"{Of(block.Id)} of {block.View}{(block.IsEmpty ? "" : $" with {string.Join(' ', block.Segments.Select(Of))}")}";
+    internal static string Of(Block block) =>
+        $"{Of(block.Id)} of {block.View}{(block.IsEmpty ? "" : $" with {string.Join(' ', block.Segments.Select(Of))}")}";
 
     internal static string Of(SafetyRecord record) =>
         $"{(record.LastVote is { } vote ? $"vote {vote.Statement.Step}" : "no vote")}, lock {record.Lock.Step}, QC {record.HighQc.Step}"

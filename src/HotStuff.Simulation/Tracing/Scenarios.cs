@@ -2,21 +2,19 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>Small fixed runs that show the messages of a variant: four replicas, messages of one millisecond, one command.</summary>
+/// <summary>Fixed runs that show a variant's messages: four replicas, 1 ms latency, one command.</summary>
 public static class Scenarios
 {
     private const int Size = 4;
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
 
-    /// <summary>The names of the scenarios: <c>normal</c> is a command from its gateway to its execution, <c>view-change</c> a leader that does not answer.</summary>
+    /// <summary>Scenario names: <c>normal</c> has no faults, <c>view-change</c> a crashed leader.</summary>
     public static IReadOnlyList<string> Names { get; } = ["normal", "view-change"];
 
-    /// <summary>How many replicas there are.</summary>
+    /// <summary>The cluster size.</summary>
     public static int Replicas => Size;
 
-    /// <summary>Runs one and answers what happened.</summary>
-    /// <param name="name">One of <see cref="Names"/>.</param>
-    /// <param name="protocol">One of <see cref="ProtocolRules.Names"/>.</param>
+    /// <summary>Traces one of <see cref="Names"/> with one of <see cref="ProtocolRules.Names"/>.</summary>
     public static IReadOnlyList<TraceEvent> Run(string name, string protocol) => name switch
     {
         "normal" => Normal(protocol),
@@ -39,7 +37,7 @@ public static class Scenarios
         tracer.Clear();
         cluster.Replicas[1].Crash();
         tracer.Crashed(1, 0);
-        // The client has asked all gateways: everybody's timer runs, and nobody passes the command on.
+        // The client has tried all gateways, so all timers run and nothing is forwarded.
         foreach (var replica in cluster.Replicas)
             replica.Advance(new ReplicaEvent.CommandsArrived([Command()], PassedOn: true));
         var certified = false;
@@ -58,5 +56,6 @@ public static class Scenarios
         return (cluster, tracer);
     }
 
-    private static CommandSegment Command() => CommandSegment.Create(new ClientId(1), 1, [StateMachine.KeyValueCommand.Increment("count"u8, 1)]);
+    private static CommandSegment Command() =>
+        CommandSegment.Create(new ClientId(1), 1, [StateMachine.KeyValueCommand.Increment("count"u8, 1)]);
 }

@@ -3,14 +3,12 @@ using System.Text;
 
 namespace HotStuff.Simulation;
 
-/// <summary>A trace as a sequence diagram in text: one line for each event, with its time, a lane for each replica, an arrow for each message, and what it says.</summary>
+/// <summary>A trace as a plain-text sequence diagram.</summary>
 public static class SequenceText
 {
     private const int LaneWidth = 6;
 
-    /// <summary>The diagram, line by line.</summary>
-    /// <param name="trace">What happened.</param>
-    /// <param name="replicas">How many replicas there are at the start. Those that join later have lanes, too.</param>
+    /// <summary>Renders one line per event, with lanes for the initial <paramref name="replicas"/> and later members.</summary>
     public static IEnumerable<string> Lines(IEnumerable<TraceEvent> trace, int replicas)
     {
         var events = trace.ToList();
@@ -20,13 +18,14 @@ public static class SequenceText
         {
             if (one.Kind == TraceKind.Start)
                 down[one.From] = false;
-            yield return string.Create(CultureInfo.InvariantCulture, $"{one.At.TotalMilliseconds,10:0.000}  {Lanes(one, down)} {Sign(one.Kind)}{one.Text}").TrimEnd();
+            yield return string.Create(
+                CultureInfo.InvariantCulture,
+                $"{one.At.TotalMilliseconds,10:0.000}  {Lanes(one, down)} {Sign(one.Kind)}{one.Text}").TrimEnd();
             if (one.Kind == TraceKind.Crash)
                 down[one.From] = true;
         }
     }
 
-    /// <summary>How many replicas a trace is about, with those that joined.</summary>
     internal static int Lanes(IReadOnlyList<TraceEvent> trace, int replicas) =>
         trace.Aggregate(replicas, (lanes, one) => Math.Max(lanes, Math.Max(one.From, one.To) + 1));
 

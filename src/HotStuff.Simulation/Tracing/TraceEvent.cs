@@ -1,6 +1,6 @@
 namespace HotStuff.Simulation;
 
-/// <summary>What a line of a trace tells.</summary>
+/// <summary>Kinds of trace events.</summary>
 public enum TraceKind
 {
     /// <summary>A message arrives.</summary>
@@ -18,7 +18,7 @@ public enum TraceKind
     /// <summary>A replica commits blocks.</summary>
     Commit,
 
-    /// <summary>A timer of a replica runs out.</summary>
+    /// <summary>A timer expires.</summary>
     Timer,
 
     /// <summary>A replica stops.</summary>
@@ -27,17 +27,17 @@ public enum TraceKind
     /// <summary>A replica starts.</summary>
     Start,
 
-    /// <summary>A client does or learns something.</summary>
+    /// <summary>A client submits or completes a command.</summary>
     Client,
 
-    /// <summary>Something about all: a fault begins, GST, a violation.</summary>
+    /// <summary>A global event: fault, GST or violation.</summary>
     Note,
 }
 
 /// <summary>One event of a run.</summary>
-/// <param name="At">When, since the start.</param>
-/// <param name="Kind">What it is.</param>
-/// <param name="From">The replica that it happens to, or that sent the message; -1 for none.</param>
-/// <param name="To">The replica that gets the message; -1 for none.</param>
-/// <param name="Text">What it says.</param>
+/// <param name="At">Time since the start.</param>
+/// <param name="Kind">The event kind.</param>
+/// <param name="From">The affected or sending replica, or -1.</param>
+/// <param name="To">The receiver, or -1.</param>
+/// <param name="Text">The label.</param>
 public sealed record TraceEvent(TimeSpan At, TraceKind Kind, int From, int To, string Text);

@@ -3,14 +3,14 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>Writes down what happens in a simulated cluster.</summary>
+/// <summary>Records a simulated cluster's events.</summary>
 public sealed class Tracer
 {
     private readonly SimulatedCluster _cluster;
     private readonly MessageLabels _labels;
     private readonly List<TraceEvent> _events = [];
 
-    /// <summary>Traces <paramref name="cluster"/> from now on; its network is set up already, and it has not started.</summary>
+    /// <summary>Attaches to a cluster after network setup and before its start.</summary>
     public Tracer(SimulatedCluster cluster)
     {
         _cluster = cluster;
@@ -28,10 +28,10 @@ public sealed class Tracer
         cluster.Doing += Do;
     }
 
-    /// <summary>What happened so far.</summary>
+    /// <summary>The recorded events.</summary>
     public IReadOnlyList<TraceEvent> Events => _events;
 
-    /// <summary>Forgets what happened so far.</summary>
+    /// <summary>Discards the recorded events.</summary>
     public void Clear() => _events.Clear();
 
     internal void Note(string text) => Add(TraceKind.Note, -1, -1, text);
@@ -45,8 +45,9 @@ public sealed class Tracer
 
     private void Observe(SimulatedReplica replica, ReplicaEvent happened, ImmutableArray<Effect> effects)
     {
-        // A timer that only starts itself again has nothing to tell.
-        if (happened is ReplicaEvent.TimerFired { Timer: var timer } && effects.Any(effect => effect is not (Effect.StartTimer or Effect.StopTimer)))
+        // Omits timers that only restart themselves.
+        if (happened is ReplicaEvent.TimerFired { Timer: var timer }
+            && effects.Any(effect => effect is not (Effect.StartTimer or Effect.StopTimer)))
             Add(TraceKind.Timer, replica.Node, -1, $"{timer.Kind.ToString().ToLowerInvariant()} timer of {timer.View} runs out");
     }
 

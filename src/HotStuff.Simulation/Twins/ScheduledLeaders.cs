@@ -3,9 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>The leaders of the first views from a table, then everybody in turn.</summary>
-/// <param name="committee">The validators.</param>
-/// <param name="table">The leaders from view 1 on.</param>
+/// <summary>Takes leaders from a table starting at view 1, then round-robin.</summary>
 public sealed class ScheduledLeaders(Committee committee, ImmutableArray<ReplicaId> table) : ILeaderElection
 {
     /// <inheritdoc/>

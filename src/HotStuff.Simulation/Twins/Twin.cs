@@ -4,10 +4,9 @@ using HotStuff.Consensus;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// One of twins: follows the protocol, except that in some views it proposes, and votes for, a block on the genesis block instead, if a timeout certificate
-/// allows it. Honest leaders always propose on a certificate that no lock is above; without a leader that does not, nobody's lock would ever be needed.
+/// A twin that proposes and votes for a child of genesis in stale views opened by a TC. This exercises the locks, since honest leaders
+/// never propose below one.
 /// </summary>
-/// <param name="stale">The views in which it does so.</param>
 internal sealed class Twin(Func<View, bool> stale) : IBehaviour
 {
     public long Acts { get; private set; }
@@ -34,7 +33,7 @@ internal sealed class Twin(Func<View, bool> stale) : IBehaviour
                 Height.Genesis.Next,
                 proposal.Block.Time,
                 self.Id(),
-                // In the one-round protocol with statuses that choose another block.
+                // The one-round protocol keeps the statuses, although they select another block.
                 justify.Statement.Phase == Phase.Status
                     ? justify with { Statement = genesis.Statement with { Phase = Phase.Status } }
                     : genesis,

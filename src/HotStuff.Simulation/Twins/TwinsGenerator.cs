@@ -3,25 +3,22 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>
-/// Makes scenarios of the Twins method.
-/// </summary>
+/// <summary>Generates Twins scenarios.</summary>
 /// <remarks>
 /// <para>
-/// The exhaustive set is for four replicas, of which replica 0 has a twin: five nodes. In a round there are 5 choices of a leader (three
-/// honest replicas; the twins, proposing on the newest certificate or, where they may, on the genesis block) and 41 partitions into at most three sides. In 13 of
-/// those there are at most two sides and a quorum, three different replicas, is on one of them: all together, one node apart (5), two apart (7). A round without a
-/// quorum on any side ends with no certificate, so it lasts until the network heals and no other round comes after it.
+/// The exhaustive set has five nodes: four replicas and a twin of replica 0. A round has 5 leader choices (three honest replicas, normal
+/// twins, stale twins) and 41 partitions into at most three sides. Of these, 13 have at most two sides and a quorum of three distinct
+/// replicas: all together (1), one node apart (5), two apart (7). A round without a quorum lasts until the network heals, so it must come
+/// last.
 /// </para>
 /// <list type="bullet">
 /// <item><see cref="Wide"/>: every sequence of three rounds, with the 13 partitions in the first two and all 41 in the last.</item>
-/// <item><see cref="AfterCalm"/>: one round or two that all see, led by replica 1, then every sequence of three rounds with the 13 partitions and
-/// 4 leaders: the twins then propose on the genesis block when they may. That is as deep as a commit goes: in chained HotStuff two certified blocks in the calm; a third one whose
-/// certificate is formed where the next round hides it; and a leader who tries another branch.</item>
+/// <item><see cref="AfterCalm"/>: one or two unpartitioned rounds, then three rounds with the 13 partitions and 4 leaders (twins are always
+/// stale). This covers a chained commit: two certified blocks, a third with a hidden QC, and a forking leader.</item>
 /// </list>
 /// <para>
-/// Scenarios that differ only in the names of honest replicas of the same role, or of the twins, are the same: of each class (up to 12 = 3! x 2, after a calm 4 = 2 x 2) the first in
-/// order is taken. After the rounds leaders follow in turn, which no symmetry keeps: that part is a sample.
+/// Renaming the twins, or honest replicas of equal role, gives equivalent scenarios. Only the first of each class is kept (class size up to
+/// 3! x 2, after a calm 2 x 2). The round-robin views that follow are not symmetric, and thus only sampled.
 /// </para>
 /// </remarks>
 public static class TwinsGenerator
@@ -34,30 +31,28 @@ public static class TwinsGenerator
     private static readonly ReplicaId CalmLeader = new(1);
     private static readonly ImmutableArray<ReplicaId> Twins = [new ReplicaId(0)];
 
-    /// <summary>All choices of a round, those first that have a quorum on one of two sides.</summary>
+    /// <summary>All possible rounds, starting with the 13 quorum partitions.</summary>
     private static readonly ImmutableArray<TwinsRound> Choices = AllChoices();
 
     private static readonly int WithQuorum = Choices.Count(HasQuorumOfTwoSides);
 
-    /// <summary>For each way to rename nodes, what each choice becomes.</summary>
+    /// <summary>The permutation of choices for each node renaming.</summary>
     private static readonly ImmutableArray<int[]> Renamings = AllRenamings();
 
     /// <summary>
-    /// The whole exhaustive set: <see cref="Wide"/>, then <see cref="AfterCalm"/> of one round and of two. Its order never changes, so that work can be split
-    /// by the numbers of the scenarios.
+    /// Enumerates <see cref="Wide"/>, then <see cref="AfterCalm"/> for one and two rounds. The order is stable, so work can be split by
+    /// scenario number.
     /// </summary>
-    /// <param name="upToSymmetry">False for all sequences, to count them.</param>
     public static IEnumerable<TwinsScenario> Exhaustive(bool upToSymmetry = true) =>
         Wide(upToSymmetry).Concat(AfterCalm(1, upToSymmetry)).Concat(AfterCalm(2, upToSymmetry));
 
     /// <summary>Every sequence of three rounds.</summary>
-    /// <param name="upToSymmetry">False for all sequences, to count them.</param>
     public static IEnumerable<TwinsScenario> Wide(bool upToSymmetry = true) =>
         Sequences([], upToSymmetry ? Renamings : [], (round, choice) => round == Rounds - 1 || choice < WithQuorum);
 
-    /// <summary>Every sequence of three rounds, twins that lead being stale, after some rounds that replica 1 leads and all see.</summary>
-    /// <param name="calm">How many those are, 0 and more.</param>
-    /// <param name="upToSymmetry">False for all sequences, to count them.</param>
+    /// <summary>
+    /// Every sequence of three rounds with stale twins, after <paramref name="calm"/> (0 or more) unpartitioned rounds led by replica 1.
+    /// </summary>
     public static IEnumerable<TwinsScenario> AfterCalm(int calm, bool upToSymmetry = true)
     {
         var before = Enumerable.Repeat(new TwinsRound(CalmLeader, Stale: false, [.. Enumerable.Repeat(0, Nodes)]), calm);
@@ -68,11 +63,11 @@ public static class TwinsGenerator
             (_, choice) => choice < WithQuorum && (Choices[choice].Leader != Twins[0] || Choices[choice].Stale));
     }
 
-    /// <summary>Scenarios by chance, without end: of four partitions about three have a quorum on one side.</summary>
-    /// <param name="size">How many replicas, 4 to 10.</param>
-    /// <param name="twins">How many of them have a twin, the first ones; up to f = floor((size-1)/3).</param>
-    /// <param name="rounds">How many rounds, 1 and more.</param>
-    /// <param name="seed">Decides all; 0 and more.</param>
+    /// <summary>Endless random scenarios. About three quarters of the partitions contain a quorum.</summary>
+    /// <param name="size">4 to 10 replicas.</param>
+    /// <param name="twins">Twinned replicas, lowest ids first; at most floor((size-1)/3).</param>
+    /// <param name="rounds">At least 1.</param>
+    /// <param name="seed">Non-negative.</param>
     public static IEnumerable<TwinsScenario> Sampled(int size, int twins, int rounds, long seed)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(size, 4);
@@ -101,7 +96,9 @@ public static class TwinsGenerator
         }
 
         bool HasQuorum(ImmutableArray<int> sides) =>
-            sides.Distinct().Any(side => sides.Index().Where(node => node.Item == side).Select(node => node.Index < size ? node.Index : node.Index - size).Distinct().Count()
+            sides.Distinct().Any(side =>
+                sides.Index().Where(node => node.Item == side)
+                    .Select(node => node.Index < size ? node.Index : node.Index - size).Distinct().Count()
                 >= size - ((size - 1) / 3));
     }
 
@@ -122,7 +119,7 @@ public static class TwinsGenerator
         }
     }
 
-    /// <summary>Whether a renaming makes it an earlier sequence. If not, nor does it the beginning, so others are cut off early.</summary>
+    /// <summary>Whether the renamed sequence sorts earlier. Its extensions then do too, so prefixes can be pruned.</summary>
     private static bool IsEarlier(int[] renaming, int[] sequence)
     {
         foreach (var choice in sequence)
@@ -149,7 +146,7 @@ public static class TwinsGenerator
             .Select(number => Normalized([.. Enumerable.Range(0, Nodes).Select(node => number / (int)Math.Pow(3, node) % 3)]))
             .DistinctBy(sides => string.Join(',', sides));
 
-    /// <summary>The same partition with its sides numbered in the order of their first nodes.</summary>
+    /// <summary>Renumbers sides by first occurrence.</summary>
     private static ImmutableArray<int> Normalized(int[] sides)
     {
         var order = sides.Distinct().ToList();
@@ -158,7 +155,8 @@ public static class TwinsGenerator
 
     private static bool HasQuorumOfTwoSides(TwinsRound round) =>
         round.Sides.Max() <= 1
-        && Enumerable.Range(0, 2).Any(side => Enumerable.Range(0, Nodes).Where(node => round.Sides[node] == side).Select(node => node % Size).Distinct().Count() >= Quorum);
+        && Enumerable.Range(0, 2).Any(side =>
+            Enumerable.Range(0, Nodes).Where(node => round.Sides[node] == side).Select(node => node % Size).Distinct().Count() >= Quorum);
 
     private static ImmutableArray<int[]> AllRenamings()
     {

@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace HotStuff.Simulation;
 
-/// <summary>Runs many scenarios of the Twins method on all cores, each in one thread.</summary>
-/// <param name="scenarios">What to run, each known by a number that never changes: its place in the exhaustive set, or the seed of a sample.</param>
-/// <param name="first">The number of the first one; those of the others follow.</param>
-/// <param name="protocol">The variant.</param>
+/// <summary>
+/// Runs Twins scenarios in parallel, numbered from <paramref name="first"/>. A number is a stable index in the exhaustive set, or a
+/// sample's seed.
+/// </summary>
 public sealed class TwinsRange(IReadOnlyList<TwinsScenario> scenarios, long first, string protocol) : ISimulatedRange
 {
     private long _done;
@@ -45,12 +45,12 @@ public sealed class TwinsRange(IReadOnlyList<TwinsScenario> scenarios, long firs
     }
 }
 
-/// <summary>What came of many scenarios.</summary>
-/// <param name="Scenarios">How many.</param>
-/// <param name="Steps">Events handled in all of them, with the invariants checked after each.</param>
-/// <param name="Commits">Blocks committed in all of them, by the replica that committed most.</param>
-/// <param name="ReachedEnd">In how many the replicas got through all rounds.</param>
-/// <param name="Violations">Those in which an invariant broke, by number.</param>
-/// <param name="Duration">How long it took.</param>
+/// <summary>Totals of many scenarios.</summary>
+/// <param name="Scenarios">Scenarios run.</param>
+/// <param name="Steps">Events handled and checked.</param>
+/// <param name="Commits">Sum of the longest committed chains.</param>
+/// <param name="ReachedEnd">Scenarios that completed all rounds.</param>
+/// <param name="Violations">Failed scenarios by number.</param>
+/// <param name="Duration">Elapsed time.</param>
 public sealed record TwinsRangeResult(
     long Scenarios, long Steps, long Commits, long ReachedEnd, IReadOnlyDictionary<long, TwinsResult> Violations, TimeSpan Duration);

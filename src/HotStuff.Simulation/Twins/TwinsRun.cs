@@ -3,13 +3,13 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>What came of a scenario.</summary>
-/// <param name="Scenario">What was run.</param>
-/// <param name="Steps">How many events the nodes handled, with the invariants checked after each.</param>
-/// <param name="Commits">How many blocks the replica committed that committed most.</param>
-/// <param name="Stale">How often a twin proposed on the genesis block.</param>
-/// <param name="ReachedEnd">Whether the replicas got through all rounds; otherwise a round lasted until the network healed.</param>
-/// <param name="Violation">Which invariant does not hold, and how; null when all do.</param>
+/// <summary>A scenario's outcome.</summary>
+/// <param name="Scenario">The scenario.</param>
+/// <param name="Steps">Events handled and checked.</param>
+/// <param name="Commits">Length of the longest committed chain.</param>
+/// <param name="Stale">Twins' proposals on the genesis block.</param>
+/// <param name="ReachedEnd">Whether all rounds ended before the network healed.</param>
+/// <param name="Violation">The violation, or null.</param>
 public sealed record TwinsResult(TwinsScenario Scenario, long Steps, int Commits, long Stale, bool ReachedEnd, string? Violation)
 {
     /// <inheritdoc/>
@@ -17,13 +17,12 @@ public sealed record TwinsResult(TwinsScenario Scenario, long Steps, int Commits
 }
 
 /// <summary>
-/// Runs scenarios of the Twins method. The current round is the highest view that any node has entered; a message is delivered if sender and receiver are
-/// on the same side in the current round. After the last round, or when a round cannot end, the network heals, and each honest replica must commit a block of a view
-/// after the rounds.
+/// Runs Twins scenarios. The highest view that any node has entered selects the partition. The network heals after the last round, or when
+/// a round stalls. Each honest replica must then commit a block of a later view.
 /// </summary>
 /// <remarks>
-/// In the paper a message belongs to the round that it is about. Here complaints are repeated and carry votes: if those of a view always met the partition that its
-/// proposal met, whoever can end the view by them could form the certificate of its block, and no certificate would ever be hidden.
+/// The paper partitions each message by its own round. Here complaints are repeated and carry votes. Under the paper's rule, a node that
+/// forms a view's TC could also form its QC, so no QC would ever be hidden.
 /// </remarks>
 public static class TwinsRun
 {
@@ -45,25 +44,25 @@ public static class TwinsRun
         },
     };
 
-    /// <summary>Runs a scenario with a variant of the protocol.</summary>
-    /// <param name="scenario">The scenario.</param>
-    /// <param name="protocol">One of <see cref="ProtocolRules.Names"/>.</param>
-    /// <param name="prepare">Is shown the cluster before it starts, to trace it; null when nobody wants to.</param>
+    /// <summary>
+    /// Runs a scenario with one of <see cref="ProtocolRules.Names"/>. <paramref name="prepare"/> receives the cluster before it starts.
+    /// </summary>
     public static TwinsResult Run(TwinsScenario scenario, string protocol, Action<SimulatedCluster>? prepare = null) =>
-        Run(scenario, ProtocolRules.Create(protocol) ?? throw new ArgumentException($"no such protocol: {protocol}", nameof(protocol)), prepare);
+        Run(
+            scenario,
+            ProtocolRules.Create(protocol) ?? throw new ArgumentException($"no such protocol: {protocol}", nameof(protocol)),
+            prepare);
 
-    /// <summary>Runs a scenario with rules of the caller's own, which may be broken. Their name tells which certificates a commit needs.</summary>
-    /// <param name="scenario">The scenario.</param>
-    /// <param name="rules">The rules.</param>
-    /// <param name="prepare">Is shown the cluster before it starts, to trace it; null when nobody wants to.</param>
+    /// <summary>Runs a scenario with custom, possibly broken rules. Their name selects the commit rule to check.</summary>
     public static TwinsResult Run(TwinsScenario scenario, IProtocolRules rules, Action<SimulatedCluster>? prepare = null) =>
         Run(scenario, rules, withChange: false, prepare);
 
-    /// <summary>Runs a scenario in which the epoch changes: each honest replica must begin the next one.</summary>
-    /// <param name="scenario">The scenario.</param>
-    /// <param name="protocol">One of <see cref="ProtocolRules.Names"/>.</param>
+    /// <summary>Runs a scenario with an epoch change, which every honest replica must complete.</summary>
     public static TwinsResult RunWithChange(TwinsScenario scenario, string protocol) => Run(
-        scenario, ProtocolRules.Create(protocol) ?? throw new ArgumentException($"no such protocol: {protocol}", nameof(protocol)), withChange: true, null);
+        scenario,
+        ProtocolRules.Create(protocol) ?? throw new ArgumentException($"no such protocol: {protocol}", nameof(protocol)),
+        withChange: true,
+        null);
 
     private static TwinsResult Run(TwinsScenario scenario, IProtocolRules rules, bool withChange, Action<SimulatedCluster>? prepare)
     {
@@ -101,11 +100,14 @@ public static class TwinsRun
         try
         {
             cluster.Start();
-            CommandSegment[] change = withChange ? [ModelEpochs.Create(cluster.Keys.Committee, [.. cluster.Keys.Committee.Members], rules.Name)] : [];
+            CommandSegment[] change = withChange
+                ? [ModelEpochs.Create(cluster.Keys.Committee, [.. cluster.Keys.Committee.Members], rules.Name)]
+                : [];
             foreach (var replica in cluster.Replicas)
                 replica.Advance(new ReplicaEvent.CommandsArrived([.. change, .. Commands(replica.Node, scenario)], PassedOn: true));
             if (!cluster.RunUntil(() => waiting.Count == 0, healing + TimeToHeal))
-                violation = $"EventualCommit: {string.Join(" and ", waiting.Select(replica => replica.Id))} {(withChange ? "did not begin the next epoch" : $"committed nothing of a view after {last}")}";
+                violation = $"EventualCommit: {string.Join(" and ", waiting.Select(replica => replica.Id))} "
+                    + $"{(withChange ? "did not begin the next epoch" : $"committed nothing of a view after {last}")}";
         }
         catch (InvariantBrokenException broken)
         {
@@ -125,7 +127,7 @@ public static class TwinsRun
 
     private static bool AreTogether(TwinsRound round, Envelope envelope) => round.Sides[envelope.FromNode] == round.Sides[envelope.ToNode];
 
-    /// <summary>Commands that only this node knows, one for each of its blocks, so that no two blocks are the same and nobody rests.</summary>
+    /// <summary>Commands unique to this node, so that all blocks differ and no leader stays idle.</summary>
     private static ImmutableArray<CommandSegment> Commands(int node, TwinsScenario scenario) =>
     [
         .. Enumerable.Range(1, scenario.Rounds.Length + BlocksToHeal)

@@ -5,23 +5,20 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>
-/// A scenario of the Twins method (Bano et al., "Twins: BFT Systems Made Robust", arXiv 2004.10617): who leads each of the first views, and who hears whom in it.
-/// </summary>
+/// <summary>Leaders and partitions of the first views (Bano et al., "Twins: BFT Systems Made Robust", arXiv 2004.10617).</summary>
 /// <remarks>
-/// Nodes 0 to size-1 are the replicas; then comes the second of each pair of twins, in their order. As text: size, twins, and for each round the leader and the
-/// sides of the network, separated by bars. A node is written as its replica's digit, the second of twins with an apostrophe. A leader with a minus proposes on the
-/// genesis block wherever it may. For example <c>4/0 1@00'123 0-@00'2|13</c>: four replicas, replica 0 has a twin; replica 1 leads view 1, everybody hears
-/// everybody; in view 2 both instances of replica 0 lead, and propose on the genesis block if they may, and replicas 1 and 3 hear only each other.
+/// Nodes 0 to size-1 are the replicas; their twins follow in order. The text form is <c>size/twins</c>, then <c>leader@side|side</c> per
+/// round. A digit names a replica, an apostrophe its twin, and a minus marks a stale leader. In <c>4/0 1@00'123 0-@00'2|13</c>, replica 0
+/// of four has a twin. Replica 1 leads the unpartitioned view 1. The stale twins lead view 2, with replicas 1 and 3 cut off.
 /// </remarks>
-/// <param name="Size">How many replicas there are, 1 to 10.</param>
-/// <param name="Twins">Which of them have a twin, in rising order.</param>
-/// <param name="Rounds">The rounds, which are the views from 1 on; after them everybody hears everybody and leads in turn.</param>
+/// <param name="Size">1 to 10 replicas.</param>
+/// <param name="Twins">Twinned replicas, in ascending order.</param>
+/// <param name="Rounds">Views from 1 on. Later views are unpartitioned and round-robin.</param>
 public sealed record TwinsScenario(int Size, ImmutableArray<ReplicaId> Twins, ImmutableArray<TwinsRound> Rounds)
 {
     private const int MaxSize = 10;
 
-    /// <summary>How many nodes there are.</summary>
+    /// <summary>Node count, including twins.</summary>
     public int Nodes => Size + Twins.Length;
 
     /// <summary>Reads the text form.</summary>
@@ -110,7 +107,7 @@ public sealed record TwinsScenario(int Size, ImmutableArray<ReplicaId> Twins, Im
 }
 
 /// <summary>One round of a <see cref="TwinsScenario"/>.</summary>
-/// <param name="Leader">Who leads; if it has a twin, both do.</param>
-/// <param name="Stale">Whether the leader, who then has a twin, proposes on the genesis block when a timeout certificate opened the view.</param>
-/// <param name="Sides">For each node, on which side of the network it is; sides are counted from 0.</param>
+/// <param name="Leader">The leader; its twin leads too.</param>
+/// <param name="Stale">Whether the twinned leader proposes on genesis after a TC.</param>
+/// <param name="Sides">Each node's zero-based partition side.</param>
 public sealed record TwinsRound(ReplicaId Leader, bool Stale, ImmutableArray<int> Sides);

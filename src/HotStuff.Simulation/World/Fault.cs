@@ -3,16 +3,13 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>
-/// One trouble of a world, independent of all others, so that any of them can be left out. Times are since the start and before the world's GST; what lasts ends there,
-/// except what is said to stay.
-/// </summary>
-/// <param name="From">When it begins.</param>
-/// <param name="Until">When it ends.</param>
-/// <param name="Chance">The seed of what it leaves to chance.</param>
+/// <summary>An injected fault. Faults are independent, so any can be omitted. Unless permanent, they end by GST.</summary>
+/// <param name="From">Start, in virtual time.</param>
+/// <param name="Until">End.</param>
+/// <param name="Chance">Random seed.</param>
 public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
 {
-    /// <summary>The name under which it is asked for, one of <see cref="FaultKinds.Names"/>.</summary>
+    /// <summary>One of <see cref="FaultKinds.Names"/>.</summary>
     public abstract string Kind { get; }
 
     /// <summary>Messages are lost, <paramref name="PerMille"/> of 1000.</summary>
@@ -35,12 +32,14 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public override string ToString() => $"{Window}: {PerMille} of 1000 messages arrive twice";
     }
 
-    /// <summary>Messages overtake each other: each takes up to <paramref name="Most"/> longer, uniformly, or with a heavy tail.</summary>
-    /// <param name="From">When it begins.</param>
-    /// <param name="Until">When it ends.</param>
-    /// <param name="Chance">The seed of what it leaves to chance.</param>
-    /// <param name="Most">The longest delay when uniform; with a heavy tail half of the messages take a 64th of it or less, and each doubling is half as likely.</param>
-    /// <param name="HeavyTail">Which of the two.</param>
+    /// <summary>Random delays reorder messages.</summary>
+    /// <param name="From">Start.</param>
+    /// <param name="Until">End.</param>
+    /// <param name="Chance">Random seed.</param>
+    /// <param name="Most">Maximum extra delay.</param>
+    /// <param name="HeavyTail">
+    /// False for uniform delays. Otherwise half are within 1/64 of the maximum, and each doubling is half as likely.
+    /// </param>
     public sealed record Reordering(TimeSpan From, TimeSpan Until, ulong Chance, TimeSpan Most, bool HeavyTail) : Fault(From, Until, Chance)
     {
         /// <inheritdoc/>
@@ -50,43 +49,46 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public override string ToString() => $"{Window}: messages take up to {Ms(Most)} ms longer{(HeavyTail ? ", a few of them" : "")}";
     }
 
-    /// <summary>The replicas of <paramref name="Side"/> and the others do not hear each other; with <paramref name="OneWay"/> only the others do not hear them.</summary>
-    /// <param name="From">When it begins.</param>
-    /// <param name="Until">When it heals.</param>
-    /// <param name="Chance">The seed of what it leaves to chance.</param>
-    /// <param name="Replicas">How many there are.</param>
-    /// <param name="Side">One bit for each replica; above 64 replicas the bits repeat.</param>
-    /// <param name="OneWay">Whether they still hear the others.</param>
-    /// <param name="Proves">Whether the links break and prove themselves again when it heals, or the messages are lost without anybody's noticing.</param>
-    public sealed record Partition(TimeSpan From, TimeSpan Until, ulong Chance, int Replicas, ulong Side, bool OneWay, bool Proves) : Fault(From, Until, Chance)
+    /// <summary>A network partition.</summary>
+    /// <param name="From">Start.</param>
+    /// <param name="Until">End.</param>
+    /// <param name="Chance">Random seed.</param>
+    /// <param name="Replicas">Cluster size.</param>
+    /// <param name="Side">Bit mask of isolated replicas, by index modulo 64.</param>
+    /// <param name="OneWay">Whether isolated replicas still receive.</param>
+    /// <param name="Proves">Whether links break and later reconnect, rather than silently losing messages.</param>
+    public sealed record Partition(TimeSpan From, TimeSpan Until, ulong Chance, int Replicas, ulong Side, bool OneWay, bool Proves)
+        : Fault(From, Until, Chance)
     {
         /// <inheritdoc/>
         public override string Kind => FaultKinds.Partition;
 
-        /// <summary>Whether it keeps a message from arriving.</summary>
+        /// <summary>Whether the message is dropped.</summary>
         public bool Cuts(int from, int to) => IsOnSide(from) != IsOnSide(to) && (!OneWay || IsOnSide(from));
 
-        /// <summary>Whether a replica belongs to the side that is cut off.</summary>
+        /// <summary>Whether the replica is isolated.</summary>
         public bool IsOnSide(int replica) => ((Side >> (replica & 63)) & 1) != 0;
 
         /// <inheritdoc/>
         public override string ToString() =>
-            $"{Window}: {string.Join(' ', Enumerable.Range(0, Math.Min(Replicas, 64)).Where(IsOnSide).Select(i => $"r{i}"))} {(OneWay ? "not heard by" : "cut off from")} the others{(Proves ? "" : ", unnoticed")}";
+            $"{Window}: {string.Join(' ', Enumerable.Range(0, Math.Min(Replicas, 64)).Where(IsOnSide).Select(i => $"r{i}"))} "
+            + $"{(OneWay ? "not heard by" : "cut off from")} the others{(Proves ? "" : ", unnoticed")}";
     }
 
     /// <summary>Messages of one kind are lost on some links.</summary>
-    /// <param name="From">When it begins.</param>
-    /// <param name="Until">When it ends.</param>
-    /// <param name="Chance">The seed of what it leaves to chance.</param>
-    /// <param name="Message">Which messages.</param>
-    /// <param name="Sender">Whose; everybody's where null.</param>
-    /// <param name="Receiver">To whom; to everybody where null.</param>
-    public sealed record Filter(TimeSpan From, TimeSpan Until, ulong Chance, MessageKind Message, int? Sender, int? Receiver) : Fault(From, Until, Chance)
+    /// <param name="From">Start.</param>
+    /// <param name="Until">End.</param>
+    /// <param name="Chance">Random seed.</param>
+    /// <param name="Message">The dropped kind.</param>
+    /// <param name="Sender">Null matches all senders.</param>
+    /// <param name="Receiver">Null matches all receivers.</param>
+    public sealed record Filter(TimeSpan From, TimeSpan Until, ulong Chance, MessageKind Message, int? Sender, int? Receiver)
+        : Fault(From, Until, Chance)
     {
         /// <inheritdoc/>
         public override string Kind => FaultKinds.Filter;
 
-        /// <summary>Whether it keeps a message from arriving.</summary>
+        /// <summary>Whether the message is dropped.</summary>
         public bool Cuts(int from, int to, MessageKind kind) => kind == Message && (Sender ?? from) == from && (Receiver ?? to) == to;
 
         /// <inheritdoc/>
@@ -94,46 +96,47 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
             $"{Window}: {Message} from {(Sender is { } from ? $"r{from}" : "all")} to {(Receiver is { } to ? $"r{to}" : "all")} is lost";
     }
 
-    /// <summary>A replica crashes at <see cref="Fault.From"/>, or between two effects after it, and starts again.</summary>
-    /// <param name="From">When it begins.</param>
-    /// <param name="Until">When it starts again, or so much later as it crashed later; at GST at the latest.</param>
-    /// <param name="Chance">The seed of what it leaves to chance.</param>
-    /// <param name="Replica">Which.</param>
-    /// <param name="Effects">After how many effects, with <paramref name="LosesWrites"/> only those before which something is not flushed; 0 for at once.</param>
-    /// <param name="LosesWrites">Whether the power fails, so that some of what was not flushed is lost.</param>
-    /// <param name="Stays">Whether it never comes back; then it is dead by GST whatever <paramref name="Effects"/> says.</param>
-    public sealed record Crash(TimeSpan From, TimeSpan Until, ulong Chance, int Replica, int Effects, bool LosesWrites, bool Stays) : Fault(From, Until, Chance)
+    /// <summary>A replica crashes and restarts.</summary>
+    /// <param name="From">Earliest crash time.</param>
+    /// <param name="Until">Restart time, postponed as much as the crash, but not past GST.</param>
+    /// <param name="Chance">Random seed.</param>
+    /// <param name="Replica">Replica index.</param>
+    /// <param name="Effects">
+    /// Effects before the crash. With <paramref name="LosesWrites"/>, they count only while writes are unflushed.
+    /// </param>
+    /// <param name="LosesWrites">Whether a power failure loses unflushed writes.</param>
+    /// <param name="Stays">Whether the crash is permanent; it then always happens by GST.</param>
+    public sealed record Crash(TimeSpan From, TimeSpan Until, ulong Chance, int Replica, int Effects, bool LosesWrites, bool Stays)
+        : Fault(From, Until, Chance)
     {
         /// <inheritdoc/>
         public override string Kind => FaultKinds.Crash;
 
         /// <inheritdoc/>
         public override string ToString() =>
-            $"{(Stays ? $"{Ms(From)} ms" : Window)}: r{Replica} crashes{(Effects > 0 ? $" after {Effects} effects" : "")}{(LosesWrites ? ", with the power" : "")}{(Stays ? ", for good" : "")}";
+            $"{(Stays ? $"{Ms(From)} ms" : Window)}: r{Replica} crashes{(Effects > 0 ? $" after {Effects} effects" : "")}"
+            + $"{(LosesWrites ? ", with the power" : "")}{(Stays ? ", for good" : "")}";
     }
 
     /// <summary>
-    /// A replica's disk is replaced by a copy made at <see cref="Fault.From"/>, or by an empty one, or loses its last records although it
-    /// said that they were flushed: the replica crashes at <see cref="Fault.Until"/> and starts again a little later. What is promised of
-    /// it then is said at <see cref="Forgetting"/>.
+    /// A replica crashes at <see cref="Fault.Until"/> and restarts with a disk that is empty, rolled back to <see cref="Fault.From"/>, or
+    /// missing its last flushed records. <see cref="Forgetting"/> states the guarantees.
     /// </summary>
     public sealed record Restore(TimeSpan From, TimeSpan Until, ulong Chance, int Replica, bool Empty) : Fault(From, Until, Chance)
     {
         /// <inheritdoc/>
         public override string Kind => FaultKinds.Restore;
 
-        /// <summary>How many of the records written since <see cref="Fault.From"/> the disk loses; 0 for all of them.</summary>
+        /// <summary>Number of records lost; 0 for all since <see cref="Fault.From"/>.</summary>
         public int Records { get; init; }
 
-        /// <summary>
-        /// Whose answers come late when it asks what it has signed: one bit for each replica; above 64 replicas the bits repeat.
-        /// </summary>
+        /// <summary>Bit mask of replicas with delayed recovery responses, by index modulo 64.</summary>
         public ulong Slow { get; init; }
 
-        /// <summary>How much longer those answers take.</summary>
+        /// <summary>Extra delay of these responses.</summary>
         public TimeSpan Late { get; init; }
 
-        /// <summary>Whether this is an answer that comes late.</summary>
+        /// <summary>Whether the message is delayed.</summary>
         public bool Delays(int from, int to, MessageKind kind) =>
             kind == MessageKind.Recollection && to == Replica && ((Slow >> (from & 63)) & 1) != 0;
 
@@ -145,28 +148,29 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
             + (Slow == 0 ? "" : $", some answers take {Ms(Late)} ms longer");
     }
 
-    /// <summary>The power of all replicas fails at once; they start again within <paramref name="Return"/>, each on its own.</summary>
-    public sealed record Blackout(TimeSpan From, TimeSpan Until, ulong Chance, TimeSpan Return, bool LosesWrites) : Fault(From, Until, Chance)
+    /// <summary>All replicas crash together and restart independently within <paramref name="Return"/>.</summary>
+    public sealed record Blackout(TimeSpan From, TimeSpan Until, ulong Chance, TimeSpan Return, bool LosesWrites)
+        : Fault(From, Until, Chance)
     {
         /// <inheritdoc/>
         public override string Kind => FaultKinds.Blackout;
 
         /// <inheritdoc/>
-        public override string ToString() => $"{Ms(From)} ms: all crash{(LosesWrites ? ", with the power" : "")}, and return within {Ms(Return)} ms";
+        public override string ToString() =>
+            $"{Ms(From)} ms: all crash{(LosesWrites ? ", with the power" : "")}, and return within {Ms(Return)} ms";
     }
 
-    /// <summary>
-    /// The operators change the epoch, as soon as the change before is done: no trouble by itself, but everything else goes on meanwhile.
-    /// </summary>
-    /// <param name="From">When they begin.</param>
-    /// <param name="Until">The same.</param>
-    /// <param name="Chance">The seed of what it leaves to chance.</param>
-    /// <param name="Leaves">Which replica leaves; none where null.</param>
-    /// <param name="Joins">Which one comes, with an empty disk; none where null.</param>
-    /// <param name="Protocol">The variant from then on; the same as before where null.</param>
-    public sealed record Reconfigure(TimeSpan From, TimeSpan Until, ulong Chance, int? Leaves, int? Joins, string? Protocol) : Fault(From, Until, Chance)
+    /// <summary>An epoch change amid other faults. It waits for the previous change.</summary>
+    /// <param name="From">Earliest start.</param>
+    /// <param name="Until">Equals the start.</param>
+    /// <param name="Chance">Random seed.</param>
+    /// <param name="Leaves">The leaving replica, if any.</param>
+    /// <param name="Joins">The replica joining with an empty disk, if any.</param>
+    /// <param name="Protocol">The new variant; null if unchanged.</param>
+    public sealed record Reconfigure(TimeSpan From, TimeSpan Until, ulong Chance, int? Leaves, int? Joins, string? Protocol)
+        : Fault(From, Until, Chance)
     {
-        /// <summary>The most commands of a block from then on; the same as before where null.</summary>
+        /// <summary>The new limit; null if unchanged.</summary>
         internal int? BlockCommands { get; init; }
 
         /// <inheritdoc/>
@@ -174,12 +178,13 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
 
         /// <inheritdoc/>
         public override string ToString() =>
-            $"{Ms(From)} ms: the next epoch begins{(Leaves is { } leaves ? $", without r{leaves}" : "")}{(Joins is { } joins ? $", with r{joins}" : "")}"
+            $"{Ms(From)} ms: the next epoch begins{(Leaves is { } leaves ? $", without r{leaves}" : "")}"
+            + $"{(Joins is { } joins ? $", with r{joins}" : "")}"
             + (Protocol is null ? "" : $", {Protocol}")
             + (BlockCommands is { } most ? $", {most} commands a block" : "");
     }
 
-    /// <summary>A replica's clock counts <paramref name="PerSecond"/> milliseconds in a second, from the start and for good.</summary>
+    /// <summary>A replica's clock permanently counts <paramref name="PerSecond"/> milliseconds per second.</summary>
     public sealed record Clock(ulong Chance, int Replica, int PerSecond) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
         /// <inheritdoc/>
@@ -189,10 +194,10 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public override string ToString() => $"always: r{Replica}'s clock counts {PerSecond} ms in a second";
     }
 
-    /// <summary>Somebody sets a replica's clock by <paramref name="By"/>, forward or back.</summary>
+    /// <summary>A replica's clock steps forward or back.</summary>
     internal sealed record ClockSet(TimeSpan From, ulong Chance, int Replica, TimeSpan By) : Fault(From, From, Chance)
     {
-        /// <summary>Whether honest clocks may differ so much; otherwise the replica counts among the f.</summary>
+        /// <summary>Whether the skew is within tolerance; otherwise the replica counts as faulty.</summary>
         internal bool IsTolerated => By <= TimeSpan.Zero && By >= SimulatedReplica.MostAhead - WorldPlan.Options.ClockTolerance;
 
         /// <inheritdoc/>
@@ -202,7 +207,7 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public override string ToString() => $"{Ms(From)} ms: r{Replica}'s clock is set by {Ms(By)} ms";
     }
 
-    /// <summary>No view may last longer than <paramref name="Longest"/>, always: a few times what a good one takes.</summary>
+    /// <summary>Permanently caps the view timeout at a few fault-free view durations.</summary>
     internal sealed record ShortViews(ulong Chance, TimeSpan Longest) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
         /// <inheritdoc/>
@@ -212,9 +217,7 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public override string ToString() => $"always: views last {Ms(Longest)} ms at most";
     }
 
-    /// <summary>
-    /// Replicas forget the blocks below the last height that <paramref name="Blocks"/> divides, always: who is behind needs a snapshot.
-    /// </summary>
+    /// <summary>Replicas prune every <paramref name="Blocks"/> blocks, so lagging replicas need a snapshot.</summary>
     internal sealed record Pruning(ulong Chance, int Blocks) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
         /// <inheritdoc/>
@@ -224,7 +227,7 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public override string ToString() => $"always: a snapshot every {Blocks} blocks, and none below it are kept";
     }
 
-    /// <summary>The operators decide that the chain goes on from what is left, whether anybody needs that or not.</summary>
+    /// <summary>Operators salvage the chain, whether necessary or not.</summary>
     internal sealed record Salvage(TimeSpan From, ulong Chance) : Fault(From, From, Chance)
     {
         /// <inheritdoc/>
@@ -234,7 +237,7 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public override string ToString() => $"{Ms(From)} ms: operators salvage the chain";
     }
 
-    /// <summary>A replica is Byzantine, from the start and for good.</summary>
+    /// <summary>A replica is Byzantine throughout the run.</summary>
     public sealed record Byzantine(ulong Chance, int Replica, string Behaviour) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
         /// <inheritdoc/>
@@ -244,7 +247,6 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public override string ToString() => $"always: r{Replica} is Byzantine: {Behaviour}";
     }
 
-    /// <summary>In milliseconds, the same in every language.</summary>
     internal static string Ms(TimeSpan time) => time.TotalMilliseconds.ToString("0.###", CultureInfo.InvariantCulture);
 
     private string Window => $"{Ms(From)} to {Ms(Until)} ms";
@@ -270,7 +272,7 @@ public static class FaultKinds
     internal const string Snapshots = "snapshots";
     internal const string Salvage = "salvage";
 
-    /// <summary>All names. <c>disk</c> is no fault of its own: with it, crashes lose what was not flushed.</summary>
+    /// <summary>All names. <c>disk</c> only makes crashes lose unflushed writes.</summary>
     public static IReadOnlyList<string> Names { get; } =
     [
         Loss, Duplication, Reordering, Partition, Filter, Crash, Blackout, Disk, Clock, Byzantine, Restore, Reconfigure,
@@ -278,7 +280,7 @@ public static class FaultKinds
     ];
 }
 
-/// <summary>What can be told apart on the network.</summary>
+/// <summary>Message kinds that faults can target.</summary>
 public enum MessageKind
 {
     /// <summary><see cref="Consensus.Proposal"/>.</summary>

@@ -2,18 +2,16 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>
-/// A replica whose disk does not hold the last records that were written, and what is promised of it beside up to f Byzantine replicas.
-/// </summary>
+/// <summary>Rolls back a replica's disk. These guarantees hold alongside up to f Byzantine replicas.</summary>
 /// <remarks>
 /// <list type="bullet">
-/// <item>Until it trusts its record it contradicts nothing: it votes for nothing and proposes nothing.</item>
-/// <item>With a floor it is honest again.</item>
-/// <item>When all honest replicas that run have answered, or <see cref="PacemakerSettings.RecoveryTimeout"/> is over, and nobody showed
-/// what it forgot, it counts among the f from then on, for good. Where there are f others, nothing is promised any more, and the world
-/// ends.</item>
+/// <item>Until it trusts its record, the replica neither votes nor proposes.</item>
+/// <item>Once it knows the view up to which it must not vote, it is honest again.</item>
+/// <item>If its lost signatures remain unknown after all running honest replicas respond, or after
+/// <see cref="PacemakerSettings.RecoveryTimeout"/>, it permanently counts as faulty. If f others are faulty, the run ends without
+/// guarantees.</item>
 /// </list>
-/// A replica that trusts its record earlier is checked as any other: it may vote twice.
+/// A replica that trusts its record earlier could vote twice, and stays fully checked.
 /// </remarks>
 internal sealed class Forgetting
 {
@@ -25,7 +23,6 @@ internal sealed class Forgetting
     private TimeSpan _started;
     private bool _begun;
 
-    /// <summary>From now on the disk's past is kept, as far as it is needed.</summary>
     public Forgetting(World world, Fault.Restore fault)
     {
         _world = world;
@@ -36,7 +33,7 @@ internal sealed class Forgetting
         world.Cluster.Arrived += Count;
     }
 
-    /// <summary>The replica is down: puts the old disk in.</summary>
+    /// <summary>Installs the old disk in the stopped replica.</summary>
     public void Begin()
     {
         _begun = true;
@@ -69,7 +66,7 @@ internal sealed class Forgetting
         }
     }
 
-    /// <summary>The disk before one more record: the oldest copy is the one that has lost as many as are to be lost.</summary>
+    /// <summary>Called before each write, so the oldest copy lacks the requested number of records.</summary>
     private void Keep(SimulatedDisk copy)
     {
         _copies.Enqueue(copy);

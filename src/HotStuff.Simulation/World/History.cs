@@ -5,41 +5,41 @@ using HotStuff.StateMachine;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// What clients were told, checked as it comes. Each command adds one to a counter that all clients share, so its answer is its place in the order of execution: ExecutedOnce
-/// says that no two are alike, Linearizable that who asks after somebody was told something is told more, AcknowledgedIsKept that what was answered is in the chain.
+/// Checks client results as they arrive. Commands increment a shared counter, so results give the execution order. A result must be unique
+/// (ExecutedOnce), exceed all results acknowledged before its submission (Linearizable), and belong to a committed command
+/// (AcknowledgedIsKept).
 /// </summary>
-/// <param name="isCommitted">Whether a client's command of that sequence number is in a committed block.</param>
 public sealed class History(Func<ClientId, long, bool> isCommitted)
 {
     private readonly HashSet<long> _told = [];
     private long _highest;
 
-    /// <summary>How many commands were answered.</summary>
+    /// <summary>Number of acknowledged commands.</summary>
     public int Answers => _told.Count;
 
-    /// <summary>A command is given. Answers what <see cref="Answered"/> wants to know of that moment.</summary>
+    /// <summary>The highest result so far. Read it at submission and pass it to <see cref="Answered"/>.</summary>
     public long Given() => _highest;
 
-    /// <summary>A client believes an answer.</summary>
-    /// <param name="client">Who.</param>
-    /// <param name="sequence">To which of its commands.</param>
-    /// <param name="result">The result, as the state machine encodes it.</param>
-    /// <param name="given">What <see cref="Given"/> answered when the command was given.</param>
-    /// <exception cref="InvariantBrokenException">It cannot be.</exception>
+    /// <summary>Checks an encoded result that a client accepted.</summary>
+    /// <exception cref="InvariantBrokenException">The result is impossible.</exception>
     public void Answered(ClientId client, long sequence, ReadOnlyMemory<byte> result, long given)
     {
         if (!isCommitted(client, sequence))
-            throw new InvariantBrokenException("AcknowledgedIsKept", $"client {client.Value} was told that {sequence} ran, which is in no committed block");
+            throw new InvariantBrokenException(
+                "AcknowledgedIsKept", $"client {client.Value} was told that {sequence} ran, which is in no committed block");
         if (KeyValueResult.TryRead(result) is not { Status: KeyValueStatus.Value } read
             || !long.TryParse(read.Value.Span, NumberStyles.Integer, CultureInfo.InvariantCulture, out var value))
         {
-            throw new InvariantBrokenException("AcknowledgedIsKept", $"client {client.Value} was told something that is no number for {sequence}");
+            throw new InvariantBrokenException(
+                "AcknowledgedIsKept", $"client {client.Value} was told something that is no number for {sequence}");
         }
 
         if (!_told.Add(value))
-            throw new InvariantBrokenException("ExecutedOnce", $"two commands were answered with {value}, one of them {sequence} of client {client.Value}");
+            throw new InvariantBrokenException(
+                "ExecutedOnce", $"two commands were answered with {value}, one of them {sequence} of client {client.Value}");
         if (value <= given)
-            throw new InvariantBrokenException("Linearizable", $"{sequence} of client {client.Value} was answered with {value} after somebody had been told {given}");
+            throw new InvariantBrokenException(
+                "Linearizable", $"{sequence} of client {client.Value} was answered with {value} after somebody had been told {given}");
         _highest = Math.Max(_highest, value);
     }
 }

@@ -3,15 +3,15 @@ using HotStuff.Consensus;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// Checks what must happen once the network is synchronous and not more than f replicas are down or Byzantine: ViewSync, the honest replicas meet in a view; EventualCommit, all
-/// of them execute what was given; SameState, what they then hold is the same.
+/// Checks liveness after GST with at most f faulty replicas. Honest replicas must synchronize views (ViewSync), execute all commands
+/// (EventualCommit) and reach equal states (SameState).
 /// </summary>
 public sealed class Liveness
 {
-    /// <summary>How long after GST all honest replicas that run must have been within one view.</summary>
+    /// <summary>Deadline for view synchronization after GST.</summary>
     public static readonly TimeSpan SyncWithin = TimeSpan.FromSeconds(1);
 
-    // Far fewer than microseconds between two decisions.
+    // Far below the gap between two salvages, which number their views by microseconds.
     private const int MostViews = 1000;
 
     private readonly SimulatedCluster _cluster;
@@ -30,25 +30,25 @@ public sealed class Liveness
         cluster.Executed += (_, _, _) => HasChanged = true;
     }
 
-    /// <summary>The highest view that an honest replica has entered, counted on over all epochs.</summary>
+    /// <summary>The highest honest view, accumulated over epochs.</summary>
     public long HighestView { get; private set; }
 
-    /// <summary>Whether all honest replicas that run have been within one view since GST.</summary>
+    /// <summary>Whether all running honest replicas came within one view after GST.</summary>
     public bool IsSynchronized { get; private set; }
 
-    /// <summary>Whether something was executed, or the views have met, since this was last set to false.</summary>
+    /// <summary>Set on execution or view synchronization; the caller resets it.</summary>
     public bool HasChanged { get; set; }
 
-    /// <summary>How long after GST the views met.</summary>
+    /// <summary>Time from GST to view synchronization.</summary>
     public TimeSpan SynchronizedAfter { get; private set; }
 
-    /// <summary>How many views it took at most to execute a command everywhere.</summary>
+    /// <summary>Most views needed to execute a command everywhere.</summary>
     public long MostViewsToExecute { get; private set; }
 
-    /// <summary>Within how many views after GST, or after it was given, all honest replicas must have executed a command: some rounds of leaders.</summary>
+    /// <summary>Execution deadline in views after GST or submission: several leader rotations.</summary>
     public static long ExecuteWithin(int replicas) => 40 + (10L * replicas);
 
-    /// <summary>A client gives a command.</summary>
+    /// <summary>Records a submission.</summary>
     public void Given(ClientId client, long sequence)
     {
         if (!_given.ContainsKey(client))
@@ -56,7 +56,7 @@ public sealed class Liveness
         _given[client] = (sequence, HighestView);
     }
 
-    /// <summary>From now on the network is synchronous.</summary>
+    /// <summary>Marks GST.</summary>
     public void BecomesSynchronous()
     {
         _gst = _cluster.Now;
@@ -66,7 +66,7 @@ public sealed class Liveness
         CheckSynchronized();
     }
 
-    /// <summary>Whether all honest replicas that run have executed all that was given.</summary>
+    /// <summary>Whether all running honest replicas have executed all submitted commands.</summary>
     public bool HaveExecutedAll()
     {
         foreach (var client in _clients)
@@ -78,14 +78,14 @@ public sealed class Liveness
         return true;
     }
 
-    /// <summary>Nothing goes on any more: views and states are the same.</summary>
-    /// <exception cref="InvariantBrokenException">They are not.</exception>
+    /// <summary>Checks that an idle cluster's views and states agree.</summary>
+    /// <exception cref="InvariantBrokenException">They differ.</exception>
     public void RequireRest()
     {
-        // Each Byzantine leader of the last views may have left somebody out, who learns of them with the next command.
+        // Each recent Byzantine leader may have omitted a replica, which catches up with the next command.
         if (ViewsApart() is not { } apart || apart > 1 + _cluster.Replicas.Count(replica => replica.Behaviour is not null))
             throw new InvariantBrokenException("ViewSync", $"at rest replicas are in {Views()}");
-        // A Byzantine leader may order commands of its own in each of its turns, and some replicas have executed the latest just now.
+        // A Byzantine leader may keep proposing its own commands, so heights may differ.
         var states = Honest().Select(replica => (replica.Id, replica.State.Height, Digest: replica.State.Digest())).ToList();
         var isDisturbed = _cluster.Replicas.Any(replica => replica.Behaviour is not null);
         var together = states.GroupBy(state => isDisturbed ? state.Height : Height.Genesis);
@@ -96,7 +96,7 @@ public sealed class Liveness
         }
     }
 
-    /// <summary>Who has not executed what.</summary>
+    /// <summary>Describes each replica's execution backlog.</summary>
     public string Unexecuted() => string.Join(
         "; ",
         _clients.Where(client => !HaveExecuted(client, _given[client].UpTo)).Select(client =>
@@ -137,7 +137,7 @@ public sealed class Liveness
         }
     }
 
-    /// <summary>Which view it is, counted on over all epochs. A salvage skips nearly all numbers, and no time.</summary>
+    /// <summary>Counts views across epochs, ignoring the numbers that a salvage skips.</summary>
     private long CountOf(View view, int epoch)
     {
         if (view < Salvage.FirstView)
@@ -170,8 +170,8 @@ public sealed class Liveness
     }
 
     /// <summary>
-    /// Who missed a change of the epoch while it was cut off, and nobody noticed, learns of it with the next message. In a cluster at rest
-    /// there is none, but no real connection loses messages without ending: it is made again.
+    /// Reconnects replicas that missed an epoch change in a silent partition. An idle cluster would never inform them, but real connections
+    /// break when they lose messages.
     /// </summary>
     private void NoticeCuts()
     {
@@ -183,7 +183,7 @@ public sealed class Liveness
         }
     }
 
-    /// <summary>How far the views of the honest replicas are apart; null when their epochs are.</summary>
+    /// <summary>The spread of honest views; null if epochs differ.</summary>
     private long? ViewsApart()
     {
         var (low, high) = (long.MaxValue, 0L);
@@ -202,7 +202,7 @@ public sealed class Liveness
 
     private string Views() => string.Join(' ', Honest().Select(replica => $"{replica.Id}:{replica.Epoch.Committee.Epoch}{replica.View}"));
 
-    /// <summary>Of the validators of the latest epoch: the others are not needed any more, or not yet.</summary>
+    /// <summary>Only the latest epoch's validators are needed for progress.</summary>
     private bool IsHonest(SimulatedReplica replica) =>
         replica is { IsUp: true, Behaviour: null } && _cluster.Latest.Committee.Contains(replica.Id);
 

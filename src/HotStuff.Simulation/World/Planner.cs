@@ -9,14 +9,14 @@ public static class Planner
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly string[] LeaderNames = [.. LeaderElections.Names];
-    // The one that came later is drawn apart, so that seeds which long runs found draw the worlds that they drew then.
+    // WrongClock is drawn separately, so that regression seeds keep their worlds.
     private static readonly string[] MostBehaviours = [.. Behaviours.Names.Where(name => name != WrongClock.Name)];
     private static readonly MessageKind[] MessageKinds = [.. Enum.GetValues<MessageKind>().Where(kind => kind != MessageKind.End)];
     // Only worlds that begin with the one-round protocol change to it, for the same reason.
     private static readonly string[] Protocols =
         [.. ProtocolRules.Names.Where(name => ProtocolRules.ResilienceOf(name) == Resilience.OneThird)];
 
-    /// <summary>The plan of this seed. Faults that are not asked for do not change those that are.</summary>
+    /// <summary>Draws a seed's plan. Disabling a fault kind does not change the other draws.</summary>
     public static WorldPlan Draw(ulong seed, WorldSpec spec)
     {
         var dice = new Dice(seed);
@@ -29,7 +29,7 @@ public static class Planner
             clients.Add(DrawClient(client, dice.Fork(), gst));
 
         var faults = ImmutableArray.CreateBuilder<Fault>();
-        // Each kind has dice of its own, whether it is asked for or not.
+        // Even disabled kinds fork a generator.
         foreach (var kind in FaultKinds.Names)
         {
             var own = dice.Fork();
@@ -62,20 +62,24 @@ public static class Planner
                 Repeat(0, 1, window => faults.Add(new Fault.Duplication(window.From, window.Until, dice.Next(), dice.Between(20, 300))));
                 break;
             case FaultKinds.Reordering:
-                Repeat(0, 2, window => faults.Add(new Fault.Reordering(window.From, window.Until, dice.Next(), dice.Between(Millisecond * 2, Millisecond * 50), dice.Chance(500))));
+                Repeat(0, 2, window => faults.Add(new Fault.Reordering(
+                    window.From, window.Until, dice.Next(), dice.Between(Millisecond * 2, Millisecond * 50), dice.Chance(500))));
                 break;
             case FaultKinds.Partition:
-                Repeat(0, 5, window => faults.Add(new Fault.Partition(window.From, window.Until, dice.Next(), spec.Replicas, Side(), dice.Chance(300), dice.Chance(500))));
+                Repeat(0, 5, window => faults.Add(new Fault.Partition(
+                    window.From, window.Until, dice.Next(), spec.Replicas, Side(), dice.Chance(300), dice.Chance(500))));
                 break;
             case FaultKinds.Filter:
-                Repeat(0, 5, window => faults.Add(new Fault.Filter(window.From, window.Until, dice.Next(), dice.Pick(MessageKinds), SomeReplica(), SomeReplica())));
+                Repeat(0, 5, window => faults.Add(new Fault.Filter(
+                    window.From, window.Until, dice.Next(), dice.Pick(MessageKinds), SomeReplica(), SomeReplica())));
                 break;
             case FaultKinds.Crash:
                 Repeat(0, 6, window =>
                 {
                     var loses = LosesWrites();
                     var effects = dice.Chance(300) ? 0 : dice.Between(1, loses ? 5 : 40);
-                    faults.Add(new Fault.Crash(window.From, window.Until, dice.Next(), dice.Below(spec.Replicas), effects, loses, dice.Chance(100)));
+                    faults.Add(new Fault.Crash(
+                        window.From, window.Until, dice.Next(), dice.Below(spec.Replicas), effects, loses, dice.Chance(100)));
                 });
                 break;
             case FaultKinds.Blackout when dice.Chance(350):
@@ -141,7 +145,7 @@ public static class Planner
 
                 break;
             case FaultKinds.Timeouts when dice.Chance(200):
-                // Five times what a good view takes, and more.
+                // At least five fault-free view durations.
                 var shortest = Millisecond * (ProtocolRules.Create(spec.Protocol)!.CommitsInOneRound ? 16 : 30);
                 faults.Add(new Fault.ShortViews(dice.Next(), dice.Between(shortest, shortest * 2)));
                 break;
@@ -156,7 +160,7 @@ public static class Planner
         }
 
         TimeSpan Start() => dice.Between(TimeSpan.Zero, gst);
-        // From all of the time down to a 64th of it, so that some windows are as short as a view.
+        // Scales down to GST/64, so that some windows are as short as a view.
         (TimeSpan From, TimeSpan Until) Window()
         {
             var length = dice.Between(TimeSpan.Zero, gst / (1 << dice.Below(7)));
@@ -175,8 +179,8 @@ public static class Planner
     }
 
     /// <summary>
-    /// Of those who do not come back, those who forget, those whose clocks are wrong, and the Byzantine there are not more than f; but now and then one forgets beside f
-    /// Byzantine ones (<see cref="WorldPlan.IsBeyondBound"/>).
+    /// Limits Byzantine, dead, rolled-back and clock-skewed replicas to f in total. Occasionally allows one extra rollback
+    /// (<see cref="WorldPlan.IsBeyondBound"/>).
     /// </summary>
     private static void KeepAnHonestQuorum(ImmutableArray<Fault>.Builder faults, int most)
     {
@@ -218,10 +222,7 @@ public static class Planner
         }
     }
 
-    /// <summary>
-    /// Gives those that join their numbers, and lets nobody leave whom the next epoch's honest quorum needs: the faulty ones that stay are
-    /// not more than its f.
-    /// </summary>
+    /// <summary>Numbers joining replicas, and replaces a leaving one if the next epoch would exceed its f.</summary>
     private static void KeepCommittees(ImmutableArray<Fault>.Builder faults, WorldSpec spec)
     {
         var faulty = faults.Select(fault => fault switch

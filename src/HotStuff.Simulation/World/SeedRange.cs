@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace HotStuff.Simulation;
 
-/// <summary>Runs the worlds of many seeds on all cores, each in one thread. The result does not depend on how many cores there are.</summary>
+/// <summary>Runs many seeds in parallel. Results are independent of the core count.</summary>
 public sealed class SeedRange : ISimulatedRange
 {
     private readonly WorldSpec _spec;
@@ -68,11 +68,11 @@ public sealed class SeedRange : ISimulatedRange
     }
 }
 
-/// <summary>What came of many worlds.</summary>
-/// <param name="Seeds">How many.</param>
-/// <param name="Counters">What happened in all of them.</param>
-/// <param name="Violations">What broke, by seed.</param>
-/// <param name="Duration">How long it took.</param>
-/// <param name="ProcessorTime">How much time of all cores the process took for it.</param>
+/// <summary>Totals of many worlds.</summary>
+/// <param name="Seeds">Seeds run.</param>
+/// <param name="Counters">Combined counters.</param>
+/// <param name="Violations">Violations by seed.</param>
+/// <param name="Duration">Elapsed time.</param>
+/// <param name="ProcessorTime">Process CPU time.</param>
 public sealed record SeedRangeResult(
     long Seeds, WorldCounters Counters, IReadOnlyDictionary<long, Violation> Violations, TimeSpan Duration, TimeSpan ProcessorTime);

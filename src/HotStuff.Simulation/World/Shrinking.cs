@@ -2,10 +2,7 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Simulation;
 
-/// <summary>
-/// Makes a plan that breaks something short: leaves out what the same invariant breaks without (delta debugging, Zeller and Hildebrandt 2002, over faults, clients, commands
-/// and time).
-/// </summary>
+/// <summary>Minimizes a failing plan's faults, clients, commands and time (delta debugging, Zeller and Hildebrandt 2002).</summary>
 public sealed class Shrinking
 {
     private readonly string _invariant;
@@ -22,9 +19,7 @@ public sealed class Shrinking
 
     private WorldPlan Plan => Best.Plan;
 
-    /// <summary>The shortest plan found that breaks the same invariant, with what came of it.</summary>
-    /// <param name="broken">A world in which something broke.</param>
-    /// <param name="runs">How many worlds are run at most.</param>
+    /// <summary>Returns the smallest run found within <paramref name="runs"/> attempts that violates the same invariant.</summary>
     public static WorldResult Shrink(WorldResult broken, int runs = 500)
     {
         var shrinking = new Shrinking(broken, runs);
@@ -47,7 +42,8 @@ public sealed class Shrinking
             var client = i;
             Drop(
                 plan => plan.Clients[client].Commands,
-                (plan, commands) => plan with { Clients = plan.Clients.SetItem(client, plan.Clients[client] with { Commands = commands }) });
+                (plan, commands) =>
+                    plan with { Clients = plan.Clients.SetItem(client, plan.Clients[client] with { Commands = commands }) });
         }
 
         while (Plan.Gst > TimeSpan.FromMilliseconds(1) && Keeps(EndingAt(Plan.Gst / 2)))
@@ -62,7 +58,7 @@ public sealed class Shrinking
         }
     }
 
-    /// <summary>Leaves out all, halves, quarters, and so on down to single ones.</summary>
+    /// <summary>Tries removing chunks of halving size.</summary>
     private void Drop<T>(Func<WorldPlan, ImmutableArray<T>> parts, Func<WorldPlan, ImmutableArray<T>, WorldPlan> with)
     {
         for (var size = parts(Plan).Length; size > 0; size /= 2)
@@ -79,7 +75,11 @@ public sealed class Shrinking
     private WorldPlan EndingAt(TimeSpan gst) => Plan with
     {
         Gst = gst,
-        Faults = [.. Plan.Faults.Where(fault => fault.From < gst || fault.Until == TimeSpan.Zero).Select(fault => fault.Until > gst ? fault with { Until = gst } : fault)],
+        Faults =
+        [
+            .. Plan.Faults.Where(fault => fault.From < gst || fault.Until == TimeSpan.Zero)
+                .Select(fault => fault.Until > gst ? fault with { Until = gst } : fault)
+        ],
     };
 
     private static IEnumerable<Fault> Simpler(Fault fault)
@@ -102,7 +102,7 @@ public sealed class Shrinking
         }
     }
 
-    /// <summary>Takes the plan for the best one if the same invariant breaks.</summary>
+    /// <summary>Adopts the plan if it violates the same invariant.</summary>
     private bool Keeps(WorldPlan plan)
     {
         if (_runsLeft-- <= 0)

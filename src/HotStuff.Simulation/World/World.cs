@@ -3,9 +3,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation;
 
-/// <summary>
-/// A cluster with its clients in a bad time that becomes a good one at GST, all of it decided by a plan: safety is checked at every step, liveness after GST.
-/// </summary>
+/// <summary>A cluster and its clients under planned faults. Safety is checked at every step, liveness after GST.</summary>
 public sealed class World
 {
     private static readonly TimeSpan GiveUpAfter = TimeSpan.FromSeconds(20);
@@ -24,7 +22,8 @@ public sealed class World
             plan.Spec.Replicas,
             plan.OwnOptions,
             protocol: plan.Spec.Protocol,
-            leaders: committee => LeaderElections.Create(plan.Leaders, committee) ?? throw new ArgumentException($"no such leaders: {plan.Leaders}", nameof(plan)),
+            leaders: committee => LeaderElections.Create(plan.Leaders, committee)
+                ?? throw new ArgumentException($"no such leaders: {plan.Leaders}", nameof(plan)),
             rules: plan.Spec.Rules?.Invoke())
         {
             HasSigners = plan.Spec.Signers,
@@ -47,25 +46,25 @@ public sealed class World
         _operators = new WorldOperators(this);
     }
 
-    /// <summary>What is run.</summary>
+    /// <summary>The plan.</summary>
     public WorldPlan Plan { get; }
 
     /// <summary>The replicas.</summary>
     public SimulatedCluster Cluster { get; }
 
-    /// <summary>What must hold.</summary>
+    /// <summary>The safety checker.</summary>
     public Invariants Invariants { get; }
 
-    /// <summary>What happened so far.</summary>
+    /// <summary>The event counts.</summary>
     public WorldCounters Counters { get; } = new();
 
-    /// <summary>What must happen after GST.</summary>
+    /// <summary>The liveness checker.</summary>
     public Liveness Liveness { get; }
 
-    /// <summary>What clients were told.</summary>
+    /// <summary>The checker of client results.</summary>
     public History History { get; }
 
-    /// <summary>Whether more than f replicas are faulty from now on: nothing is promised any more.</summary>
+    /// <summary>Whether more than f replicas are faulty, which voids all guarantees.</summary>
     internal bool IsOver { get; set; }
 
     internal WorldNetwork Network { get; }
@@ -77,13 +76,10 @@ public sealed class World
     /// <summary>Runs a plan.</summary>
     public static WorldResult Run(WorldPlan plan) => Run(plan, traced: false, null, out _);
 
-    /// <summary>Runs a plan and answers what happened, event by event.</summary>
+    /// <summary>Runs and traces a plan.</summary>
     public static WorldResult Run(WorldPlan plan, out IReadOnlyList<TraceEvent> trace) => Run(plan, null, out trace);
 
-    /// <summary>Runs a plan and answers what happened, event by event.</summary>
-    /// <param name="plan">What to run.</param>
-    /// <param name="watch">Is shown the cluster before it starts; null when nobody wants to.</param>
-    /// <param name="trace">What happened.</param>
+    /// <summary>Runs and traces a plan. <paramref name="watch"/> receives the cluster before it starts.</summary>
     public static WorldResult Run(WorldPlan plan, Action<SimulatedCluster>? watch, out IReadOnlyList<TraceEvent> trace)
     {
         var result = Run(plan, traced: true, watch, out var tracer);
@@ -91,7 +87,7 @@ public sealed class World
         return result;
     }
 
-    /// <summary>A replica answers a client: a Byzantine one not always what is true.</summary>
+    /// <summary>Replies to a client; Byzantine replicas may lie.</summary>
     internal void Answer(SimulatedReplica replica, SegmentResults results)
     {
         WorldClient? client = null;
@@ -127,7 +123,7 @@ public sealed class World
         }
         catch (Exception unexpected) when (unexpected is not OutOfMemoryException)
         {
-            // Whatever a replica throws would stop a node.
+            // Any exception would stop a real node.
             violation = world.Violated("NeverThrows", unexpected.ToString());
         }
 
@@ -188,7 +184,8 @@ public sealed class World
 
     private void CountViewChanges(SimulatedReplica replica, Effect effect)
     {
-        if (effect is Effect.EnteredView { Reason: EntryReason.TimeoutCertificate } entered && replica.Behaviour is null && entered.View > _lastTimeout)
+        if (effect is Effect.EnteredView { Reason: EntryReason.TimeoutCertificate } entered
+            && replica.Behaviour is null && entered.View > _lastTimeout)
         {
             _lastTimeout = entered.View;
             Counters.ViewChanges++;

@@ -3,9 +3,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation;
 
-/// <summary>
-/// A client with a history: gives its commands one after the other, asks other gateways when nothing comes back, and believes what f+1 replicas say alike.
-/// </summary>
+/// <summary>A sequential client that retries at other gateways and accepts f+1 matching replies.</summary>
 internal sealed class WorldClient
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(30);
@@ -31,7 +29,7 @@ internal sealed class WorldClient
 
     public ClientId Id => _signer.Client;
 
-    /// <summary>Whether all commands are acknowledged, with the one after GST.</summary>
+    /// <summary>Includes the extra command after GST.</summary>
     public bool IsDone => _waiting is null && _given == _plan.Commands.Length + 1;
 
     public void Start() => ThinkThenGive();
@@ -58,7 +56,6 @@ internal sealed class WorldClient
         Ask(_waiting);
     }
 
-    /// <summary>Asks a gateway, and the next one when the answer does not come.</summary>
     private void Ask(CommandSegment segment)
     {
         if (_waiting != segment)
@@ -84,7 +81,7 @@ internal sealed class WorldClient
             gateway.Advance(new ReplicaEvent.CommandsArrived([segment], PassedOn: false));
     }
 
-    /// <summary>Hears from a replica, which says in which epoch it is. Only answers of one epoch's validators make f+1.</summary>
+    /// <summary>The f+1 replies must come from validators of one epoch.</summary>
     public void Hear(SimulatedReplica replica, SimulatedEpoch epoch, long sequence, ReadOnlyMemory<byte> result)
     {
         if (_waiting is null || sequence != _waiting.FirstSequence || !epoch.Committee.Contains(replica.Id))

@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>What goes wrong in a world beside its network: crashes, clocks, Byzantine replicas, and links that break.</summary>
+/// <summary>Injects crashes, clock faults, Byzantine behaviours and broken links.</summary>
 internal sealed class WorldFaults
 {
     private readonly World _world;
@@ -11,7 +11,7 @@ internal sealed class WorldFaults
     private readonly bool[] _isDead;
     private readonly TimeSpan[] _return;
     private readonly List<(SimulatedReplica One, SimulatedReplica Other)> _lost = [];
-    // Drawn apart, so that seeds which long runs found draw the worlds that they drew then; half of them as they were.
+    // Drawn separately, so that regression seeds keep their other draws.
     private readonly bool _connectionsEnd;
     private bool _crashesNow;
 
@@ -28,7 +28,6 @@ internal sealed class WorldFaults
 
     private SimulatedCluster Cluster => _world.Cluster;
 
-    /// <summary>Lets everything go wrong in its time.</summary>
     public void Prepare()
     {
         foreach (var fault in _world.Plan.Faults)
@@ -66,7 +65,7 @@ internal sealed class WorldFaults
         }
     }
 
-    /// <summary>GST: who is to be dead is dead, all others run.</summary>
+    /// <summary>Enforces permanent crashes at GST and restarts all other replicas.</summary>
     public void End()
     {
         foreach (var fault in _world.Plan.Faults)
@@ -157,7 +156,7 @@ internal sealed class WorldFaults
         Cluster.Schedule(_return[replica.Node], () => End(replica.Node));
     }
 
-    /// <summary>The connection ends: the process is dead, or the network says so.</summary>
+    /// <summary>Reports a connection lost to a crash or partition.</summary>
     private void Lose(SimulatedReplica one, SimulatedReplica other, bool isDead = true)
     {
         if (!_connectionsEnd || one == other || (isDead && other.IsUp))

@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>The network of a world: until GST what its faults say, from then on synchronous.</summary>
+/// <summary>A network that is faulty until GST, then synchronous.</summary>
 internal sealed class WorldNetwork
 {
     private readonly SimulatedCluster _cluster;
@@ -57,7 +57,6 @@ internal sealed class WorldNetwork
 
     private bool IsSynchronous => _cluster.Now >= _plan.Gst;
 
-    /// <summary>Which kind of message this is.</summary>
     public static MessageKind KindOf(object message) => message switch
     {
         Proposal or ForwardedProposal => MessageKind.Proposal,
@@ -71,7 +70,7 @@ internal sealed class WorldNetwork
         _ => MessageKind.Commands,
     };
 
-    /// <summary>Whether a message of no replica, a client's, is lost.</summary>
+    /// <summary>Draws random loss, for client messages too.</summary>
     public bool Loses()
     {
         if (IsSynchronous)
@@ -85,7 +84,6 @@ internal sealed class WorldNetwork
         return false;
     }
 
-    /// <summary>How long a message takes that leaves now.</summary>
     public TimeSpan Latency() => Latency(TimeSpan.Zero);
 
     private TimeSpan Latency(TimeSpan lateness)
@@ -99,7 +97,7 @@ internal sealed class WorldNetwork
                 latency += fault.HeavyTail ? HeavyTail(fault.Most, dice) : dice.Between(TimeSpan.Zero, fault.Most);
         }
 
-        // What is under way at GST arrives within the bound.
+        // Messages in flight at GST arrive within the bound.
         var latest = _plan.Gst + (2 * _plan.Delay) - _cluster.Now;
         return latency < latest ? latency : latest;
     }
@@ -176,7 +174,7 @@ internal sealed class WorldNetwork
 
     private bool IsOn(Fault fault) => _cluster.Now >= fault.From && _cluster.Now < fault.Until;
 
-    /// <summary>A 64th in half of all cases, twice that in a quarter, and so on up to all of it: Pareto's distribution without powers.</summary>
+    /// <summary>Approximates a Pareto distribution: each doubling of the scale is half as likely.</summary>
     private static TimeSpan HeavyTail(TimeSpan most, Dice dice)
     {
         var scale = most / 64;

@@ -2,10 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>
-/// The operators of a world: change the epoch as its plan says, one change after the other, and ask another replica when nothing comes of
-/// it. A salvage is one of them.
-/// </summary>
+/// <summary>Submits planned epoch changes and salvages sequentially, retrying at other replicas.</summary>
 internal sealed class WorldOperators
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(30);
@@ -21,12 +18,10 @@ internal sealed class WorldOperators
         _changes = new Queue<Fault>(world.Plan.Faults.Where(fault => fault is Fault.Reconfigure or Fault.Salvage));
     }
 
-    /// <summary>Whether all changes are made.</summary>
     public bool AreDone => _changes.Count == 0 && _change is null;
 
     private SimulatedCluster Cluster => _world.Cluster;
 
-    /// <summary>Makes the changes in their time.</summary>
     public void Prepare()
     {
         if (_changes.Count > 0)
@@ -58,7 +53,7 @@ internal sealed class WorldOperators
 
         if (_change is not { } change)
         {
-            // Nothing is certified that a salvage could go on from.
+            // No change is left, or a salvage found no certified block.
             _world.Liveness.HasChanged = true;
             if (_changes.Count > 0)
                 Cluster.Schedule(Patience, Go);
@@ -81,7 +76,6 @@ internal sealed class WorldOperators
         return ModelEpochs.Create(epoch.Committee, [.. members.Order()], change.Protocol ?? epoch.Rules.Name, change.BlockCommands);
     }
 
-    /// <summary>Goes on from the highest certified block of those that answer; null when they have none.</summary>
     private CommandSegment? DraftSalvage(SimulatedEpoch epoch)
     {
         var highest = Cluster.Replicas.Where(replica => replica.IsUp && replica.Epoch == epoch && replica.Behaviour is null)

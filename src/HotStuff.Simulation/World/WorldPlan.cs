@@ -3,13 +3,13 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>What is asked of a world beside its seed.</summary>
+/// <summary>A world's parameters, apart from its seed.</summary>
 public sealed record WorldSpec
 {
     /// <summary>One of <see cref="ProtocolRules.Names"/>.</summary>
     public string Protocol { get; init; } = "chained";
 
-    /// <summary>One of <see cref="LeaderElections.Names"/>; null for any, as the seed decides.</summary>
+    /// <summary>One of <see cref="LeaderElections.Names"/>; null lets the seed decide.</summary>
     public string? Leaders { get; init; }
 
     /// <summary>How many replicas, 1 or more.</summary>
@@ -18,25 +18,31 @@ public sealed record WorldSpec
     /// <summary>Which of <see cref="FaultKinds.Names"/> may happen.</summary>
     public IReadOnlyCollection<string> Faults { get; init; } = FaultKinds.Names;
 
-    /// <summary>Whether each replica has its keys in a signer process, which refuses what contradicts its record.</summary>
+    /// <summary>Whether replicas use signer processes, which refuse conflicting statements.</summary>
     internal bool Signers { get; init; }
 
-    /// <summary>Rules of the caller's own instead of the protocol's: to see which mistakes are found.</summary>
+    /// <summary>Custom protocol rules, to test which bugs the simulator finds.</summary>
     public Func<IProtocolRules>? Rules { get; init; }
 }
 
-/// <summary>All that decides a run: the same plan gives the same run. Drawn from a seed by <see cref="Planner"/>, shortened when something breaks.</summary>
-/// <param name="Seed">Where it came from, and the seed of what is left to chance on the way.</param>
-/// <param name="Spec">What was asked for.</param>
+/// <summary>The complete input of a deterministic run, drawn by <see cref="Planner"/>.</summary>
+/// <param name="Seed">Seeds both the plan and the run.</param>
+/// <param name="Spec">The requested parameters.</param>
 /// <param name="Leaders">One of <see cref="LeaderElections.Names"/>.</param>
-/// <param name="Delay">How long a message takes, at least; after GST, at most twice as long.</param>
-/// <param name="Gst">When all troubles end: from then on the network is synchronous.</param>
-/// <param name="Clients">What the clients do.</param>
-/// <param name="Faults">What goes wrong.</param>
+/// <param name="Delay">Minimum latency; after GST the maximum is twice this.</param>
+/// <param name="Gst">Global stabilization time, when the network becomes synchronous.</param>
+/// <param name="Clients">The workload.</param>
+/// <param name="Faults">The injected faults.</param>
 public sealed record WorldPlan(
-    ulong Seed, WorldSpec Spec, string Leaders, TimeSpan Delay, TimeSpan Gst, ImmutableArray<ClientPlan> Clients, ImmutableArray<Fault> Faults)
+    ulong Seed,
+    WorldSpec Spec,
+    string Leaders,
+    TimeSpan Delay,
+    TimeSpan Gst,
+    ImmutableArray<ClientPlan> Clients,
+    ImmutableArray<Fault> Faults)
 {
-    /// <summary>The durations of all replicas: short, so that much happens in little time, and long enough for views to succeed after GST.</summary>
+    /// <summary>Timeouts short enough for eventful runs, yet long enough for progress after GST.</summary>
     public static PacemakerSettings Pacemaker { get; } = new()
     {
         BaseTimeout = TimeSpan.FromMilliseconds(25),
@@ -47,7 +53,7 @@ public sealed record WorldPlan(
         RecoveryTimeout = TimeSpan.FromMilliseconds(60),
     };
 
-    /// <summary>How the replicas run.</summary>
+    /// <summary>The default replica options.</summary>
     public static ReplicaOptions Options { get; } = new()
     {
         Limits = new ProtocolLimits { SignedCommands = true, MaxBlockCommands = 64 },
@@ -56,29 +62,29 @@ public sealed record WorldPlan(
         MempoolCommands = 64,
     };
 
-    /// <summary>How the replicas of this world run.</summary>
     internal ReplicaOptions OwnOptions => Faults.OfType<Fault.ShortViews>().FirstOrDefault() is { Longest: var longest }
         ? Options with { Pacemaker = Pacemaker with { BaseTimeout = longest / 2, MaxTimeout = longest } }
         : Options;
 
     /// <summary>
-    /// Whether a replica forgets beside f Byzantine ones: then nobody promises progress, and safety as <see cref="Forgetting"/> says.
+    /// Whether a disk rollback accompanies f Byzantine replicas. Only the safety guarantees of <see cref="Forgetting"/> then hold.
     /// </summary>
     public bool IsBeyondBound =>
         Faults.OfType<Fault.Restore>().Select(restore => restore.Replica).ToList() is { Count: > 0 } forgetful
         && Faults.OfType<Fault.Byzantine>().Select(byzantine => byzantine.Replica).Union(forgetful).Count()
             > Committee.Of(Spec.Protocol, Spec.Replicas).MaxFaulty;
 
-    /// <summary>How many replicas come later.</summary>
+    /// <summary>Number of joining replicas.</summary>
     public int Joining => Faults.OfType<Fault.Reconfigure>().Count(change => change.Joins is not null);
 
     /// <inheritdoc/>
     public override string ToString() =>
-        $"seed {Seed}: {Spec.Protocol}, {Leaders}, {Spec.Replicas} replicas, messages take {Fault.Ms(Delay)} ms, GST at {Fault.Ms(Gst)} ms, "
+        $"seed {Seed}: {Spec.Protocol}, {Leaders}, {Spec.Replicas} replicas, "
+        + $"messages take {Fault.Ms(Delay)} ms, GST at {Fault.Ms(Gst)} ms, "
         + $"{Clients.Length} clients with {Clients.Sum(client => client.Commands.Length)} commands, {Faults.Length} faults";
 }
 
-/// <summary>A client: gives its commands one after the other, each when the one before is answered. One more comes after GST.</summary>
-/// <param name="Client">1 and up.</param>
-/// <param name="Commands">For each command how long the client thinks before it.</param>
+/// <summary>One client's sequential commands. An extra command follows GST.</summary>
+/// <param name="Client">Client number, from 1.</param>
+/// <param name="Commands">Think time before each command.</param>
 public sealed record ClientPlan(int Client, ImmutableArray<TimeSpan> Commands);

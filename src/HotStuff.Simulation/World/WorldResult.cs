@@ -1,16 +1,16 @@
 namespace HotStuff.Simulation;
 
-/// <summary>What came of a world.</summary>
-/// <param name="Plan">What was run.</param>
-/// <param name="Counters">What happened.</param>
-/// <param name="Violation">What broke; null when everything held.</param>
+/// <summary>A world's outcome.</summary>
+/// <param name="Plan">The plan.</param>
+/// <param name="Counters">The event counts.</param>
+/// <param name="Violation">The violation, or null.</param>
 public sealed record WorldResult(WorldPlan Plan, WorldCounters Counters, Violation? Violation);
 
 /// <summary>An invariant that did not hold.</summary>
 /// <param name="Invariant">Its name.</param>
-/// <param name="Step">After how many steps.</param>
-/// <param name="At">When.</param>
-/// <param name="Message">What broke it.</param>
+/// <param name="Step">The step number.</param>
+/// <param name="At">The virtual time.</param>
+/// <param name="Message">The details.</param>
 public sealed record Violation(string Invariant, long Step, TimeSpan At, string Message)
 {
     /// <inheritdoc/>
