@@ -2,14 +2,14 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus;
 
-/// <summary>The keys that may give clients rights. Immutable; equal when the keys are.</summary>
+/// <summary>Keys that may grant client rights. Immutable, compared by value.</summary>
 public sealed class ClientAuthorities : IEquatable<ClientAuthorities>
 {
-    /// <summary>The most keys.</summary>
+    /// <summary>Maximum key count.</summary>
     public const int MaxKeys = 64;
 
-    /// <summary>With Ed25519 public keys, in hexadecimal digits.</summary>
-    /// <exception cref="ArgumentException">There are none or more than <see cref="MaxKeys"/>, or one has another length.</exception>
+    /// <summary>Takes hexadecimal Ed25519 public keys.</summary>
+    /// <exception cref="ArgumentException">No keys, more than <see cref="MaxKeys"/>, or a malformed key.</exception>
     public ClientAuthorities(IEnumerable<string> keys)
     {
         Keys = [.. keys.Select(key => key.ToLowerInvariant()).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
@@ -20,10 +20,10 @@ public sealed class ClientAuthorities : IEquatable<ClientAuthorities>
         }
     }
 
-    /// <summary>The keys in order, in lower case.</summary>
+    /// <summary>Sorted lowercase keys.</summary>
     public ImmutableArray<string> Keys { get; }
 
-    /// <summary>Whether a key is one of them.</summary>
+    /// <summary>Whether a key is included.</summary>
     public bool Contains(ReadOnlySpan<byte> key) => Keys.Contains(Convert.ToHexStringLower(key), StringComparer.Ordinal);
 
     /// <inheritdoc/>

@@ -1,9 +1,6 @@
 namespace HotStuff;
 
-/// <summary>
-/// Base of the exceptions that these libraries throw on purpose, for example because of a wrong setting or because the replicas do not
-/// answer. The message is one line for people.
-/// </summary>
+/// <summary>Base of these libraries' expected exceptions. Messages are one readable line.</summary>
 public abstract class HotStuffException : Exception
 {
     /// <summary>With a message.</summary>
@@ -12,7 +9,7 @@ public abstract class HotStuffException : Exception
     {
     }
 
-    /// <summary>With a message and what caused it.</summary>
+    /// <summary>With a message and cause.</summary>
     protected HotStuffException(string message, Exception? innerException)
         : base(message, innerException)
     {

@@ -1,61 +1,51 @@
 namespace HotStuff.Consensus;
 
-/// <summary>
-/// The bounds on which all replicas must agree, because they decide which blocks are valid and what execution does. The genesis file has
-/// those of epoch 0, and each later epoch its own.
-/// </summary>
+/// <summary>Per-epoch limits. All replicas must agree on them, because they determine block validity and execution.</summary>
 public sealed record ProtocolLimits
 {
     private const int MostBlockCommands = 1_000_000;
     private const int MostBlockBytes = 16 * 1024 * 1024;
     private const int WidestClientWindow = 1_000_000;
 
-    /// <summary>The most commands in a block, 1 to 1,000,000.</summary>
+    /// <summary>Commands per block, 1 to 1,000,000.</summary>
     public int MaxBlockCommands { get; init; } = 4_000;
 
-    /// <summary>The most payload bytes in a block, 1 KiB to 16 MiB. The frame size of the transport follows from it.</summary>
+    /// <summary>Payload bytes per block, 1 KiB to 16 MiB. Determines the frame size.</summary>
     public int MaxBlockBytes { get; init; } = 512 * 1024;
 
-    /// <summary>The longest command in bytes, 0 up to what fits a block.</summary>
+    /// <summary>Bytes per command, 0 or more. Must fit a block.</summary>
     public int MaxCommandBytes { get; init; } = 64 * 1024;
 
-    /// <summary>How many commands a client may have outstanding, 1 to 1,000,000: the width of the client table's window.</summary>
+    /// <summary>Outstanding commands per client, 1 to 1,000,000.</summary>
     public int ClientWindow { get; init; } = 16_384;
 
-    /// <summary>How many client sessions are remembered, 1 to 1,000,000.</summary>
+    /// <summary>Retained client sessions, 1 to 1,000,000.</summary>
     public int MaxSessions { get; init; } = 10_000;
 
-    /// <summary>After how many blocks a snapshot is taken, 16 to 1,000,000,000.</summary>
+    /// <summary>Blocks between snapshots, 16 to 1,000,000,000.</summary>
     public int SnapshotBlocks { get; init; } = 10_000;
 
-    /// <summary>After how many payload bytes of blocks a snapshot is taken, if that comes first: 64 KiB to 1 GiB.</summary>
+    /// <summary>Payload bytes that trigger an earlier snapshot, 64 KiB to 1 GiB.</summary>
     public int SnapshotBytes { get; init; } = 128 * 1024 * 1024;
 
     /// <summary>
-    /// Whether clients sign their commands (<c>clients</c> in the genesis file). Where they do not, as on chains made before they could,
-    /// each replica can put commands in their names.
+    /// Whether clients sign commands (<c>clients</c> in the genesis file). Otherwise, as on legacy chains, replicas can impersonate them.
     /// </summary>
     public bool SignedCommands { get; init; }
 
-    /// <summary>
-    /// Who decides what clients may do, where clients sign their commands; null: whoever has a key may do everything. Whether there is
-    /// anybody stays as it is for the whole chain, who it is may change with the epoch.
-    /// </summary>
+    /// <summary>Authorities for signing clients; null allows everything. Epochs may change the keys, but not to or from null.</summary>
     public ClientAuthorities? Authorities { get; init; }
 
-    /// <summary>Whether blocks say when they were proposed: on all chains but those made before they could.</summary>
+    /// <summary>Whether blocks carry timestamps; false on legacy chains.</summary>
     public bool TimedBlocks => SignedCommands;
 
-    /// <summary>Bytes of a segment beside its commands.</summary>
+    /// <summary>Overhead bytes per client batch.</summary>
     public int SegmentOverhead => CommandSegment.HeaderSize + (SignedCommands ? SegmentProof.Size : 0);
 
-    /// <summary>The size in bytes of the pieces in which snapshots are hashed and sent: 256 KiB, or a block's payload where that is smaller.</summary>
+    /// <summary>Snapshot chunk size: the block payload limit, at most 256 KiB.</summary>
     public int SnapshotChunkBytes => Math.Min(MaxBlockBytes, 256 * 1024);
 
-    /// <summary>
-    /// The largest blocks, and the widest window of clients, that an epoch of this chain may have: for what replicas of any epoch have
-    /// checked, and what may be of an epoch that is not known here.
-    /// </summary>
+    /// <summary>Widest limits of any epoch, for data already verified or of an unknown epoch.</summary>
     internal ProtocolLimits Largest => this with
     {
         MaxBlockCommands = MostBlockCommands,
@@ -64,7 +54,6 @@ public sealed record ProtocolLimits
         ClientWindow = WidestClientWindow,
     };
 
-    /// <summary>The range of each limit, by its name in the genesis file. The longest command must also fit a block.</summary>
     internal static IReadOnlyDictionary<string, (int Least, int Most)> Ranges { get; } =
         new Dictionary<string, (int Least, int Most)>(StringComparer.Ordinal)
         {
@@ -77,7 +66,7 @@ public sealed record ProtocolLimits
             ["snapshotBytes"] = (64 * 1024, 1024 * 1024 * 1024),
         };
 
-    /// <summary>The first rule that these limits break, as one line; null when they are fine.</summary>
+    /// <summary>Describes the first invalid limit; null if none.</summary>
     public string? Problem()
     {
         (string Name, int Value)[] all =

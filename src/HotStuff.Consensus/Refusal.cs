@@ -1,21 +1,21 @@
 namespace HotStuff.Consensus;
 
-/// <summary>Why an input was not accepted. Expected in normal operation and under attack: counted, never thrown.</summary>
+/// <summary>Reason for rejecting an input. Rejections are normal: counted, never thrown.</summary>
 public enum Refusal
 {
-    /// <summary>The bytes are not a message of the protocol.</summary>
+    /// <summary>Not a protocol message.</summary>
     Malformed,
 
     /// <summary>Another epoch.</summary>
     WrongEpoch,
 
-    /// <summary>The sender or signer is not one of the validators.</summary>
+    /// <summary>Sender or signer is no validator.</summary>
     UnknownReplica,
 
-    /// <summary>A signature does not verify.</summary>
+    /// <summary>Invalid signature.</summary>
     BadSignature,
 
-    /// <summary>A certificate does not verify: too few, repeated or unknown signers, or a bad signature.</summary>
+    /// <summary>A certificate has invalid signers or signatures.</summary>
     BadCertificate,
 
     /// <summary>The view is over.</summary>
@@ -24,57 +24,57 @@ public enum Refusal
     /// <summary>The proposer does not lead the view.</summary>
     WrongLeader,
 
-    /// <summary>A proposal came without the certificate of the view before.</summary>
+    /// <summary>The previous view's certificate is missing.</summary>
     NoEntryCertificate,
 
     /// <summary>Height, view or justify do not fit the parent block.</summary>
     WrongParent,
 
-    /// <summary>The block states other suspensions than its parent and view call for.</summary>
+    /// <summary>The block states wrong leader exclusions.</summary>
     WrongSuspensions,
 
-    /// <summary>The block conflicts with the locked block, and its justify is not newer (paper: safeNode).</summary>
+    /// <summary>The block violates the lock (paper: safeNode), the statuses or a salvage decision.</summary>
     ConflictsWithLock,
 
-    /// <summary>The replica has voted in this view already, for another block.</summary>
+    /// <summary>Already voted for another block.</summary>
     AlreadyVoted,
 
-    /// <summary>The replica has complained about this view and does not vote in it any more.</summary>
+    /// <summary>Already complained about this view.</summary>
     AlreadyComplained,
 
-    /// <summary>The replica has just started and does not vote before others have said what they hold with its signature.</summary>
+    /// <summary>Recovery is incomplete.</summary>
     Remembering,
 
-    /// <summary>The replica has lost a record and does not vote where it may have voted before.</summary>
+    /// <summary>The vote could contradict a lost record.</summary>
     BelowFloor,
 
-    /// <summary>The payload is not a row of well-formed segments, or is larger than a block may be.</summary>
+    /// <summary>Malformed or oversized payload.</summary>
     BadPayload,
 
-    /// <summary>The same signer said the same before.</summary>
+    /// <summary>Repeated statement.</summary>
     Duplicate,
 
-    /// <summary>The same signer said something else about the same view before.</summary>
+    /// <summary>Contradicts the signer's earlier statement.</summary>
     Equivocation,
 
-    /// <summary>A bound on what is kept was reached.</summary>
+    /// <summary>Capacity exceeded.</summary>
     OverBound,
 
-    /// <summary>Nobody asked for these blocks.</summary>
+    /// <summary>Unrequested blocks.</summary>
     Unrequested,
 
     /// <summary>Commands that their client did not sign.</summary>
     UnsignedCommands,
 
-    /// <summary>Commands in a block above the last height that their client allows.</summary>
+    /// <summary>Commands past their expiry height.</summary>
     ExpiredCommands,
 
-    /// <summary>The block says that it was proposed much later than now: its proposer's clock is wrong, or this replica's.</summary>
+    /// <summary>The block's time is far ahead of the local clock.</summary>
     FromTheFuture,
 
-    /// <summary>Commands above the block that closes the epoch: they belong into the next one.</summary>
+    /// <summary>Commands above the closing block.</summary>
     EpochClosed,
 
-    /// <summary>A change of the epoch that is not the next one, or without the approvals that it needs.</summary>
+    /// <summary>An epoch change is out of sequence or unapproved.</summary>
     UnapprovedChange,
 }

@@ -2,10 +2,12 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus;
 
-/// <content>Certificates: views entered, locks moved, blocks committed, missing blocks fetched (paper, algorithm 3, lines 16-27).</content>
+/// <content>Certificates, locks, commits and fetching (paper, algorithm 3, lines 16-27).</content>
 public sealed partial class Replica
 {
+    // Highest QC of a block that is not in the tree.
     private QuorumCertificate? _missing;
+
     private bool _fetchTimerRuns;
 
     private void OnCertificateFormed(QuorumCertificate certificate)
@@ -13,9 +15,8 @@ public sealed partial class Replica
         if (certificate.Step <= _safety.HighQc.Step)
             return;
         Observe(certificate);
-        // The next leader's proposal carries the certificate that ends a view. The others, of a view's phases, go out at once (paper, algorithm 2, lines 18 and
-        // 25); and so does one that was collected for a leader that does not answer: it shows everyone the way past it. Where all replicas
-        // get all votes they need no certificate.
+        // The next proposal carries a view's final QC. Broadcast QCs of earlier phases (paper, algorithm 2, lines 18 and 25), and QCs
+        // collected for a silent leader. In the one-round protocol every replica forms its own.
         if (_rules.CommitsInOneRound)
             return;
         if (!_rules.EndsView(certificate) || LeaderAfter(certificate) != _self)
@@ -42,7 +43,6 @@ public sealed partial class Replica
         EnterView(certificate.View.Next, EntryReason.TimeoutCertificate);
     }
 
-    /// <summary>Lets a certificate work on lock and commit, once its block is in the tree.</summary>
     private void Apply(QuorumCertificate certificate)
     {
         if (_tree.Find(certificate.Block) is null)
@@ -52,12 +52,12 @@ public sealed partial class Replica
             Commit(newest, certificate);
     }
 
-    /// <summary>Commits a block with its ancestors, but nothing above the block that closes the epoch.</summary>
+    /// <summary>Commits a block and its ancestors, stopping at a closing block.</summary>
     private void Commit(Block newest, QuorumCertificate? certificate = null)
     {
         if (newest.Height <= _tree.Root.Height || (IsClosed && _tree.IsClosed(newest)))
             return;
-        // It began no epoch: a quorum does not know any.
+        // A quorum without epoch support ignored the change.
         if (IsClosed)
             _change = null;
         if (_tree.IsClosed(newest))
@@ -79,21 +79,16 @@ public sealed partial class Replica
         }
     }
 
-    /// <summary>
-    /// The leader of the current view. When the view began with the certificate of a block that is not here it is a guess, good enough to send commands to.
-    /// </summary>
+    /// <summary>Current leader. While the opening QC's block is missing, a guess that suffices for forwarding.</summary>
     private ReplicaId Leader =>
         !IsTakeover && _rules.EndsView(_safety.HighQc) && _safety.HighQc.View.Next == _pacemaker.View
         && LeaderAfter(_safety.HighQc) is { } leader
             ? leader
             : _leaders.LeaderAfterTimeout(_pacemaker.View);
 
-    /// <summary>
-    /// Whether a quorum gave up the view before although it was certified, so that the leader after a timeout leads this one.
-    /// </summary>
+    /// <summary>Whether a TC gave this view to the deputy.</summary>
     private bool IsTakeover => _leaders.AllowsTakeover && _safety.HighTc?.View.Next == _pacemaker.View;
 
-    /// <summary>The leader of the view that a certificate begins; null when its block is not here.</summary>
     private ReplicaId? LeaderAfter(QuorumCertificate certificate) =>
         _tree.Find(certificate.Block) is { } block ? _leaders.LeaderAfter(block) : null;
 
@@ -111,24 +106,22 @@ public sealed partial class Replica
         _complaints.Prune(new Step(view, Phase.Generic));
         Do(new Effect.EnteredView(view, Leader, reason));
         SendStatus();
-        // The proposer has shown the certificate, perhaps not to its next leader: with nothing left to order nobody else would.
+        // The proposer may have withheld the QC from the next leader, and idle peers would not send it.
         if (reason == EntryReason.QuorumCertificate && left == _toldProposer && view == left.Next && Leader != _self)
             SendCertificates(Leader);
         if (reason != EntryReason.TimeoutCertificate)
             return;
-        // Unless a complaint about the view before has taken the votes to the new leader.
+        // Resend the votes, unless a complaint already delivered them.
         if (!complained || left.Next != view)
             Repeat(_safety.UncertifiedVotes, Leader);
         if (_rules.WaitsAfterTimeout && Leader != _self)
             SendCertificates(Leader);
     }
 
-    /// <summary>
-    /// A certified block is not here. It may be under way, since certificates are small and overtake blocks; when the timer fires it is fetched.
-    /// </summary>
+    /// <summary>Schedules a fetch, delayed because certificates often overtake their blocks.</summary>
     private void Miss(QuorumCertificate certificate)
     {
-        // What statuses choose is no certified block: its proposal is forwarded.
+        // Blocks chosen by statuses are uncertified; peers forward them.
         if (certificate.View <= _tree.Root.View || certificate.Statement.Phase == Phase.Status)
             return;
         if (_missing is null || certificate.View > _missing.View)
@@ -136,7 +129,7 @@ public sealed partial class Replica
         WatchFetching();
     }
 
-    /// <summary>Goes on with the certified block that was missing, when it has come late and so have those before it.</summary>
+    /// <summary>Accepts the missing block once it and its ancestors have arrived.</summary>
     private void AcceptMissing()
     {
         if (_missing is not { } missing)
@@ -168,15 +161,14 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// Everything up to <paramref name="root"/> is committed, and the blocks below may be gone everywhere: begin the tree anew. The record stays as it is: what was signed and locked does not
-    /// depend on what is known to be committed.
+    /// Restarts the tree at a checkpoint; older blocks may be pruned everywhere. The safety record does not depend on commits and stays.
     /// </summary>
     private void OnCheckpoint(Block root)
     {
         if (root.Height <= _tree.Root.Height)
             return;
         _tree.Restart(root);
-        // What waits may be executed by now, and nobody would order it again. Its clients know, or ask again.
+        // Pending commands may be in the snapshot and never be ordered again. Unanswered clients retry.
         if (_mempool.Clear() is { IsEmpty: false } waiting)
             Do(new Effect.RefuseCommands(waiting));
         Do(new Effect.Restart(root));

@@ -2,14 +2,20 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus;
 
-/// <content>Commands on their way into blocks.</content>
+/// <content>Admitting, selecting and forwarding commands.</content>
 public sealed partial class Replica
 {
     private const int TicksInTimeout = 4;
 
     private bool _passOnTimerRuns;
+
+    // Whether commands committed since the last forwarding tick.
     private bool _hasCommittedCommands;
+
+    // Consecutive ticks that skipped forwarding.
     private int _ticksKept;
+
+    // Ticks in one view with only forwarded commands pending.
     private (View View, int Ticks) _idle;
 
     private int MaxCommands => Math.Min(_options.BatchCommands, _options.Limits.MaxBlockCommands);
@@ -22,7 +28,7 @@ public sealed partial class Replica
         var refused = ImmutableArray.CreateBuilder<CommandSegment>();
         foreach (var segment in arrived.Segments)
         {
-            // Who does not see the commits would pass commands on for ever.
+            // Non-validators see no commits and would forward forever.
             if (!FitsBlock(segment) || !IsValidator)
                 refused.Add(segment);
             else if (!EpochChange.IsChange(segment))
@@ -42,22 +48,21 @@ public sealed partial class Replica
             return;
         if (!arrived.PassedOn && NextProposer != _self)
             Do(new Effect.PassOn(NextProposer, taken.ToImmutable()));
-        // What nobody in particular forwarded was told to all.
+        // Commands from an unnamed peer were broadcast.
         if (!arrived.PassedOn || arrived.ForwardedBy is not null)
             WatchPassingOn();
     }
 
-    /// <summary>Commands of a peer that is not named share the room of one.</summary>
     private bool Keep(CommandSegment segment, ReplicaEvent.CommandsArrived arrived) =>
         arrived.ForwardedBy is { } peer ? _mempool.Add(segment, peer) : _mempool.Add(segment, own: !arrived.PassedOn);
 
-    /// <summary>Whether it can ever be proposed; what cannot would keep the views from resting.</summary>
+    // An unproposable batch would prevent idling.
     private bool FitsBlock(CommandSegment segment) =>
         segment.Count <= _options.Limits.MaxBlockCommands
         && segment.Encoded.Length <= _options.Limits.MaxBlockBytes
         && !HasTooLong(segment);
 
-    /// <summary>Whether a command is too long, as one may be that was given in another epoch.</summary>
+    // Commands from another epoch may be too long.
     private bool HasTooLong(CommandSegment segment)
     {
         var allowed = _options.Limits.MaxCommandBytes;
@@ -82,16 +87,14 @@ public sealed partial class Replica
         return _mempool.IsEmpty ? [] : _mempool.Pick(SegmentsUpTo(parent), MaxCommands, MaxBytes, turn: _proposed);
     }
 
-    /// <summary>What is in a block and its uncommitted ancestors.</summary>
     private HashSet<SegmentKey> SegmentsUpTo(Block block) =>
         [.. _tree.Uncommitted(block).SelectMany(ancestor => ancestor.Segments, (_, segment) => segment.Key)];
 
-    /// <summary>
-    /// What a block leaves behind goes to the next leader: own commands that came too late for the leader that they were passed on to, and would wait until it leads again. Not more than the block
-    /// had room for: of a full one much is left behind because there is much to do. But a full one without any own command is of a leader
-    /// that was told too late, or fills its blocks with others' commands on purpose: then this replica's share goes to the next. When the
-    /// next leader may rest after this block it is told of all that waits.
-    /// </summary>
+    /// <summary>Forwards local commands that missed a block to the next leader, so they need not wait a rotation.</summary>
+    /// <remarks>
+    /// The block's free space limits the amount, since a backlog is normal under load. A full block without local commands suggests delay
+    /// or censorship: then this replica's fair share is forwarded. A leader that may go idle always gets pending commands.
+    /// </remarks>
     private void PassOnMissed(Block block)
     {
         var next = _leaders.LeaderAfter(block);
@@ -104,8 +107,7 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// Tells a leader that may rest what waits here: it may not know of any. Own commands go first. What peers forwarded goes only when
-    /// there are none, because it takes the room that this replica's clients have there.
+    /// Sends commands to a possibly idle leader. Peers' commands go only if no local ones wait, because they use this replica's quota.
     /// </summary>
     private void Wake(ReplicaId leader, Block tip)
     {
@@ -129,16 +131,14 @@ public sealed partial class Replica
                 : _mempool.PickOwn(taken, MaxCommands / _committee.Size, MaxBytes / _committee.Size);
         }
 
-        // The first is picked also when it had no room.
+        // The first batch may exceed the limits.
         var missed = _mempool.PickOwn(taken, room, bytes);
         return missed is [var first] && (first.Count > room || first.Encoded.Length > bytes) ? [] : missed;
     }
 
     /// <summary>
-    /// Own commands that have waited for about half a timeout go to all replicas, so that a quorum runs timers and a silent leader is
-    /// complained about. A replica that knows only of commands that peers forwarded, while nothing is under way, tells the leader of them
-    /// before its own timer runs out: perhaps a Byzantine peer told nobody else, to have this replica give up a view in which all others
-    /// stay.
+    /// Broadcasts local commands after about half a timeout, so that a quorum times out a silent leader. If only forwarded commands wait,
+    /// sends them to the leader: a Byzantine peer may have told only this replica, to make it complain alone.
     /// </summary>
     private void OnPassOnTimer()
     {
@@ -170,9 +170,7 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// Whether waiting commands need not be forwarded at this tick: blocks with commands were committed since the last one, so leaders know
-    /// of these and they wait for their turn. To tell everybody would cost more than the commands themselves. Only for the duration of a
-    /// view, in case leaders order others' commands alone.
+    /// Skips the costly broadcast while commands keep committing. Does so for one timeout at most, in case leaders censor.
     /// </summary>
     private bool MayKeepCommands()
     {
@@ -184,8 +182,8 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// Counts the ticks of a view in which nothing waits but commands that peers forwarded. After two timeouts nobody will order them: they
-    /// were under way when this replica took in a snapshot that has them. Who still waits for one forwards it again.
+    /// Counts idle ticks. After two timeouts the forwarded commands are presumably in a fetched snapshot. Otherwise their origin forwards
+    /// them again.
     /// </summary>
     private int CountIdleTick()
     {

@@ -1,35 +1,38 @@
 namespace HotStuff.Consensus;
 
-/// <content>
-/// The end of an epoch (docs/protocol.md, "Epochs"): a change is ordered alone, nothing is ordered above it, and when a quorum has executed
-/// it the next epoch begins, with a replica of its own.
-/// </content>
+/// <content>The end of an epoch (docs/protocol.md, "Epochs").</content>
 public sealed partial class Replica
 {
     private readonly ShareCollector<EndStatement> _ends;
+
+    // Pending epoch change, and whether it was submitted locally.
     private CommandSegment? _change;
     private bool _isOwnChange;
+
+    // End statement signed by at least f+1 replicas.
     private EndStatement? _executedByOthers;
+
     private EndCertificate? _ended;
+
+    // Whether the epoch has ended; further events are ignored.
     private bool _isOver;
 
-    /// <summary>Whether it may sign: one that is none of the validators only follows, to have the state when it becomes one.</summary>
+    /// <summary>Whether the replica may sign. Non-validators only follow the state.</summary>
     private bool IsValidator => _committee.Contains(_self);
 
-    /// <summary>Whether the closing block is committed: what waits is for the next epoch.</summary>
+    /// <summary>Whether the closing block is committed.</summary>
     private bool IsClosed => EpochChange.In(_tree.Root) is not null;
 
-    /// <summary>Who has begun a later epoch answers with the end of this one, others with their certificates.</summary>
+    // Peers answer with a handover or their certificates.
     private void AskWhereOthersAre(ReplicaId peer) => Do(new Effect.Send(peer, new Inquiry(_self, 0) { InEpoch = _committee.Epoch }));
 
     /// <summary>
-    /// Takes a change that waits for its block. One at a time: whichever commits, the others are changes of an epoch that is over. But
-    /// without a later decision of operators the one that waits may never be ordered.
+    /// Makes a change pending; false if refused. One suffices, since its commit invalidates all others. Only a later salvage replaces it,
+    /// because it may be stuck.
     /// </summary>
-    /// <returns>Whether it is the one that waits.</returns>
     private bool TakeChange(CommandSegment change, bool passedOn)
     {
-        // It may have been verified when another epoch was the present one.
+        // It may have been verified in another epoch.
         if (IsClosed || EpochChange.NextOf(change) != _committee.Epoch.Next)
             return false;
         var salvage = EpochChange.SalvageOf(change);
@@ -43,8 +46,8 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// Everybody runs timers for a change, as for commands that wait for long. Who heard of a decision tells all: it gives up views in
-    /// which the others may still be.
+    /// Forwards the change, so that peers run timers. Every replica rebroadcasts a salvage, because it skips views that peers may still be
+    /// in.
     /// </summary>
     private void TellOfChange()
     {
@@ -63,15 +66,15 @@ public sealed partial class Replica
         WatchPassingOn();
     }
 
-    /// <summary>The closing block is committed: says so to all, again and again until the next epoch begins.</summary>
+    /// <summary>Broadcasts the end share until the next epoch begins.</summary>
     private void SayWhatWasExecuted()
     {
         if (!IsValidator || EpochChange.In(_tree.Root) is not { } change)
             return;
-        // Others rely on its having the state, so what was written before must outlive a crash.
+        // The share promises that this replica has the state, so earlier writes must be durable.
         Persist();
         var share = _safety.SignEnd(EndStatement.Of(_committee.Chain, _tree.Root, change));
-        // A signer may refuse, until its operator has begun another record.
+        // A signer may refuse until its operator resets its record.
         var isSigned = share.Share.Signature != Signature.None;
         if (isSigned)
             Do(new Effect.Broadcast(share));
@@ -109,7 +112,6 @@ public sealed partial class Replica
         CommitWhatOthersExecuted(certificate.Statement);
     }
 
-    /// <summary>The closing block is committed, whatever certificates this replica has missed.</summary>
     private void CommitWhatOthersExecuted(EndStatement end)
     {
         _executedByOthers = end;
@@ -119,13 +121,10 @@ public sealed partial class Replica
             WatchFetching();
     }
 
-    /// <summary>A closing block that others have executed and this replica does not have.</summary>
     private BlockId? MissingClosingBlock =>
         _executedByOthers is { } end && end.Height > _tree.Root.Height && _tree.Find(end.Closing) is null ? end.Closing : null;
 
-    /// <summary>
-    /// With the certificate of the end, and the state that it is about, the epoch is over: from now on nothing is signed in it.
-    /// </summary>
+    /// <summary>Ends the epoch once the end certificate's block is committed.</summary>
     private bool EndEpoch()
     {
         if (_ended is not { } certificate || certificate.Statement.Closing != _tree.Root.Id)

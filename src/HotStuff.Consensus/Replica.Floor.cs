@@ -1,15 +1,15 @@
 namespace HotStuff.Consensus;
 
-/// <content>
-/// A replica that forgot votes needs a certificate above its floor (<see cref="SafetyRules.RaiseFloor(View)"/>): it asks the others to go on
-/// until there is one, also when nothing is to be ordered.
-/// </content>
+/// <content>Obtaining a QC above the floor (<see cref="SafetyRules.RaiseFloor(View)"/>), even in an idle cluster.</content>
 public sealed partial class Replica
 {
+    // Highest floor that a peer asked the cluster to pass.
     private View _floorOfOthers;
+
+    // Recovery responses collected to replace a lost lock.
     private LostLock? _lostLock;
 
-    /// <summary>The record that was written last; at the start the one in the store.</summary>
+    /// <summary>Last written safety record.</summary>
     internal SafetyRecord Persisted { get; private set; }
 
     private void AskToPassFloor()
@@ -22,8 +22,8 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// Somebody forgot votes. An honest floor is at most two views above a certificate that this replica has or will have, so a Byzantine
-    /// replica that names another brings about three empty blocks, as anybody does who sends a command.
+    /// Keeps views running past a peer's floor. Honest floors are at most two views above a certificate. The cap limits a false floor to
+    /// three empty blocks, the cost of any command.
     /// </summary>
     private void GoOnUpTo(View floor)
     {
@@ -32,19 +32,17 @@ public sealed partial class Replica
         if (floor > _floorOfOthers)
             _floorOfOthers = floor;
 
-        // The answer promises no vote below the views that it shows, so these must outlive a crash.
+        // The response promises no votes below its views, so these must be durable.
         if (Persisted != _safety.Record)
             Persist();
     }
 
-    /// <summary>Whether a certificate is not above the floor of somebody who waits for one that is.</summary>
+    /// <summary>Whether any replica needs a higher QC to pass its floor.</summary>
     private bool IsUpToFloor(QuorumCertificate certificate) =>
         (_floorOfOthers > View.Genesis && certificate.View <= _floorOfOthers)
         || (_safety.IsBelowFloor && certificate.View <= _safety.Record.Floor);
 
-    /// <summary>
-    /// More replicas forgot votes than the others can do without: then no certificate above the floor can come about without this one.
-    /// </summary>
+    // Needed when no QC above the floor can form without this replica.
     private void ReplaceLostLock(Recollection answer)
     {
         var floor = _safety.Record.Floor;

@@ -4,24 +4,35 @@ namespace HotStuff.Consensus;
 public sealed partial class Replica
 {
     private readonly Orphans _orphans = new();
+
+    // Each proposer's first proposal in view _latestProposed.
     private readonly Dictionary<ReplicaId, Proposal> _latestProposals = [];
+
+    // Last block proposed or received in its own view; possibly not in the tree.
     private Block? _lastSeen;
+
+    // Highest view of any replica's proposal.
     private View _latestProposed;
+
+    // Last view in which this replica built a block.
     private View _lastTurn;
+
+    // Last view in which it went idle as leader and announced its QC.
     private View _idleAnnounced;
+
+    // Views in which the Delta timer last started and expired.
     private View _deltaRuns;
     private View _deltaOver;
+
+    // Number of own proposals.
     private long _proposed;
 
-    /// <summary>
-    /// As leader, with the certificate of the view before: extend the highest certified block by what waits. With nothing to order and nothing left to
-    /// commit, rest: the first command brings the proposal (paper: onBeat).
-    /// </summary>
+    /// <summary>As leader, extends the highest certified block, unless nothing needs ordering or committing (paper: onBeat).</summary>
     private void Propose()
     {
         var view = _pacemaker.View;
         var justify = _safety.HighQc;
-        // What this replica votes itself may matter to what it proposes.
+        // Pending echoes of own votes may change the proposal.
         if (_echoes > 0 || _lastTurn == view || _remembering is not null || _pacemaker.Complaining || justify.View >= view)
             return;
         if (NeedsStatuses)
@@ -57,7 +68,7 @@ public sealed partial class Replica
         var suspensions = _leaders.SuspensionsAfter(parent, view, _self, _rules.EndsView(justify));
         var block = Block.Create(
             _committee.Chain, _committee.Epoch, view, parent.Height.Next, TimeAfter(parent), _self, justify, segments, suspensions);
-        // What opened the view must be in the record first, unless the block shows it.
+        // The view's opening certificate must be persisted first, unless the block carries it.
         var isReserved = _safety.HasReserved(view) && _rules.ViewOpenedBy(justify) == view;
         if (_safety.SignProposal(block) is not { } proposal)
             return;
@@ -84,10 +95,7 @@ public sealed partial class Replica
             SendVote(vote, block);
     }
 
-    /// <summary>
-    /// Stays idle if all is committed and the others know it, from the last block or from its certificate, which is then broadcast alone.
-    /// That needs no block, no votes and no further view.
-    /// </summary>
+    /// <summary>Stays idle if the last block or its QC proves all commands committed. Broadcasting that QC saves a view.</summary>
     private bool TryStayIdle(QuorumCertificate justify, Block parent)
     {
         if (_tree.IsSettled(parent))
@@ -99,7 +107,7 @@ public sealed partial class Replica
             return false;
         }
 
-        // Where votes go to all replicas each has the certificate, unless some votes were lost.
+        // In the one-round protocol peers have the QC, unless votes were lost.
         if (_idleAnnounced != view && _rules.CommitsInOneRound)
             StartTimer(TimerKind.Certificate, _pacemaker.Timeout / CertificatesInTimeout);
         else if (_idleAnnounced != view)
@@ -108,18 +116,17 @@ public sealed partial class Replica
         return true;
     }
 
-    /// <summary>Whether it has voted for the block of the view's other leader: its own would miss its vote.</summary>
+    // After voting for the view's other leader, it could not vote for its own block.
     private bool HasVotedForRival(View view) =>
         _safety.Record.LastVote is { Statement: var vote } && vote.View == view && vote.Block != _safety.Record.LastProposal?.Block;
 
     /// <summary>
-    /// Whether so many votes of a view are here that all honest replicas may have voted: the other votes are under way in complaints, and
-    /// the certificate saves the block, and its proposer from being suspended. Byzantine replicas complain without their votes, so a quorum
-    /// of complaints may come without it.
+    /// Whether all honest replicas may have voted. Byzantine complaints omit votes, so a TC can precede the QC. Awaiting the remaining
+    /// complaints saves the block and spares its proposer an exclusion.
     /// </summary>
     private bool MayBeCertified(View view) => _leaders.AllowsTakeover && _votes.LargestIn(view) >= _committee.Quorum - _committee.MaxFaulty;
 
-    /// <summary>A certificate that only one honest replica has must be given the time to arrive: it may be locked on it (HotStuff-2).</summary>
+    /// <summary>Waits for a QC on which a single honest replica may be locked (HotStuff-2).</summary>
     private void WaitDelta()
     {
         if (_deltaRuns == _pacemaker.View)
@@ -132,7 +139,7 @@ public sealed partial class Replica
     {
         var block = proposal.Block;
         var byCertificate = _rules.ViewOpenedBy(block.Justify) == block.View;
-        // What a leader extends after a timeout comes without the certificate that opened its view, which is over.
+        // Forwarded proposals of past views carry no TC.
         var isEarlier = (block.Justify.Statement.Phase == Phase.Status || IsChosenByDecision(block)) && block.View < _pacemaker.View;
         var byTimeout = proposal.EntryCertificate?.View.Next == block.View || isEarlier;
         if (!byCertificate && !byTimeout)
@@ -168,7 +175,7 @@ public sealed partial class Replica
 
         if (block.View < _pacemaker.View)
         {
-            // Late, but perhaps the very block whose certificate came before it, or one below that.
+            // Late, but perhaps the missing certified block or its ancestor.
             if (IsTooLate(block))
             {
                 Refuse(Refusal.OldView, proposal.From, block.View);
@@ -203,13 +210,11 @@ public sealed partial class Replica
         VoteFor(block);
     }
 
-    /// <summary>
-    /// Whether a block of an earlier view is of no use: no certificate waits for it, and no leader may have to extend it.
-    /// </summary>
+    // Old blocks matter only if a QC awaits them or a leader may have to extend them.
     private bool IsTooLate(Block block) =>
         _rules.CommitsInOneRound ? block.View <= _tree.Root.View : block.View > _missing?.View || _missing is null;
 
-    /// <summary>The first proposal of the same proposer in the same view, of the latest view only. A view may have two proposers.</summary>
+    /// <summary>Records the proposal and returns its proposer's first in that view. A view may have two proposers.</summary>
     private Proposal FirstOfProposer(Proposal proposal)
     {
         var view = proposal.Block.View;
@@ -226,13 +231,11 @@ public sealed partial class Replica
         return first;
     }
 
-    /// <summary>Without the certified block that is not known yet; the proposal comes back when the block has come.</summary>
+    // True while the certified block is missing: the proposal is rechecked when it arrives.
     private bool IsLeaderAfter(QuorumCertificate certificate, ReplicaId proposer) =>
         LeaderAfter(certificate) is not { } leader || leader == proposer;
 
-    /// <summary>Adds a block to the tree, lets its justify work, and turns to those that waited for it.</summary>
-    /// <param name="block">The block.</param>
-    /// <param name="isCertified">Whether a quorum has voted for it or for a block above it, and so has seen that it is justified.</param>
+    /// <summary>Adds a valid block and resumes its orphans. A quorum already checked certified blocks and their ancestors.</summary>
     private bool Accept(Block block, bool isCertified = false)
     {
         if (_tree.Find(block.Id) is not null)

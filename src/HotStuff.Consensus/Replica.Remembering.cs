@@ -1,15 +1,20 @@
 namespace HotStuff.Consensus;
 
-/// <content>
-/// After a start: no vote and no proposal is signed before others have said what they hold with this replica's signature, so that a record
-/// which is not the latest does no harm.
-/// </content>
+/// <content>Recovery: votes and proposals wait until peers report this replica's signatures, so a stale record is harmless.</content>
 public sealed partial class Replica
 {
+    // Peers' latest signatures, for their recovery.
     private readonly Testimony _testimony = new();
+
+    // Recovery nonce of this start; null skips recovery.
     private readonly UInt128? _inquiry;
+
     private readonly bool _stoppedCleanly;
+
+    // Running recovery, if any.
     private Remembrance? _remembering;
+
+    // Last completed recovery, kept for late responses.
     private Remembrance? _remembered;
 
     private void Remember(UInt128 number)
@@ -21,7 +26,7 @@ public sealed partial class Replica
         }
 
         _remembering = new Remembrance(_committee, number);
-        // After a stop in order one repetition is enough: nothing is expected to come of it.
+        // After a clean stop no lost signatures are expected, so wait briefly.
         StartTimer(TimerKind.Recovery, _stoppedCleanly ? _options.Pacemaker.ComplaintRetry : _options.Pacemaker.RecoveryTimeout);
         Inquire();
     }
@@ -55,7 +60,7 @@ public sealed partial class Replica
     private void Inquire(ReplicaId peer, Remembrance remembrance) =>
         Do(new Effect.Send(peer, new Inquiry(_self, remembrance.Number) { InEpoch = _committee.Epoch }));
 
-    /// <summary>A replica that has not answered is here, perhaps only now: it is asked, also when others were enough.</summary>
+    /// <summary>Asks a newly connected peer, even after recovery completed.</summary>
     private void InquireUnlessAnswered(ReplicaId peer)
     {
         if (_committee.Contains(peer) && (_remembering ?? _remembered) is { } remembrance && remembrance.Awaits(peer))
@@ -66,7 +71,7 @@ public sealed partial class Replica
     {
         if (!_committee.Contains(inquiry.Sender))
         {
-            // It signed nothing in this epoch, and wants to follow.
+            // Non-validators signed nothing in this epoch.
             SendCertificates(inquiry.Sender);
             return;
         }
@@ -120,14 +125,14 @@ public sealed partial class Replica
         SendStatus();
     }
 
-    /// <summary>A proposal that came while nothing could be voted for.</summary>
+    /// <summary>Votes for a proposal that arrived during recovery.</summary>
     private void VoteForLastSeen()
     {
         if (_lastSeen is { } seen && seen.View == _pacemaker.View && _tree.Find(seen.Id) is not null)
             VoteFor(seen);
     }
 
-    /// <summary>A certified block of this replica's own that its record does not know: the record is older than one that was written, and no peer said so at the start.</summary>
+    /// <summary>Detects a stale record by an own block that it does not cover.</summary>
     private void RecognizeOwn(Block block)
     {
         if (_inquiry is null || block.Proposer != _self || Salvage.Proposes(block) || !_safety.HasForgotten(block))
@@ -138,7 +143,7 @@ public sealed partial class Replica
             RememberAgain(block.View);
     }
 
-    /// <summary>What shows that the record is not the latest came after it was trusted: from now on as if it had come before.</summary>
+    /// <summary>Restarts recovery when a trusted record proves stale.</summary>
     private void RememberAgain(View forgotten)
     {
         if (_committee.Size == 1)

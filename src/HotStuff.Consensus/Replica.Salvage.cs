@@ -1,20 +1,19 @@
 namespace HotStuff.Consensus;
 
-/// <content>
-/// Operators decide that the chain goes on when it cannot by itself (<see cref="Salvage"/>): the replicas give up all views up to a late one
-/// at once, and the next is an ordinary view above all floors.
-/// </content>
+/// <content>Following a <see cref="Salvage"/>: replicas skip to an ordinary view above all floors.</content>
 public sealed partial class Replica
 {
+    // Decision in the pending epoch change.
     private Salvage? _salvage;
+
+    // View of the last applied decision.
     private View _followed;
 
-    // The decision for which this replica gave up views since its start: its record has all that it signed after that.
+    // View of the decision that made this process skip views. The record covers all later signatures.
     private View _gaveUp;
 
     /// <summary>
-    /// The certificate of the highest certified block that is here. A higher one may be known whose block is lost; then the chain can only
-    /// go on from this one. Null when there is none, as after a checkpoint.
+    /// Highest QC with a locally available block: the salvage point if higher blocks are lost. May be null after a checkpoint.
     /// </summary>
     public QuorumCertificate? HighestCertified =>
         _tree.Justifies.Append(_safety.Lock).Append(_safety.HighQc)
@@ -22,8 +21,8 @@ public sealed partial class Replica
             .MaxBy(certificate => certificate.Step);
 
     /// <summary>
-    /// Does what operators decided, once it is known whether this replica forgot something. They stand for the locks that were lost, as
-    /// <see cref="LostLock"/> does where replicas can know these themselves.
+    /// Applies the decision once recovery shows whether signatures were lost. The decision replaces lost locks (compare
+    /// <see cref="LostLock"/>).
     /// </summary>
     private void FollowSalvage()
     {
@@ -32,8 +31,9 @@ public sealed partial class Replica
         var last = salvage.View.Previous;
         if (_remembering is { } remembering)
         {
-            // Without a sign that something was forgotten it ends by itself. Who forgot it after the decision waits for others.
-            if (remembering.Forgotten == View.Genesis || remembering.Forgotten >= last || (_pacemaker.View >= last && _gaveUp != salvage.View))
+            // Without losses, recovery ends by itself. Losses after the decision still need the peers' responses.
+            if (remembering.Forgotten == View.Genesis || remembering.Forgotten >= last
+                || (_pacemaker.View >= last && _gaveUp != salvage.View))
                 return;
             Remembered(remembering);
         }
@@ -56,10 +56,7 @@ public sealed partial class Replica
             _safety.ReplaceLostLock(salvage.From.View);
     }
 
-    /// <summary>
-    /// Something that was signed is forgotten. What this replica forgot before it followed the decision keeps it from no view after that:
-    /// all that it signed there is in its record.
-    /// </summary>
+    // Signatures lost before a salvage block no later view, because the record covers those views.
     private void RaiseFloor(View forgotten)
     {
         var isBefore = _salvage is { } followed && followed.View == _gaveUp && forgotten < followed.View.Previous;
@@ -68,30 +65,23 @@ public sealed partial class Replica
             StandForLostLock(salvage);
     }
 
-    /// <summary>Whether operators have let the replicas give up a view without a certificate of the one before.</summary>
+    /// <summary>Whether a salvage permits complaints without an entry certificate.</summary>
     private bool IsGivenUp(View view) => _salvage is { } salvage && salvage.View == view.Next;
 
-    /// <summary>Whether a view is one after the decision.</summary>
     private bool IsSalvaged(View view) => _salvage is { } salvage && salvage.View <= view;
 
-    /// <summary>
-    /// What a leader extends after the decision, when the block of the highest certificate that it knows is lost everywhere.
-    /// </summary>
+    /// <summary>Fallback justify after a salvage, if the highest QC's block is lost.</summary>
     private QuorumCertificate? HighestLeft =>
         HighestCertified is { } left && left.View >= _salvage?.From.View ? left : null;
 
-    /// <summary>
-    /// Whether a block gives up more than operators decided: it goes on from before their block, or, where statuses would choose, from before
-    /// one that this replica voted for.
-    /// </summary>
+    /// <summary>Whether a block forks below the salvage point or, bypassing statuses, below this replica's last vote.</summary>
     private bool GivesUpMore(Block block) =>
         IsSalvaged(block.View)
         && (block.Justify.View < _salvage!.From.View
             || (IsChosenByDecision(block) && _safety.Record.LastVote?.Statement.View > block.Justify.View));
 
     /// <summary>
-    /// In the one-round protocol: whether a block after a timeout extends a certified one. Replicas that forgot their votes name no block in
-    /// their statuses, so these may choose less than what is certified.
+    /// Whether a block bypasses statuses after a salvage. Statuses omit lost votes, so they may choose below a certified block.
     /// </summary>
     private bool IsChosenByDecision(Block block) =>
         _rules.CommitsInOneRound && IsSalvaged(block.View)

@@ -1,9 +1,9 @@
 namespace HotStuff.Consensus;
 
-/// <content>Its status, and how much it keeps.</content>
+/// <content>Monitoring.</content>
 public sealed partial class Replica
 {
-    /// <summary>The replica's status, for people and dashboards.</summary>
+    /// <summary>Current protocol status.</summary>
     public ProtocolStatus Status => new(
         _pacemaker.View,
         Leader,
@@ -22,7 +22,7 @@ public sealed partial class Replica
         ClockDifference = _otherClocks.Difference,
     };
 
-    /// <summary>The size of everything that it keeps from others.</summary>
+    /// <summary>Sizes of retained input.</summary>
     public Holdings Holdings => new(
         _tree.Count, _mempool.Commands, _mempool.Bytes, _votes.Count + _complaints.Count + _ends.Count, _orphans.Count)
     {

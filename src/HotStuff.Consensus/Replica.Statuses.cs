@@ -3,17 +3,22 @@ using System.Collections.Immutable;
 namespace HotStuff.Consensus;
 
 /// <content>
-/// The start of a view after a timeout in the one-round protocol: a block may be committed already although nobody can show a certificate
-/// of it. So replicas tell the new leader what they last voted for, and it extends that (<see cref="StatusCertificate"/>).
+/// View change of the one-round protocol. A block may be committed without a known QC, so the new leader extends the last votes
+/// (<see cref="StatusCertificate"/>).
 /// </content>
 public sealed partial class Replica
 {
+    // Each replica's latest status.
     private readonly Dictionary<ReplicaId, ViewStatus> _statuses = [];
+
+    // Committed blocks without their own QC, loaded at start for forwarding.
     private readonly IReadOnlyList<Block> _ancestors;
+
+    // Last block forwarded by each peer.
     private readonly Dictionary<ReplicaId, BlockId> _forwarded = [];
+
     private readonly FailedLeaders _failedLeaders = new();
 
-    /// <summary>Whether the view began with a timeout, and the certificate of the view before has not come later.</summary>
     private bool NeedsStatuses =>
         _rules.CommitsInOneRound && _safety.HighTc?.View.Next == _pacemaker.View && _rules.ViewOpenedBy(_safety.HighQc) != _pacemaker.View;
 
@@ -32,13 +37,13 @@ public sealed partial class Replica
             return;
         }
 
-        // The leader can only extend what it has.
+        // The leader needs the block to extend it.
         if (status.Signed.Last is { } last && _tree.Find(last.Block) is { } block)
             SendUncertified(Leader, block, last);
         Do(new Effect.Send(Leader, status));
     }
 
-    /// <summary>Sends the proposals of a block and of those below it that have no certificate, oldest first.</summary>
+    /// <summary>Forwards a block and its uncertified ancestors, oldest first.</summary>
     private void SendUncertified(ReplicaId to, Block tip, VotedBlock voted)
     {
         var path = new Stack<Proposal>();
@@ -56,7 +61,7 @@ public sealed partial class Replica
             Do(new Effect.Send(to, new ForwardedProposal(_self, proposal)));
     }
 
-    /// <summary>The parent as its proposer signed it; null when votes certify it.</summary>
+    /// <summary>The parent's proposal signature; null for an ordinary QC.</summary>
     private static VotedBlock? SignedIn(QuorumCertificate justify, Block parent) =>
         StatusCertificate.TryRead(justify)?.Statuses.Select(status => status.Last)
             .FirstOrDefault(last => last?.Block == parent.Id && last.View == parent.View);
@@ -74,14 +79,14 @@ public sealed partial class Replica
             _statuses[status.From] = status;
     }
 
-    /// <summary>The justify of the leader's block after a timeout; null while statuses are missing, or blocks that they name.</summary>
+    /// <summary>The justify after a timeout; null while statuses or their blocks are missing.</summary>
     private QuorumCertificate? ChooseByStatuses(View view)
     {
         if (JustifyByStatuses(tolerances: 1) is { } choice)
             return choice;
         if (JustifyByStatuses(tolerances: 2) is not { } late)
             return null;
-        // Perhaps only Byzantine replicas name a block so far ahead of the clock, and the statuses that do without it are on their way.
+        // Perhaps only Byzantine replicas name this future-dated block. Wait for more statuses.
         if (_deltaOver == view)
             return late;
         WaitDelta();
@@ -108,8 +113,8 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// Whether a block that a status names is here, and is what the status says. A Byzantine replica may name one that nobody has, or that
-    /// no honest one voted for because of its time. Blocks up to the view of the last committed one are gone, and no longer matter.
+    /// Whether a status matches a local block. Byzantine replicas may name unavailable or future-dated ones. Views up to the last commit no
+    /// longer matter.
     /// </summary>
     private bool IsKnown(VotedBlock voted, int tolerances)
     {
@@ -121,7 +126,7 @@ public sealed partial class Replica
             && (block.View <= _safety.HighQc.View || block.View <= _tree.Root.View || !IsFromTheFuture(block, tolerances));
     }
 
-    /// <summary>Whether a block shows that it extends all that may be committed.</summary>
+    /// <summary>Whether a block provably extends every possibly committed block.</summary>
     private bool IsJustified(Block block) =>
         !_rules.CommitsInOneRound
         || _rules.ViewOpenedBy(block.Justify) == block.View
@@ -130,9 +135,6 @@ public sealed partial class Replica
             && statuses.View == block.View
             && statuses.Allows(block.Justify.Statement, _committee, _leaders));
 
-    /// <summary>
-    /// What this replica last voted for, and the last block that each other one forwarded: a new block may have to extend one of them. A
-    /// Byzantine replica can only push out its own.
-    /// </summary>
+    /// <summary>Blocks that a proposal may have to extend. One per replica, so a Byzantine one evicts only its own.</summary>
     private IEnumerable<BlockId> Voted => _safety.Record.LastVoted is { } last ? _forwarded.Values.Append(last.Block) : _forwarded.Values;
 }

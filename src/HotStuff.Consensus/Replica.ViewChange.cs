@@ -1,9 +1,8 @@
 namespace HotStuff.Consensus;
 
-/// <content>Complaints and view changes (the paper's NEXTVIEW interrupt, with certificates: see docs/protocol.md).</content>
+/// <content>View changes (paper: NEXTVIEW interrupt; see docs/protocol.md).</content>
 public sealed partial class Replica
 {
-    /// <summary>The view timed out, or others complain, or nobody answered the last complaint: give up the view and say so.</summary>
     private void Complain()
     {
         if (!IsValidator)
@@ -50,7 +49,7 @@ public sealed partial class Replica
 
     private void Collect(Complaint complaint)
     {
-        // Votes that went to a collector which crashed, or keeps their certificate to itself, arrive here a second time; they count also when the view is over.
+        // The vote's collector may have crashed or withheld the QC, so count it even after its view.
         if (complaint.LastVote is { } vote && _rules.Phases.Contains(vote.Statement.Phase))
             Collect(vote);
 
@@ -73,7 +72,7 @@ public sealed partial class Replica
 
     private void OnTimeoutCertificateFormed(TimeoutCertificate certificate)
     {
-        // Of the view before it is of use when that was certified as well: the leader after a timeout needs it to take over.
+        // The deputy needs the previous view's TC to take over.
         if (certificate.View < _pacemaker.View && !(_leaders.AllowsTakeover && certificate.View.Next == _pacemaker.View))
             return;
         Observe(certificate);
@@ -92,5 +91,8 @@ public sealed partial class Replica
     private void SendCertificates(ReplicaId to) => Do(new Effect.Send(to, Certificates()));
 
     private NextView Certificates() =>
-        new(_self, _safety.HighQc, _safety.HighTc is { } tc && (IsTakeover || tc.View.Next > _rules.ViewOpenedBy(_safety.HighQc)) ? tc : null);
+        new(
+            _self,
+            _safety.HighQc,
+            _safety.HighTc is { } tc && (IsTakeover || tc.View.Next > _rules.ViewOpenedBy(_safety.HighQc)) ? tc : null);
 }

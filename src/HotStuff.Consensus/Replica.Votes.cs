@@ -3,15 +3,18 @@ namespace HotStuff.Consensus;
 /// <content>Votes (paper, algorithm 3, lines 13-15, and algorithm 2, lines 8-30).</content>
 public sealed partial class Replica
 {
-    // Longer than a view lasts in which nothing goes wrong, and short beside the timeout.
+    // Timeout divisor: the certificate timer is short, but outlasts a healthy view.
     private const int CertificatesInTimeout = 10;
 
+    // Number of own messages awaiting their echo.
     private int _echoes;
+
+    // Last view in which the vote also went to the proposer.
     private View _toldProposer;
 
     private void VoteFor(Block block)
     {
-        // Once the block is certified, only votes of later phases are missing (VoteForCertified).
+        // A certified block needs only later-phase votes (VoteForCertified).
         if (!IsValidator || _safety.HighQc.Block == block.Id)
         {
             Do(new Effect.Keep(block));
@@ -56,7 +59,7 @@ public sealed partial class Replica
         return null;
     }
 
-    /// <summary>In a view of several phases: votes in the next one for what is certified in the one before (paper, algorithm 2, lines 19-21 and 26-28).</summary>
+    /// <summary>Votes in the phase after the highest QC's (paper, algorithm 2, lines 19-21 and 26-28).</summary>
     private void VoteForCertified()
     {
         var certified = _safety.HighQc;
@@ -70,7 +73,7 @@ public sealed partial class Replica
         SendVote(vote, block);
     }
 
-    /// <summary>The record of the vote is written anyway: with the next view in it, the proposal there need not wait for the disk.</summary>
+    /// <summary>Reserves the next view in the vote's write, so the proposal need not await the disk.</summary>
     private void ReserveTurnAfter(Block voted)
     {
         if (_leaders.LeaderAfter(voted) == _self)
@@ -89,7 +92,7 @@ public sealed partial class Replica
 
         var collector = CollectorOf(vote.Statement.Phase, block);
         SendVote(vote, collector);
-        // Where another leader takes over after the timeout, a dead one never gets its view.
+        // With takeover, the deputy replaces a dead collector.
         if (collector == block.Proposer || _leaders.AllowsTakeover)
             return;
         if (_lost.Contains(collector))
@@ -99,8 +102,7 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// Sends the last vote to the proposer, too: the next leader does not show the certificate, and the proposer will (MonadBFT, arXiv
-    /// 2502.20692). So a dead leader costs its own view and not the one before.
+    /// Lets the proposer form the QC if the next leader is silent (MonadBFT, arXiv 2502.20692). A dead leader then costs only its own view.
     /// </summary>
     private void TellProposer()
     {
@@ -127,7 +129,7 @@ public sealed partial class Replica
         Do(new Effect.Echo(message));
     }
 
-    /// <summary>An own message that counts from now on: the record that it needs is durable.</summary>
+    /// <summary>Counts an own message once its record is durable.</summary>
     private void OnEcho(ConsensusMessage message)
     {
         _echoes--;
@@ -145,8 +147,9 @@ public sealed partial class Replica
         }
     }
 
-    /// <summary>The leader of the view; in the last phase that of the next view, who needs the certificate to propose.</summary>
-    private ReplicaId CollectorOf(Phase phase, Block block) => _rules.PhaseAfter(phase) is null ? _leaders.LeaderAfter(block) : block.Proposer;
+    // The next leader needs the last phase's QC to propose.
+    private ReplicaId CollectorOf(Phase phase, Block block) =>
+        _rules.PhaseAfter(phase) is null ? _leaders.LeaderAfter(block) : block.Proposer;
 
     private void OnVote(Vote vote)
     {
@@ -158,9 +161,7 @@ public sealed partial class Replica
             Refuse(Refusal.Duplicate, vote.From, statement.View);
     }
 
-    /// <summary>
-    /// Tells votes to one who was not their collector: perhaps that was a Byzantine replica, which keeps the certificate to itself.
-    /// </summary>
+    /// <summary>Resends votes, in case their first collector withholds the QC.</summary>
     private void Repeat(IEnumerable<Vote> votes, ReplicaId collector)
     {
         foreach (var vote in votes)

@@ -1,25 +1,22 @@
 namespace HotStuff.Consensus;
 
-/// <content>How long a view may last: not at all limited while nothing is to be done, and not long when a dead replica is to do it.</content>
+/// <content>The view timer: off while idle, short for disconnected leaders.</content>
 public sealed partial class Replica
 {
-    // The regular leader, the one that takes over, and the next one; whoever comes and goes does not make a view last longer.
+    // Timer starts per view: for leader, deputy and next leader. Flapping peers cannot extend a view further.
     private const int MostStarts = 3;
 
+    // Disconnected peers.
     private readonly HashSet<ReplicaId> _lost = [];
+
+    // The running view timer; default when stopped.
     private (View View, bool IsShort, int Starts) _watched;
 
-    /// <summary>
-    /// Whether a lost replica leads the view: its block may have reached only some. Where another leader takes over after a timeout, the
-    /// next one counts, too, as soon as the votes for this view's block are under way to it.
-    /// </summary>
+    // A disconnected leader's block may have reached only some replicas. With takeover, the next leader also counts once votes go to it.
     private bool IsLeaderLost =>
         _lost.Count > 0 && (_lost.Contains(Leader) || (_leaders.AllowsTakeover && _lost.Contains(NextProposer)));
 
-    /// <summary>
-    /// The connection to a replica ended, as when its process dies. It costs a part of a timeout until it is proven again. That is a guess
-    /// of this replica alone: a view ends only when a quorum gives it up. Commands that were passed on to it go to the next leader.
-    /// </summary>
+    /// <summary>Shortens a disconnected peer's views and reroutes commands. The suspicion is local: only a quorum ends a view.</summary>
     private void OnLost(ReplicaId peer)
     {
         if (!_committee.Contains(peer) || !_lost.Add(peer))
@@ -32,7 +29,7 @@ public sealed partial class Replica
             Wake(next, tip);
     }
 
-    /// <summary>A replica is here, for the first time or again, and knows nothing of what was sent to it before.</summary>
+    /// <summary>Updates a newly authenticated peer, which may have missed messages.</summary>
     private void OnProven(ReplicaId peer)
     {
         _lost.Remove(peer);
@@ -44,14 +41,13 @@ public sealed partial class Replica
             AskWhereOthersAre(peer);
     }
 
-    /// <summary>
-    /// The view's timer runs while there is something to commit; with nothing uncommitted and no command known the view may last.
-    /// </summary>
+    /// <summary>Runs the view timer only while work is pending.</summary>
     private void RestOrWatch()
     {
         if (!IsValidator)
             return;
-        var busy = (!IsClosed && (!_mempool.IsEmpty || _change is not null)) || _tree.AwaitsCommit(_safety.HighQc.Block, _pacemaker.View) || SomebodyWaits()
+        var busy = (!IsClosed && (!_mempool.IsEmpty || _change is not null)) || _tree.AwaitsCommit(_safety.HighQc.Block, _pacemaker.View)
+            || SomebodyWaits()
             || IsUpToFloor(_safety.HighQc) || IsLeftOut();
         if (busy && !_pacemaker.Complaining)
         {
@@ -75,18 +71,17 @@ public sealed partial class Replica
             : _pacemaker.Timeout;
 
     /// <summary>
-    /// An honest replica is in the next view already: a Byzantine leader may have left this one out of a block, and of the certificate of
-    /// the last one before the views rest. Whoever answers its complaint sends the certificates. Where all get all votes it sees that
-    /// others vote in its own view, and perhaps the certificate came about with votes that Byzantine replicas sent only to them.
+    /// Whether f+1 votes show that an honest replica is ahead. A Byzantine leader may have withheld the last block and QC before idling; a
+    /// complaint fetches the certificates. In the one-round protocol current votes count too, since selectively sent votes may have
+    /// completed a QC elsewhere.
     /// </summary>
     private bool IsLeftOut() =>
         _votes.LargestIn(_pacemaker.View.Next) >= _committee.OneHonest
         || (_rules.CommitsInOneRound && _votes.LargestIn(_pacemaker.View) >= _committee.OneHonest);
 
     /// <summary>
-    /// Somebody complains about the view, and the highest certified block does not prove to whoever has it that all is committed: perhaps not all know what
-    /// this replica knows from the last block, or from the certificate of one that lost. They cannot end the view without it. With the next certificate
-    /// that is over, so a Byzantine replica does not keep the others from resting.
+    /// Whether a peer complains while the highest certified block does not prove all commands committed. The peer may have missed a commit,
+    /// and needs this replica to end the view. The next QC ends this state, so Byzantine complaints cannot prevent idling.
     /// </summary>
     private bool SomebodyWaits() =>
         _complaints.CountOf(new ComplaintStatement(_committee.Epoch, _pacemaker.View)) > 0

@@ -3,18 +3,10 @@ using System.Collections.Immutable;
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// One replica of the protocol as a pure state machine: <see cref="Advance(ReplicaEvent, DateTimeOffset)"/> takes what happened and returns
-/// what is to be done. No I/O, no clock, no randomness: the same events give the same effects. Not safe for use from several threads at a
-/// time.
+/// One replica for one epoch, as a deterministic state machine: <see cref="Advance(ReplicaEvent, DateTimeOffset)"/> turns events into
+/// effects. Uses no I/O, clock or randomness. Not thread-safe.
 /// </summary>
-/// <remarks>
-/// The parts follow the paper's algorithms and the pacemaker around them: proposals (Replica.Proposals.cs), votes (Replica.Votes.cs),
-/// certificates, locks and commits (Replica.Certificates.cs), complaints and view changes (Replica.ViewChange.cs), how long views
-/// last (Replica.Watching.cs), commands (Replica.Commands.cs), what a replica asks after a start (Replica.Remembering.cs) and when it
-/// forgot votes (Replica.Floor.cs), the time that blocks say (Replica.Time.cs), what operators decide when too many forgot
-/// (Replica.Salvage.cs), what the one-round protocol extends after a timeout (Replica.Statuses.cs), what a replica shows of itself
-/// (Replica.Showing.cs), and the end of the epoch (Replica.Epochs.cs), which is also the end of this object.
-/// </remarks>
+/// <remarks>Each Replica.*.cs file covers one part of the protocol.</remarks>
 public sealed partial class Replica
 {
     private readonly Committee _committee;
@@ -28,9 +20,11 @@ public sealed partial class Replica
     private readonly Mempool _mempool;
     private readonly ShareCollector<VoteStatement> _votes;
     private readonly ShareCollector<ComplaintStatement> _complaints;
+
+    // Effects of the current event.
     private readonly ImmutableArray<Effect>.Builder _effects = ImmutableArray.CreateBuilder<Effect>();
 
-    /// <summary>A replica as its store left it. Nothing happens before <see cref="ReplicaEvent.Started"/>.</summary>
+    /// <summary>Restores a replica. Send <see cref="ReplicaEvent.Started"/> first.</summary>
     public Replica(
         Committee committee,
         IProtocolRules rules,
@@ -68,45 +62,38 @@ public sealed partial class Replica
         _latestVoted = _safety.Record.LastVote is { } last ? _tree.Find(last.Statement.Block)?.Time : null;
     }
 
-    /// <summary>Which replica this is.</summary>
+    /// <summary>Own id.</summary>
     public ReplicaId Self => _self;
 
-    /// <summary>The limits of its blocks.</summary>
+    /// <summary>The epoch's limits.</summary>
     public ProtocolLimits Limits => _options.Limits;
 
-    /// <summary>The epoch that it takes part in.</summary>
+    /// <summary>The replica's epoch.</summary>
     public Epoch Epoch => _committee.Epoch;
 
-    /// <summary>
-    /// The leader whose proposal is still to come: of this view, or of the next when this view's is here, and in the tree: nobody has checked the suspensions
-    /// of another.
-    /// </summary>
+    /// <summary>This view's leader, or the next view's once the current block is in the tree and its exclusions thus checked.</summary>
     public ReplicaId NextProposer =>
         _lastSeen is { } seen && seen.View == _pacemaker.View && _tree.Find(seen.Id) is not null ? _leaders.LeaderAfter(seen) : Leader;
 
-    /// <summary>The safety record, as it must be durable before what was signed leaves.</summary>
+    /// <summary>Safety record; must be durable before signatures are sent.</summary>
     public SafetyRecord Record => _safety.Record;
 
-    /// <summary>What to write before an orderly stop, so that it may propose again in a view that it leads; null when nothing is.</summary>
+    /// <summary>Record that releases an unused reservation at a clean stop, or null.</summary>
     internal SafetyRecord? RecordAtStop => _safety.WithoutReservation;
 
-    /// <summary>Whether the certificates of others stand for a lock that was lost, below the floor.</summary>
     internal bool HasReplacedLock => _safety.HasReplacedLock;
 
-    /// <summary>Its start from a record, for those who replay what it does.</summary>
     internal SafetyStep StartFrom(SafetyRecord record) =>
         new SafetyStep.Started(_committee.Epoch, _self, _rules.Name, [.. _committee.Members], RecordOutline.Of(record));
 
-    /// <summary>Takes one event and returns the effects, in the order in which they must be done.</summary>
-    /// <param name="happened">The event.</param>
-    /// <param name="clock">This replica's clock at that moment; it may be wrong, and set back.</param>
+    /// <summary>Handles an event and returns its effects in execution order. The local clock may be wrong or jump back.</summary>
     public ImmutableArray<Effect> Advance(ReplicaEvent happened, DateTimeOffset clock)
     {
         _clock = clock;
         return Advance(happened);
     }
 
-    /// <summary>The same while the clock stands still.</summary>
+    /// <summary>Handles an event without advancing the clock.</summary>
     public ImmutableArray<Effect> Advance(ReplicaEvent happened)
     {
         if (_isOver)
@@ -188,6 +175,11 @@ public sealed partial class Replica
                 throw new ArgumentException($"not an event of the protocol: {happened}", nameof(happened));
         }
 
+        // Any event can enable these steps, so they run after each one.
+        // 1. The epoch's end comes first, because nothing may be signed after it.
+        // 2. A salvage can end recovery and change view and highest QC, which voting and proposing read.
+        // 3. Vote and proposal exclude each other, so their order is free: the vote needs a QC of this view, the proposal an earlier one.
+        // 4. The timer comes last, because it depends on the resulting view, complaint, mempool and tree.
         if (EndEpoch())
             return _effects.DrainToImmutable();
         FollowSalvage();
@@ -256,7 +248,7 @@ public sealed partial class Replica
                 OnRecoveryTimer(remembering);
                 break;
             default:
-                // A tick of a view that is over.
+                // Stale tick.
                 break;
         }
     }

@@ -1,68 +1,54 @@
 namespace HotStuff.Consensus;
 
-/// <summary>How one replica runs the protocol. What all must agree on is in <see cref="Limits"/>; the rest is local.</summary>
+/// <summary>Protocol options. All but <see cref="Limits"/> are local.</summary>
 public sealed record ReplicaOptions
 {
-    /// <summary>The bounds of the chain.</summary>
+    /// <summary>Agreed limits.</summary>
     public ProtocolLimits Limits { get; init; } = new();
 
-    /// <summary>The durations of the pacemaker.</summary>
+    /// <summary>Pacemaker durations.</summary>
     public PacemakerSettings Pacemaker { get; init; } = new();
 
-    /// <summary>The most commands that this replica puts into a block; at most <see cref="ProtocolLimits.MaxBlockCommands"/>.</summary>
+    /// <summary>Maximum commands per own block, capped by <see cref="ProtocolLimits.MaxBlockCommands"/>.</summary>
     public int BatchCommands { get; init; } = int.MaxValue;
 
-    /// <summary>The most payload bytes that this replica puts into a block; at most <see cref="ProtocolLimits.MaxBlockBytes"/>.</summary>
+    /// <summary>Maximum payload bytes per own block, capped by <see cref="ProtocolLimits.MaxBlockBytes"/>.</summary>
     public int BatchBytes { get; init; } = int.MaxValue;
 
-    /// <summary>
-    /// The most commands of this replica's clients that wait here. Peers have as much room again, see <see cref="MempoolBounds"/>.
-    /// </summary>
+    /// <summary>Maximum pending local commands. Peers share as many again (<see cref="MempoolBounds"/>).</summary>
     public int MempoolCommands { get; init; } = 200_000;
 
-    /// <summary>
-    /// The most bytes of commands of this replica's clients that wait here. Peers have as much room again, see <see cref="MempoolBounds"/>.
-    /// </summary>
+    /// <summary>Maximum pending local bytes. Peers share as many again (<see cref="MempoolBounds"/>).</summary>
     public long MempoolBytes { get; init; } = 64L * 1024 * 1024;
 
-    /// <summary>
-    /// How far a block's time may be ahead of this replica's clock for it to vote: what the clocks of honest replicas differ by at most.
-    /// </summary>
+    /// <summary>Maximum honest clock skew. Blocks further ahead get no vote.</summary>
     public TimeSpan ClockTolerance { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How many uncommitted blocks are kept before those that lost are looked for.</summary>
+    /// <summary>Uncommitted block count above which abandoned branches are pruned.</summary>
     public int UncommittedBlocks { get; init; } = 1_024;
 }
 
-/// <summary>What a replica finds in its store when it starts.</summary>
-/// <param name="Record">The safety record; <see cref="SafetyRecord.Initial"/> for a replica that never ran.</param>
-/// <param name="LastCommitted">The last committed block; the genesis block at first.</param>
+/// <summary>Stored state at startup.</summary>
+/// <param name="Record">Safety record; at first <see cref="SafetyRecord.Initial"/>.</param>
+/// <param name="LastCommitted">Last committed block; at first genesis.</param>
 /// <param name="Uncommitted">Blocks above it, by height.</param>
-/// <param name="Inquiry">A number that no earlier start had, to ask others with what they hold of this replica before it votes or proposes;
-/// null to trust the record.</param>
+/// <param name="Inquiry">Fresh recovery nonce; null trusts the record.</param>
 public sealed record RecoveredState(SafetyRecord Record, Block LastCommitted, IReadOnlyList<Block> Uncommitted, UInt128? Inquiry = null)
 {
     /// <summary>
-    /// Whether the store knows that <see cref="Record"/> is the last one that was written. Otherwise all others are given
-    /// <see cref="PacemakerSettings.RecoveryTimeout"/> to show later signatures.
+    /// Whether the store knows <see cref="Record"/> to be current. Otherwise <see cref="PacemakerSettings.RecoveryTimeout"/> applies.
     /// </summary>
     public bool StoppedCleanly { get; init; }
 
-    /// <summary>
-    /// The certificate of <see cref="LastCommitted"/>, if it was written with that block (<see cref="Effect.Commit.Certificate"/>). The
-    /// record may be older.
-    /// </summary>
+    /// <summary>QC stored with <see cref="LastCommitted"/>, if any. The record may be older.</summary>
     public QuorumCertificate? Certificate { get; init; }
 
     /// <summary>
-    /// The committed blocks below <see cref="LastCommitted"/> down to the first one with a certificate (<see cref="AncestorsOf"/>). Others
-    /// may lack them, and the certificate of the last one may be lost with the latest writes.
+    /// Committed ancestors without their own QC (<see cref="AncestorsOf"/>). Peers may lack them, and a crash may lose the last QC.
     /// </summary>
     public IReadOnlyList<Block> Ancestors { get; init; } = [];
 
-    /// <summary>The parents of a block for as long as statuses justify the child, and not a certificate.</summary>
-    /// <param name="last">The block.</param>
-    /// <param name="find">Finds a block in the store.</param>
+    /// <summary>Collects ancestors while statuses justify their child.</summary>
     public static IReadOnlyList<Block> AncestorsOf(Block last, Func<BlockId, Block?> find)
     {
         ArgumentNullException.ThrowIfNull(find);
@@ -79,34 +65,31 @@ public sealed record RecoveredState(SafetyRecord Record, Block LastCommitted, IR
         new(SafetyRecord.Initial(Block.GenesisCertificate(chain)), Block.Genesis(chain), []);
 }
 
-/// <summary>How much a replica keeps of what others said. All of it is bounded, so that nobody can make it grow.</summary>
+/// <summary>Sizes of a replica's retained input, all bounded.</summary>
 /// <param name="Blocks">Uncommitted blocks, up to <see cref="ReplicaOptions.UncommittedBlocks"/>.</param>
-/// <param name="Commands">Commands that wait, up to what <see cref="MempoolBounds"/> allow the own clients and all peers.</param>
-/// <param name="Bytes">Their bytes, up to what <see cref="MempoolBounds"/> allow the own clients and all peers.</param>
-/// <param name="Shares">Shares of votes and complaints, up to <see cref="MaxShares"/>.</param>
-/// <param name="Orphans">Proposals whose parent is missing, up to four for each proposer.</param>
+/// <param name="Commands">Pending commands, within <see cref="MempoolBounds"/>.</param>
+/// <param name="Bytes">Their bytes, within <see cref="MempoolBounds"/>.</param>
+/// <param name="Shares">Signature shares, up to <see cref="MaxShares"/>.</param>
+/// <param name="Orphans">Proposals lacking parents, up to four per proposer.</param>
 public readonly record struct Holdings(int Blocks, int Commands, long Bytes, int Shares, int Orphans)
 {
-    /// <summary>Commands of own clients that wait, up to <see cref="ReplicaOptions.MempoolCommands"/>.</summary>
+    /// <summary>Pending local commands, up to <see cref="ReplicaOptions.MempoolCommands"/>.</summary>
     public int OwnCommands { get; init; }
 
-    /// <summary>Bytes of own clients' commands, up to <see cref="ReplicaOptions.MempoolBytes"/>.</summary>
+    /// <summary>Pending local bytes, up to <see cref="ReplicaOptions.MempoolBytes"/>.</summary>
     public long OwnBytes { get; init; }
 
-    /// <summary>Of how many steps, the latest, the shares of each signer are kept: more than a replica says again at a time.</summary>
+    /// <summary>Steps retained per signer: more than a replica resends at once.</summary>
     public static int StepsPerSigner(Committee committee) => 8 + committee.MaxFaulty;
 
-    /// <summary>The most proposals whose parents are missing.</summary>
+    /// <summary>Maximum orphan count.</summary>
     public static int MaxOrphans(Committee committee) => Consensus.Orphans.MostOfProposer * committee.Size;
 
-    /// <summary>
-    /// The most shares: of votes and of complaints, of each signer those about <see cref="StepsPerSigner"/> steps, and one about the end of
-    /// the epoch.
-    /// </summary>
+    /// <summary>Maximum number of vote, complaint and end shares.</summary>
     public static int MaxShares(Committee committee) => committee.Size * ((2 * StepsPerSigner(committee)) + 1);
 }
 
-/// <summary>What a replica shows of itself, for people and dashboards.</summary>
+/// <summary>Replica status for monitoring.</summary>
 public sealed record ProtocolStatus(
     View View,
     ReplicaId Leader,
@@ -118,21 +101,18 @@ public sealed record ProtocolStatus(
     long Timeouts,
     long Proposed)
 {
-    /// <summary>The epoch that it takes part in.</summary>
+    /// <summary>Current epoch.</summary>
     public Epoch Epoch { get; init; }
 
     /// <summary>The view of the last committed block.</summary>
     public View CommittedView { get; init; }
 
-    /// <summary>Whether it is asking others, after a start, what it signed. It votes for nothing meanwhile.</summary>
+    /// <summary>Whether recovery is running, which suspends voting.</summary>
     public bool IsRemembering { get; init; }
 
-    /// <summary>
-    /// By how much the clocks of others are ahead of its own, or behind it when negative; null while that is no more than they may differ.
-    /// Its votes or its blocks do not count otherwise.
-    /// </summary>
+    /// <summary>Peers' clock offset, positive if ahead; null within tolerance. Beyond it, blocks are refused.</summary>
     public TimeSpan? ClockDifference { get; init; }
 
-    /// <summary>It forgot votes and votes again when a certificate above this view exists; null when it may vote.</summary>
+    /// <summary>View that a QC must exceed before voting resumes; otherwise null.</summary>
     public View? Floor { get; init; }
 }

@@ -1,22 +1,19 @@
 namespace HotStuff.Consensus;
 
-/// <summary>By how much the clocks of other replicas differ from this one's, as the times of their proposals show it.</summary>
+/// <summary>Estimates the peers' clock offset from their proposal times.</summary>
 /// <remarks>
-/// Late proposals make the others' clocks look behind: those, for example, that waited while this machine stood still. Proposals that are
-/// <see cref="Window"/> apart are hardly all late, so the others are behind only when they are so in two windows.
+/// Delayed proposals, as after a local pause, make peers appear behind. Delays rarely span two windows, so a negative offset must appear in
+/// both.
 /// </remarks>
-/// <param name="needed">How many others have to agree, so that one of them is honest.</param>
-/// <param name="tolerated">The largest difference between honest clocks.</param>
+/// <param name="needed">Peers that must agree, so that one is honest.</param>
+/// <param name="tolerated">Maximum honest clock skew.</param>
 internal sealed class OtherClocks(int needed, TimeSpan tolerated)
 {
-    /// <summary>See the remarks of the class.</summary>
     public static readonly TimeSpan Window = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<ReplicaId, Comparison> _others = [];
 
-    /// <summary>
-    /// By how much the others' clocks are at least ahead of this one, or behind it when negative; null when that is tolerated.
-    /// </summary>
+    /// <summary>Minimum offset, positive if peers are ahead; null within tolerance.</summary>
     public TimeSpan? Difference
     {
         get
@@ -29,7 +26,6 @@ internal sealed class OtherClocks(int needed, TimeSpan tolerated)
         }
     }
 
-    /// <summary>A replica proposed a block with a time, which came when the own clock was at <paramref name="clock"/>.</summary>
     public void Compare(ReplicaId proposer, DateTimeOffset time, DateTimeOffset clock)
     {
         var latest = time - clock;
@@ -39,11 +35,7 @@ internal sealed class OtherClocks(int needed, TimeSpan tolerated)
             : last with { Latest = latest, Largest = latest > last.Largest ? latest : last.Largest };
     }
 
-    /// <summary>The differences that the proposals of one replica have shown.</summary>
-    /// <param name="Latest">The difference at the latest one.</param>
-    /// <param name="Since">When the present window began.</param>
-    /// <param name="Largest">The largest difference in it.</param>
-    /// <param name="Before">The largest difference in the window before.</param>
+    /// <summary>One peer's offsets: the latest, and the maxima of the current and previous windows.</summary>
     private readonly record struct Comparison(TimeSpan Latest, DateTimeOffset Since, TimeSpan Largest, TimeSpan Before)
     {
         public TimeSpan Difference

@@ -2,40 +2,36 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus;
 
-/// <summary>What came of adding a share.</summary>
+/// <summary>Result of adding a share.</summary>
 public enum Collected
 {
-    /// <summary>Counted; no quorum yet, or one is being combined already.</summary>
+    /// <summary>Counted, without a new quorum.</summary>
     Counted,
 
-    /// <summary>Counted, and a quorum is there now: combine it.</summary>
+    /// <summary>A quorum is ready to combine.</summary>
     Quorum,
 
-    /// <summary>This signer's share for this statement was counted before.</summary>
+    /// <summary>Already counted.</summary>
     Duplicate,
 
-    /// <summary>This signer said something else about the same step before.</summary>
+    /// <summary>Conflicts with the signer's earlier share.</summary>
     Equivocation,
 
-    /// <summary>Older than what is kept of this signer.</summary>
+    /// <summary>Older than the signer's retained shares.</summary>
     TooOld,
 }
 
 /// <summary>
-/// Collects shares of certificates by statement, each signer counted once. What is kept is bounded by signer: the statements about its latest
-/// <paramref name="stepsPerSigner"/> steps, so that a Byzantine replica can only push out its own.
+/// Collects one share per signer and step. Retains each signer's latest <paramref name="stepsPerSigner"/> steps, so a Byzantine replica
+/// evicts only its own shares.
 /// </summary>
-/// <typeparam name="TStatement">What is signed; one signer may say one thing about a step.</typeparam>
-/// <param name="quorum">How many distinct signers make a certificate.</param>
-/// <param name="stepsPerSigner">How many steps are kept of each signer.</param>
-/// <param name="stepOf">The step that a statement is about.</param>
 public sealed class ShareCollector<TStatement>(int quorum, int stepsPerSigner, Func<TStatement, Step> stepOf)
     where TStatement : struct, IEquatable<TStatement>
 {
     private readonly Dictionary<ReplicaId, SortedList<Step, TStatement>> _bySigner = [];
     private readonly Dictionary<TStatement, Pending> _byStatement = [];
 
-    /// <summary>How many shares are kept in all.</summary>
+    /// <summary>Number of retained shares.</summary>
     public int Count => _bySigner.Values.Sum(statements => statements.Count);
 
     /// <summary>Counts a verified share.</summary>
@@ -61,17 +57,17 @@ public sealed class ShareCollector<TStatement>(int quorum, int stepsPerSigner, F
         return TakeQuorum(pending);
     }
 
-    /// <summary>What a signer said about a step, with its share; null when that is nothing, or not kept any more.</summary>
+    /// <summary>A signer's retained statement and share, or null.</summary>
     public (TStatement Statement, SignatureShare Share)? Find(ReplicaId signer, Step step) =>
         _bySigner.TryGetValue(signer, out var said) && said.TryGetValue(step, out var statement)
         && _byStatement.TryGetValue(statement, out var pending) && pending.Shares.TryGetValue(signer, out var share)
             ? (statement, share)
             : null;
 
-    /// <summary>How many distinct signers said this.</summary>
+    /// <summary>Counts a statement's signers.</summary>
     public int CountOf(TStatement statement) => _byStatement.TryGetValue(statement, out var pending) ? pending.Shares.Count : 0;
 
-    /// <summary>How many distinct signers said the same about a view, at most.</summary>
+    /// <summary>Largest signer count among a view's statements.</summary>
     public int LargestIn(View view)
     {
         var largest = 0;
@@ -84,13 +80,11 @@ public sealed class ShareCollector<TStatement>(int quorum, int stepsPerSigner, F
         return largest;
     }
 
-    /// <summary>The shares for a statement, by signer.</summary>
+    /// <summary>A statement's shares, by signer.</summary>
     public ImmutableArray<SignatureShare> SharesOf(TStatement statement) =>
         _byStatement.TryGetValue(statement, out var pending) ? [.. pending.Shares.Values] : [];
 
-    /// <summary>
-    /// Forgets shares that turned out bad, after which others can make the quorum. <see cref="Collected.Quorum"/> when the rest are one already.
-    /// </summary>
+    /// <summary>Removes invalid shares. Returns <see cref="Collected.Quorum"/> if a quorum remains.</summary>
     public Collected Refuse(TStatement statement, IEnumerable<ReplicaId> signers)
     {
         if (!_byStatement.TryGetValue(statement, out var pending))
@@ -101,7 +95,7 @@ public sealed class ShareCollector<TStatement>(int quorum, int stepsPerSigner, F
         return TakeQuorum(pending);
     }
 
-    /// <summary>Forgets everything about steps before <paramref name="step"/>.</summary>
+    /// <summary>Removes shares before <paramref name="step"/>.</summary>
     public void Prune(Step step)
     {
         foreach (var said in _bySigner.Values)

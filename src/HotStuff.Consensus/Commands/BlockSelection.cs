@@ -3,14 +3,10 @@ using System.Collections.Immutable;
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// Fills one block from the queues of several origins (fair queueing): the next segment is the one with which its origin has the smallest
-/// share of the block. So no origin gets less than an equal share while it has commands, however much others bring; and who brings large
-/// segments does not fill the block before others have had their turn.
+/// Fills a block by fair queueing: each pick goes to the origin with the smallest resulting share. Every origin with commands thus gets an
+/// equal share, however many or large the others' batches are.
 /// </summary>
-/// <param name="number">Tells this selection from all others of the same mempool.</param>
-/// <param name="taken">Segments that are in the block's uncommitted ancestors.</param>
-/// <param name="maxCommands">The room in commands.</param>
-/// <param name="maxBytes">The room in bytes.</param>
+/// <remarks><paramref name="number"/> is unique per mempool. <paramref name="taken"/> holds the batches of uncommitted ancestors.</remarks>
 internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes)
 {
     private readonly ImmutableArray<CommandSegment>.Builder _selected = ImmutableArray.CreateBuilder<CommandSegment>();
@@ -18,10 +14,10 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
     private int _commands;
     private int _bytes;
 
-    /// <summary>The queue of the first segment; null when nothing was selected.</summary>
+    /// <summary>Queue of the first selected batch.</summary>
     public OriginQueue? Began { get; private set; }
 
-    /// <summary>Lets a queue take part. Of equal shares the queue that was added first comes first.</summary>
+    /// <summary>Adds a queue. Earlier queues win ties.</summary>
     public void Add(OriginQueue queue)
     {
         if (FirstOpen(queue.First) is { } first)
@@ -29,10 +25,10 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
     }
 
     /// <summary>
-    /// Selects what fits. The very first segment is selected even if it is larger: a local wish for small blocks must not keep a segment
-    /// waiting for ever, nor those behind it. An origin whose next segment does not fit is done with this block; the others go on.
+    /// Selects batches until no origin's next batch fits. The first may exceed the limits, so that a small local block size starves no
+    /// queue.
     /// </summary>
-    /// <param name="precedence">Whether the first segment is that of the queue that was added first, whatever its size.</param>
+    /// <param name="precedence">Whether the first queue starts, regardless of batch size.</param>
     public ImmutableArray<CommandSegment> Select(bool precedence = false)
     {
         while (_contenders.Count > 0)
@@ -84,7 +80,6 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
         return smallest;
     }
 
-    /// <summary>The first segment from here on that this block may still order.</summary>
     private WaitingSegment? FirstOpen(WaitingSegment? waiting)
     {
         while (waiting is not null && (waiting.SelectedBy == number || taken.Contains(waiting.Segment.Key)))
@@ -92,7 +87,7 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
         return waiting;
     }
 
-    /// <summary>An origin with its next segment.</summary>
+    /// <summary>An origin with its next batch.</summary>
     private sealed class Contender
     {
         private int _commands;
@@ -106,10 +101,7 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
 
         public WaitingSegment Waiting { get; private set; }
 
-        /// <summary>
-        /// Its share of the block with the next segment, in commands or in bytes, whichever is larger: neither many small commands nor a
-        /// few large ones take the room of others.
-        /// </summary>
+        /// <summary>Block share including the next batch: the larger of command and byte share, so both stay fair.</summary>
         public double Share { get; private set; }
 
         public void Take()

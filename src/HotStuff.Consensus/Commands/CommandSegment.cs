@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace HotStuff.Consensus;
 
-/// <summary>What identifies a segment: the same client never uses the same sequence numbers for different commands.</summary>
+/// <summary>Identity of a client batch. Clients never reuse sequence numbers.</summary>
 public readonly record struct SegmentKey(ClientId Client, long FirstSequence, int Count)
 {
     /// <summary>Clients choose sequence numbers, too (see <see cref="ClientId.GetHashCode"/>).</summary>
@@ -11,20 +11,19 @@ public readonly record struct SegmentKey(ClientId Client, long FirstSequence, in
 }
 
 /// <summary>
-/// A run of one client's commands with consecutive sequence numbers, in one buffer. Commands are never objects on their way from the
-/// client's socket to the state machine: gateways, leaders, blocks and stores handle segments, which are slices of what was received.
+/// Client batch: one client's consecutive commands. It remains a slice of the received bytes from socket to state machine, without
+/// per-command objects.
 /// </summary>
 /// <remarks>
-/// Encoding, integers big-endian: client (16 bytes), first sequence (8), count (4), body length (4), body. The body is, for each command,
-/// its length (LEB128, at most 5 bytes) and its bytes. A signed segment has the highest bit of its count set, and a
-/// <see cref="SegmentProof"/> between body length and body.
+/// Encoding, big-endian: client (16 bytes), first sequence (8), count (4), body length (4), body. The body holds each command's length
+/// (LEB128, at most 5 bytes) and bytes. Signed batches set the count's highest bit and have a <see cref="SegmentProof"/> before the body.
 /// </remarks>
 public sealed class CommandSegment
 {
-    /// <summary>Bytes before the body, or before the proof of a signed segment.</summary>
+    /// <summary>Bytes before proof and body.</summary>
     public const int HeaderSize = ClientId.Size + 8 + 4 + 4;
 
-    /// <summary>The largest sequence number; the first command of a client has sequence number 1.</summary>
+    /// <summary>Largest sequence number. Clients start at 1.</summary>
     public const long MaxSequence = long.MaxValue / 2;
 
     private const int SignedFlag = int.MinValue;
@@ -41,40 +40,39 @@ public sealed class CommandSegment
         _bodyStart = HeaderSize + (isSigned ? SegmentProof.Size : 0);
     }
 
-    /// <summary>Whose commands these are.</summary>
+    /// <summary>Submitting client.</summary>
     public ClientId Client { get; }
 
-    /// <summary>The sequence number of the first command, 1 or more.</summary>
+    /// <summary>First sequence number, at least 1.</summary>
     public long FirstSequence { get; }
 
-    /// <summary>How many commands there are, 1 or more.</summary>
+    /// <summary>Command count, at least 1.</summary>
     public int Count { get; }
 
     /// <summary>Header and body.</summary>
     public ReadOnlyMemory<byte> Encoded { get; }
 
-    /// <summary>What identifies this segment.</summary>
+    /// <summary>Batch identity.</summary>
     public SegmentKey Key => new(Client, FirstSequence, Count);
 
     /// <summary>The length-prefixed commands.</summary>
     public ReadOnlyMemory<byte> Body => Encoded[_bodyStart..];
 
-    /// <summary>SHA-256 of <see cref="Body"/>: what was ordered. Hashed once.</summary>
+    /// <summary>Cached SHA-256 of <see cref="Body"/>.</summary>
     public Digest BodyDigest => (_bodyDigest ??= new StrongBox<Digest>(Digest.Of(Body.Span))).Value;
 
-    /// <summary>Whether it carries its client's signature, good or bad.</summary>
+    /// <summary>Whether a signature is present, valid or not.</summary>
     public bool IsSigned => _bodyStart > HeaderSize;
 
-    /// <summary>What shows that the client gave these commands; null for an unsigned segment.</summary>
+    /// <summary>Client authentication; null if unsigned.</summary>
     public SegmentProof? Proof => IsSigned ? SegmentProof.Read(EncodedProof) : null;
 
-    /// <summary>The bytes of <see cref="Proof"/>; none for an unsigned segment.</summary>
     internal ReadOnlyMemory<byte> EncodedProof => Encoded[HeaderSize.._bodyStart];
 
-    /// <summary>The last height at which a block may order the commands.</summary>
+    /// <summary>Last height that may order the batch.</summary>
     public Height ValidUntil => Proof?.ValidUntil ?? new Height(long.MaxValue);
 
-    /// <summary>Encodes commands into an unsigned segment of their own.</summary>
+    /// <summary>Encodes an unsigned batch.</summary>
     public static CommandSegment Create(ClientId client, long firstSequence, IReadOnlyList<ReadOnlyMemory<byte>> commands)
     {
         var encoded = Encode(HeaderSize, firstSequence, commands);
@@ -82,12 +80,7 @@ public sealed class CommandSegment
         return new CommandSegment(client, firstSequence, commands.Count, isSigned: false, encoded);
     }
 
-    /// <summary>Encodes commands into a segment of their own, signed by their client.</summary>
-    /// <param name="chain">The chain that may order them.</param>
-    /// <param name="signer">The client session.</param>
-    /// <param name="firstSequence">The sequence number of the first command, 1 or more.</param>
-    /// <param name="validUntil">The last height at which a block may order them.</param>
-    /// <param name="commands">The commands, one or more.</param>
+    /// <summary>Encodes and signs a nonempty batch. Sequence numbers start at 1; <paramref name="validUntil"/> is inclusive.</summary>
     public static CommandSegment Create(
         ChainId chain, IClientSigner signer, long firstSequence, Height validUntil, IReadOnlyList<ReadOnlyMemory<byte>> commands)
     {
@@ -96,10 +89,7 @@ public sealed class CommandSegment
         return new CommandSegment(signer.Client, firstSequence, commands.Count, isSigned: true, encoded);
     }
 
-    /// <summary>
-    /// Writes header and proof of a signed segment whose body, behind both, is complete: for those who lay out the body themselves. Returns
-    /// the digest of the body.
-    /// </summary>
+    /// <summary>Writes header and proof before an already encoded body. Returns the body's digest.</summary>
     public static Digest Sign(Span<byte> encoded, ChainId chain, IClientSigner signer, long firstSequence, int count, Height validUntil)
     {
         var body = encoded[(HeaderSize + SegmentProof.Size)..];
@@ -126,7 +116,7 @@ public sealed class CommandSegment
         return encoded;
     }
 
-    /// <summary>Writes the header of a segment and returns its size, for those who lay out the body themselves.</summary>
+    /// <summary>Writes a header and returns its size.</summary>
     public static int WriteHeader(Span<byte> destination, ClientId client, long firstSequence, int count, int bodyLength)
     {
         var writer = new CanonicalWriter(destination);
@@ -138,12 +128,8 @@ public sealed class CommandSegment
     }
 
     /// <summary>
-    /// Reads one segment from the start of <paramref name="bytes"/>, which may be anything, and moves past it. Null when there is no well-formed
-    /// segment: a count or a length that the body does not hold, or sequence numbers out of range. Checks every command's length once, so that
-    /// nobody after needs to.
+    /// Slices one batch off untrusted bytes; null if malformed. Validates every command length, so later readers need not.
     /// </summary>
-    /// <param name="bytes">What is left to read; the segment keeps a slice of it.</param>
-    /// <param name="maxCommandBytes">The longest command that is allowed.</param>
     public static CommandSegment? TryRead(ref ReadOnlyMemory<byte> bytes, int maxCommandBytes)
     {
         var reader = new CanonicalReader(bytes.Span);
@@ -174,10 +160,7 @@ public sealed class CommandSegment
         return segment;
     }
 
-    /// <summary>
-    /// Reads all segments of a block's payload. Null when the payload is not exactly a row of well-formed segments with at most
-    /// <paramref name="maxCommands"/> commands in all.
-    /// </summary>
+    /// <summary>Reads a block payload; null if malformed or over the limits.</summary>
     public static IReadOnlyList<CommandSegment>? TryReadAll(ReadOnlyMemory<byte> payload, int maxCommands, int maxCommandBytes)
     {
         if (payload.IsEmpty)
@@ -196,9 +179,8 @@ public sealed class CommandSegment
     }
 
     /// <summary>
-    /// Reads all segments of a block's payload. Null when the payload is not exactly a row of well-formed segments within
-    /// <paramref name="limits"/>, all signed where the chain wants that, and none elsewhere; a change of the epoch is never signed by a
-    /// client. Whether the signatures are good is still to be checked.
+    /// Reads a block payload; null if malformed or over the limits. Batches must be signed exactly if the chain requires it; epoch changes
+    /// never are. Does not verify signatures.
     /// </summary>
     public static IReadOnlyList<CommandSegment>? TryReadAll(ReadOnlyMemory<byte> payload, ProtocolLimits limits) =>
         TryReadAll(payload, limits.MaxBlockCommands, limits.MaxCommandBytes) is { } segments
@@ -206,13 +188,13 @@ public sealed class CommandSegment
             ? segments
             : null;
 
-    /// <summary>The commands, in order, as slices.</summary>
+    /// <summary>Enumerates commands as slices.</summary>
     public Enumerator GetEnumerator() => new(this);
 
     /// <inheritdoc/>
     public override string ToString() => $"{Client}:{FirstSequence}+{Count}";
 
-    /// <summary>Walks over the commands of a segment without allocating.</summary>
+    /// <summary>Allocation-free command enumerator.</summary>
     public struct Enumerator
     {
         private readonly ReadOnlyMemory<byte> _body;

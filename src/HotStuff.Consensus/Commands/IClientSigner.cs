@@ -1,6 +1,6 @@
 namespace HotStuff.Consensus;
 
-/// <summary>The key of one client session.</summary>
+/// <summary>A client session's key.</summary>
 public interface IClientSigner
 {
     /// <summary>The session's identifier, bound to <see cref="PublicKey"/>.</summary>

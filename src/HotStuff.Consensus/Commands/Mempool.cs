@@ -3,17 +3,14 @@ using System.Collections.Immutable;
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// The commands that a replica knows and has not seen committed. Each origin, the replica's own clients and each peer that forwards
-/// commands, has a queue with bounds of its own, and blocks take turns between the origins: whoever brings too much takes room from nobody
-/// else. A segment stays until it commits: a block that contains it may still lose.
+/// Uncommitted commands. Each origin (the local clients, each forwarding peer) has a bounded queue and a fair block share, so none
+/// displaces another. Batches stay until committed, because their block may be abandoned.
 /// </summary>
 public sealed class Mempool
 {
     private const int RememberedCommits = 8_192;
 
-    /// <summary>
-    /// In one of so many blocks an origin has precedence. More often would serve those who bring segments as large as a block.
-    /// </summary>
+    // Blocks per precedence turn. Fewer would favour origins with block-sized batches.
     private const int TurnsToPrecedence = 4;
 
     private readonly MempoolBounds _bounds;
@@ -30,7 +27,7 @@ public sealed class Mempool
     private int _first;
     private int _began;
 
-    /// <summary>A mempool with these bounds.</summary>
+    /// <summary>Creates a mempool.</summary>
     public Mempool(MempoolBounds bounds)
     {
         _bounds = bounds;
@@ -38,54 +35,41 @@ public sealed class Mempool
         _queues.Add(_own);
     }
 
-    /// <summary>A mempool with the same bounds for the own clients and for each peer.</summary>
+    /// <summary>Gives every origin the same bounds.</summary>
     public Mempool(int maxCommands, long maxBytes)
         : this(new MempoolBounds(maxCommands, maxBytes, maxCommands, maxBytes))
     {
     }
 
-    /// <summary>How many commands wait.</summary>
+    /// <summary>Number of pending commands.</summary>
     public int Commands { get; private set; }
 
-    /// <summary>How many bytes the segments have that are kept; what several origins brought is kept for each.</summary>
+    /// <summary>Retained bytes, counting each origin's copy.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>How many commands of own clients wait.</summary>
+    /// <summary>Pending commands of local clients.</summary>
     public int OwnCommands => _own.Commands;
 
-    /// <summary>How many bytes the segments of own clients have.</summary>
+    /// <summary>Pending bytes of local clients.</summary>
     public long OwnBytes => _own.Bytes;
 
     /// <summary>Whether nothing waits.</summary>
     public bool IsEmpty => _byKey.Count == 0;
 
-    /// <summary>Adds a segment; what others brought counts as one peer's. See <see cref="Add(CommandSegment, ReplicaId?)"/>.</summary>
-    /// <param name="segment">The commands.</param>
-    /// <param name="own">Whether they came from a client of this replica.</param>
+    /// <summary>Adds a batch to the local queue if <paramref name="own"/>, otherwise to one shared peer queue.</summary>
     public bool Add(CommandSegment segment, bool own) => Add(segment, own ? _own : _unnamed ??= NewPeerQueue());
 
     /// <summary>
-    /// Adds a segment. False when a bound does not allow it; a segment that this origin brought before, or that was committed lately, is
-    /// silently not added again.
+    /// Adds a batch; false if its queue is full. Ignores duplicates and recently committed batches. <paramref name="forwardedBy"/> is null
+    /// for local batches, which this replica must disseminate (<see cref="Overdue"/>).
     /// </summary>
-    /// <param name="segment">The commands.</param>
-    /// <param name="forwardedBy">
-    /// The peer that forwarded them; null when they came from a client of this replica, which then sees to it that they get around
-    /// (<see cref="Overdue"/>).
-    /// </param>
     public bool Add(CommandSegment segment, ReplicaId? forwardedBy) => Add(segment, forwardedBy is { } peer ? QueueOf(peer) : _own);
 
-    /// <summary>
-    /// The segments for a block, without those that <paramref name="taken"/> (the block's uncommitted ancestors) contains: of each origin
-    /// the oldest, in equal shares. They stay here.
-    /// </summary>
-    /// <param name="taken">Segments that are in the block's uncommitted ancestors.</param>
-    /// <param name="maxCommands">The most commands; the first segment may have more.</param>
-    /// <param name="maxBytes">The most bytes; the first segment may have more.</param>
-    /// <param name="turn">
-    /// The number of the block among those of this replica. In some of them one origin has precedence, each time another one, so that no
-    /// segment is too large for ever for what the others leave.
-    /// </param>
+    /// <summary>Selects each origin's oldest batches in equal shares, without removing them. The first may exceed the limits.</summary>
+    /// <remarks>
+    /// <paramref name="taken"/> holds the batches of uncommitted ancestors. <paramref name="turn"/> numbers this replica's blocks. In some
+    /// turns a rotating origin goes first, so that large batches do not starve.
+    /// </remarks>
     public ImmutableArray<CommandSegment> Pick(IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes, long turn)
     {
         if (turn != _turn)
@@ -104,11 +88,11 @@ public sealed class Mempool
         return selected;
     }
 
-    /// <summary>As <see cref="Pick(IReadOnlySet{SegmentKey}, int, int, long)"/>, always in the same turn.</summary>
+    /// <summary>Selects batches without advancing the turn.</summary>
     public ImmutableArray<CommandSegment> Pick(IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes) =>
         Pick(taken, maxCommands, maxBytes, _turn);
 
-    /// <summary>The oldest own segments that fit, without those that <paramref name="taken"/> contains.</summary>
+    /// <summary>Selects the oldest local batches that fit, except <paramref name="taken"/>.</summary>
     public ImmutableArray<CommandSegment> PickOwn(IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes)
     {
         var selection = new BlockSelection(++_selections, taken, maxCommands, maxBytes);
@@ -116,10 +100,10 @@ public sealed class Mempool
         return selection.Select();
     }
 
-    /// <summary>Whether a client of this replica brought a segment that waits.</summary>
+    /// <summary>Whether a pending batch is local.</summary>
     public bool IsOwn(SegmentKey key) => _byKey.TryGetValue(key, out var known) && known.CopyIn(_own) is not null;
 
-    /// <summary>Removes the commands of a committed block.</summary>
+    /// <summary>Removes a committed block's commands.</summary>
     public void Remove(Block committed)
     {
         foreach (var segment in committed.Segments)
@@ -132,7 +116,7 @@ public sealed class Mempool
         }
     }
 
-    /// <summary>Removes all that waits. Returns what clients of this replica brought.</summary>
+    /// <summary>Empties the mempool and returns the local batches.</summary>
     internal ImmutableArray<CommandSegment> Clear()
     {
         var own = PickOwn(new HashSet<SegmentKey>(), int.MaxValue, int.MaxValue);
@@ -141,10 +125,7 @@ public sealed class Mempool
         return own;
     }
 
-    /// <summary>
-    /// Removes the segments that no block of this height may order: whoever proposed one would get no votes, and they would keep the views
-    /// from resting.
-    /// </summary>
+    /// <summary>Removes batches expired at this height. They would get no votes and prevent idling.</summary>
     public void Expire(Height height)
     {
         if (height <= _firstExpiry)
@@ -160,8 +141,8 @@ public sealed class Mempool
     }
 
     /// <summary>
-    /// The oldest of the own segments that waited already at the last call, not more than fit a block: enough to set everybody's timers going, and no flood when
-    /// much waits because there is much to do. Those that go on waiting are returned again, in another call than the next, since messages get lost.
+    /// Returns the oldest local batches already pending at the previous call. One block's worth starts all peers' timers without flooding
+    /// them. Messages get lost, so batches recur, at most every second call.
     /// </summary>
     public ImmutableArray<CommandSegment> Overdue(int maxCommands, int maxBytes)
     {
@@ -209,7 +190,7 @@ public sealed class Mempool
         if (isKnown)
         {
             known!.Link(added);
-            // All copies are those that are valid for longest.
+            // All copies get the latest expiry.
             known.Renew(segment);
             known.Renew(known.Segment);
             return true;
@@ -226,7 +207,6 @@ public sealed class Mempool
             _firstExpiry = segment.ValidUntil;
     }
 
-    /// <summary>Removes a segment from the queues of all who brought it.</summary>
     private void Remove(SegmentKey key)
     {
         if (!_byKey.Remove(key, out var first))

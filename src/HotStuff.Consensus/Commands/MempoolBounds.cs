@@ -1,15 +1,14 @@
 namespace HotStuff.Consensus;
 
-/// <summary>Room in a mempool: for the commands of this replica's own clients, and for those that each peer forwards.</summary>
-/// <param name="OwnCommands">The most commands of own clients.</param>
-/// <param name="OwnBytes">The most bytes of own clients' segments.</param>
-/// <param name="PeerCommands">The most commands that one peer has waiting here.</param>
-/// <param name="PeerBytes">The most bytes of segments that one peer has waiting here.</param>
+/// <summary>Mempool capacity by origin.</summary>
+/// <param name="OwnCommands">Commands of local clients.</param>
+/// <param name="OwnBytes">Bytes of local clients.</param>
+/// <param name="PeerCommands">Commands per peer.</param>
+/// <param name="PeerBytes">Bytes per peer.</param>
 public sealed record MempoolBounds(int OwnCommands, long OwnBytes, int PeerCommands, long PeerBytes)
 {
     /// <summary>
-    /// The bounds of one replica. All peers together have as much room as the own clients, in equal shares; but each has room for a full
-    /// block, because that is what an honest one forwards at a time.
+    /// Divides a second local capacity among the peers. Each gets at least one block, which honest peers forward at once.
     /// </summary>
     public static MempoolBounds Of(ReplicaOptions options, Committee committee)
     {

@@ -1,22 +1,16 @@
 namespace HotStuff.Consensus;
 
-/// <summary>
-/// The segments that one origin brought, this replica's clients or one peer, in order of arrival and within bounds of their own.
-/// </summary>
+/// <summary>Bounded FIFO queue of one origin's client batches.</summary>
 internal sealed class OriginQueue(int maxCommands, long maxBytes)
 {
     private WaitingSegment? _last;
 
-    /// <summary>The oldest segment.</summary>
     public WaitingSegment? First { get; private set; }
 
-    /// <summary>The commands of all segments.</summary>
     public int Commands { get; private set; }
 
-    /// <summary>The bytes of all segments.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Adds a segment at the end; null when there is no room.</summary>
     public WaitingSegment? TryAdd(CommandSegment segment)
     {
         if (Commands + segment.Count > maxCommands || Bytes + segment.Encoded.Length > maxBytes)
@@ -32,7 +26,6 @@ internal sealed class OriginQueue(int maxCommands, long maxBytes)
         return added;
     }
 
-    /// <summary>Removes one of its segments.</summary>
     public void Remove(WaitingSegment waiting)
     {
         if (waiting.Previous is { } previous)
@@ -48,10 +41,7 @@ internal sealed class OriginQueue(int maxCommands, long maxBytes)
     }
 }
 
-/// <summary>
-/// A segment in the queue of one origin. Origins that brought the same segment have a copy each, linked in a ring, so that none loses its
-/// place when another one's copy does not get its turn.
-/// </summary>
+/// <summary>A queued batch. Each origin has its own copy, so none depends on another's turn. Copies form a ring.</summary>
 internal sealed class WaitingSegment
 {
     public WaitingSegment(CommandSegment segment, OriginQueue queue)
@@ -69,16 +59,15 @@ internal sealed class WaitingSegment
 
     public WaitingSegment? Next { get; set; }
 
-    /// <summary>The copy of another origin; itself when there is none.</summary>
     public WaitingSegment NextCopy { get; private set; }
 
-    /// <summary>The latest selection that took this segment or a copy of it.</summary>
+    /// <summary>Latest selection that took any copy.</summary>
     public long SelectedBy { get; private set; }
 
-    /// <summary>Whether it waited already when the mempool was last asked for what is overdue.</summary>
+    /// <summary>Whether the last overdue check saw it.</summary>
     public bool WaitedBefore { get; set; }
 
-    /// <summary>Takes the same commands, signed anew for longer, in the place of all copies that wait.</summary>
+    /// <summary>Replaces all copies with a batch re-signed for a later expiry.</summary>
     public void Renew(CommandSegment segment)
     {
         var copy = this;
@@ -91,10 +80,8 @@ internal sealed class WaitingSegment
         while (copy != this);
     }
 
-    /// <summary>Links the copy of another origin.</summary>
     public void Link(WaitingSegment copy) => (copy.NextCopy, NextCopy) = (NextCopy, copy);
 
-    /// <summary>The copy in <paramref name="queue"/>; null when it has none.</summary>
     public WaitingSegment? CopyIn(OriginQueue queue)
     {
         var copy = this;
@@ -108,7 +95,6 @@ internal sealed class WaitingSegment
         return null;
     }
 
-    /// <summary>Marks all copies as taken by a selection.</summary>
     public void Select(long selection)
     {
         var copy = this;

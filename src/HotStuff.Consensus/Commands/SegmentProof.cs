@@ -1,9 +1,9 @@
 namespace HotStuff.Consensus;
 
-/// <summary>What shows that a client gave the commands of a segment (<see cref="SignedBytes.Commands"/>).</summary>
+/// <summary>A client's authentication of a batch (<see cref="SignedBytes.Commands"/>).</summary>
 /// <remarks>Encoding: valid until (8 bytes, big-endian), session key (32), signature (64).</remarks>
-/// <param name="ValidUntil">The last height at which a block may order the commands, so that nobody can replay them for ever.</param>
-/// <param name="SessionKey">The session's public key, to which the client's identifier is bound (<see cref="ClientId.Of"/>).</param>
+/// <param name="ValidUntil">Last height that may order the batch. Limits replays.</param>
+/// <param name="SessionKey">Public key bound to the client id (<see cref="ClientId.Of"/>).</param>
 /// <param name="Signature">The client's signature.</param>
 public readonly record struct SegmentProof(Height ValidUntil, ReadOnlyMemory<byte> SessionKey, Signature Signature)
 {
@@ -17,7 +17,10 @@ public readonly record struct SegmentProof(Height ValidUntil, ReadOnlyMemory<byt
     public const int Size = 8 + KeySize + SignatureSize;
 
     internal static SegmentProof Read(ReadOnlyMemory<byte> encoded) =>
-        new(new Height(new CanonicalReader(encoded.Span).Int64()), encoded.Slice(8, KeySize), new Signature(encoded.Slice(8 + KeySize, SignatureSize)));
+        new(
+            new Height(new CanonicalReader(encoded.Span).Int64()),
+            encoded.Slice(8, KeySize),
+            new Signature(encoded.Slice(8 + KeySize, SignatureSize)));
 
     internal static void Write(Span<byte> destination, Height validUntil, ReadOnlySpan<byte> sessionKey, Signature signature)
     {

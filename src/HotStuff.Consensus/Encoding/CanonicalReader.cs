@@ -3,21 +3,20 @@ using System.Buffers.Binary;
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// Reads what <see cref="CanonicalWriter"/> wrote, from bytes that may be anything: after the first read that does not fit,
-/// <see cref="Failed"/> is true and every further read returns a default. Nothing throws and nothing is allocated.
+/// Reads untrusted canonical bytes without throwing or allocating. An overrun sets <see cref="Failed"/>; reads then return defaults.
 /// </summary>
 public ref struct CanonicalReader
 {
     private readonly ReadOnlySpan<byte> _buffer;
     private int _position;
 
-    /// <summary>Reads from the start of <paramref name="buffer"/>.</summary>
+    /// <summary>Starts reading <paramref name="buffer"/>.</summary>
     public CanonicalReader(ReadOnlySpan<byte> buffer) => _buffer = buffer;
 
     /// <summary>Whether a read went past the end.</summary>
     public bool Failed { get; private set; }
 
-    /// <summary>Where the next read starts.</summary>
+    /// <summary>Next read offset.</summary>
     public readonly int Position => _position;
 
     /// <summary>Bytes left.</summary>
@@ -44,7 +43,7 @@ public ref struct CanonicalReader
     /// <summary>Reads 32 bytes.</summary>
     public Digest Digest() => Take(Consensus.Digest.Size) is { Length: Consensus.Digest.Size } bytes ? new Digest(bytes) : default;
 
-    /// <summary>Reads <paramref name="length"/> bytes, or none when there are not so many.</summary>
+    /// <summary>Reads <paramref name="length"/> bytes, or none on overrun.</summary>
     public ReadOnlySpan<byte> Take(int length)
     {
         if (Failed || (uint)length > (uint)Remaining)

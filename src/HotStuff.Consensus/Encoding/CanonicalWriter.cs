@@ -3,15 +3,14 @@ using System.Buffers.Binary;
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// Writes the canonical bytes that are hashed and signed: fixed-size big-endian integers, digests as 32 bytes, everything of
-/// variable length behind its length. Two different values never write the same bytes.
+/// Writes the injective encoding for hashing and signing: fixed-size big-endian integers, 32-byte digests, length-prefixed variable data.
 /// </summary>
 public ref struct CanonicalWriter
 {
     private readonly Span<byte> _buffer;
     private int _position;
 
-    /// <summary>Writes into <paramref name="buffer"/>, which must be large enough; its size is the caller's knowledge, never a peer's claim.</summary>
+    /// <summary>Wraps a sufficiently large buffer. Never size it from a peer's claim.</summary>
     public CanonicalWriter(Span<byte> buffer)
     {
         _buffer = buffer;
@@ -59,14 +58,14 @@ public ref struct CanonicalWriter
         _position += Consensus.Digest.Size;
     }
 
-    /// <summary>Writes bytes of a length that the reader knows.</summary>
+    /// <summary>Writes bytes without a length prefix.</summary>
     public void Bytes(ReadOnlySpan<byte> value)
     {
         value.CopyTo(_buffer[_position..]);
         _position += value.Length;
     }
 
-    /// <summary>Writes a domain tag: its length in one byte, then its ASCII characters.</summary>
+    /// <summary>Writes an ASCII domain tag after a length byte.</summary>
     public void Tag(ReadOnlySpan<byte> tag)
     {
         Byte((byte)tag.Length);

@@ -1,8 +1,8 @@
 namespace HotStuff.Consensus;
 
-/// <summary>The bytes of a <see cref="QuorumCertificate"/>, for who hands one on by itself.</summary>
+/// <summary>Standalone encoding of a <see cref="QuorumCertificate"/>.</summary>
 /// <remarks>
-/// Integers big-endian: tag "hotstuff/certificate/1", epoch (8), view (8), block (32), phase (1), length of the signature (2), signature.
+/// Big-endian: tag "hotstuff/certificate/1", epoch (8), view (8), block (32), phase (1), signature length (2), signature.
 /// </remarks>
 public static class CertificateCodec
 {
@@ -28,10 +28,7 @@ public static class CertificateCodec
         return encoded;
     }
 
-    /// <summary>
-    /// Reads a certificate from the start of bytes that may be anything, and leaves the rest; null when there is none. It proves nothing
-    /// yet.
-    /// </summary>
+    /// <summary>Consumes an unverified certificate from untrusted bytes; null if malformed.</summary>
     public static QuorumCertificate? TryRead(ref ReadOnlyMemory<byte> encoded)
     {
         var reader = new CanonicalReader(encoded.Span);

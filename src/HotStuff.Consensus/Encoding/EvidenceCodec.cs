@@ -1,11 +1,10 @@
 namespace HotStuff.Consensus;
 
-/// <summary>
-/// The bytes of <see cref="Evidence"/>, on disk, on the wire to clients, and in files that are handed on.
-/// </summary>
+/// <summary>Disk and wire encoding of <see cref="Evidence"/>.</summary>
 /// <remarks>
-/// Integers big-endian: tag "hotstuff/evidence", version (1 byte, 1), chain (32), kind (1 byte: 1 two proposals, 2 two votes, 3 two processes), culprit (4). Proposals and votes: twice epoch (8), view (8), block (32),
-/// phase (1), length of the signature (2), signature. Processes: two numbers (16 each).
+/// Big-endian: tag "hotstuff/evidence", version (1 byte, 1), chain (32), kind (1 byte: 1 proposals, 2 votes, 3 processes), culprit (4).
+/// Proposals and votes: twice epoch (8), view (8), block (32), phase (1), signature length (2), signature. Processes: two numbers (16
+/// each).
 /// </remarks>
 public static class EvidenceCodec
 {
@@ -47,7 +46,7 @@ public static class EvidenceCodec
         return buffer[..writer.Length];
     }
 
-    /// <summary>Decodes bytes that may be anything; null unless they are the one encoding of evidence of <paramref name="chain"/>. Whether it proves anything is still to be checked.</summary>
+    /// <summary>Decodes untrusted bytes without verifying; null unless canonical and of <paramref name="chain"/>.</summary>
     public static Evidence? TryDecode(ChainId chain, ReadOnlyMemory<byte> encoded)
     {
         var reader = new CanonicalReader(encoded.Span);
@@ -57,7 +56,12 @@ public static class EvidenceCodec
         var culprit = new ReplicaId(reader.Int32());
         Evidence? evidence = kind switch
         {
-            1 => new DoubleProposal(culprit, ReadStatement(ref reader), ReadSignature(ref reader, encoded), ReadStatement(ref reader), ReadSignature(ref reader, encoded)),
+            1 => new DoubleProposal(
+                culprit,
+                ReadStatement(ref reader),
+                ReadSignature(ref reader, encoded),
+                ReadStatement(ref reader),
+                ReadSignature(ref reader, encoded)),
             2 => new DoubleVote(Vote(ref reader, encoded, culprit), Vote(ref reader, encoded, culprit)),
             3 => new DoubleProcess(culprit, reader.UInt128(), reader.UInt128()),
             _ => null,
@@ -94,6 +98,8 @@ public static class EvidenceCodec
     {
         var length = reader.UInt16();
         var start = reader.Position;
-        return length <= Signature.MaxSize && reader.Take(length).Length == length ? new Signature(encoded.Slice(start, length)) : Signature.None;
+        return length <= Signature.MaxSize && reader.Take(length).Length == length
+            ? new Signature(encoded.Slice(start, length))
+            : Signature.None;
     }
 }

@@ -1,14 +1,13 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// The bytes that are signed, one domain tag for each kind of statement, so that two kinds can never be confused, and always with
-/// chain and epoch, so that a signature of one chain says nothing on another.
+/// Encodes statements for signing. A domain tag, the chain id and, where applicable, the epoch prevent signature reuse in another context.
 /// </summary>
 public static class SignedBytes
 {
     private const int MaxTag = 1 + 32;
 
-    /// <summary>What a replica signs to vote.</summary>
+    /// <summary>A vote.</summary>
     public static byte[] Vote(ChainId chain, VoteStatement statement)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + 32 + 8 + 8 + 32 + 1];
@@ -22,7 +21,7 @@ public static class SignedBytes
         return buffer[..writer.Length].ToArray();
     }
 
-    /// <summary>What a replica signs to give up a view.</summary>
+    /// <summary>A complaint (timeout vote).</summary>
     public static byte[] Complaint(ChainId chain, ComplaintStatement statement)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + 32 + 8 + 8];
@@ -34,11 +33,7 @@ public static class SignedBytes
         return buffer[..writer.Length].ToArray();
     }
 
-    /// <summary>What a replica signs at the start of a view to say what it last voted for.</summary>
-    /// <param name="chain">The chain.</param>
-    /// <param name="epoch">The epoch.</param>
-    /// <param name="view">The view that begins.</param>
-    /// <param name="last">The block; null when the replica has not voted in the epoch.</param>
+    /// <summary>The last vote before <paramref name="view"/>; <paramref name="last"/> is null before the epoch's first.</summary>
     public static byte[] Status(ChainId chain, Epoch epoch, View view, VotedBlock? last)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + 32 + 8 + 8 + 8 + 32];
@@ -52,7 +47,7 @@ public static class SignedBytes
         return buffer[..writer.Length].ToArray();
     }
 
-    /// <summary>What a leader signs to propose a block.</summary>
+    /// <summary>A leader's proposal.</summary>
     public static byte[] Proposal(ChainId chain, Epoch epoch, View view, BlockId block)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + 32 + 8 + 8 + 32];
@@ -65,7 +60,7 @@ public static class SignedBytes
         return buffer[..writer.Length].ToArray();
     }
 
-    /// <summary>What a replica signs over a snapshot that it took.</summary>
+    /// <summary>A snapshot attestation.</summary>
     public static byte[] Checkpoint(ChainId chain, CheckpointStatement statement)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + 32 + 8 + 8 + 32 + 32];
@@ -79,7 +74,7 @@ public static class SignedBytes
         return buffer[..writer.Length].ToArray();
     }
 
-    /// <summary>What a replica signs when it has executed the closing block of an epoch.</summary>
+    /// <summary>Execution of a closing block.</summary>
     public static byte[] End(ChainId chain, EndStatement statement)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + 32 + 8 + 8 + 32 + 32 + 32];
@@ -94,7 +89,7 @@ public static class SignedBytes
         return buffer[..writer.Length].ToArray();
     }
 
-    /// <summary>What a replica signs to approve the configuration of a next epoch.</summary>
+    /// <summary>Approval of the next epoch's configuration.</summary>
     public static byte[] Approval(ChainId chain, Epoch next, Digest configuration)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + 32 + 8 + 32];
@@ -106,7 +101,7 @@ public static class SignedBytes
         return buffer[..writer.Length].ToArray();
     }
 
-    /// <summary>What a replica signs to say where it is; <paramref name="notice"/> has its number, the time and the address.</summary>
+    /// <summary>An address notice: replica number, time and address.</summary>
     public static byte[] Address(ChainId chain, ReadOnlySpan<byte> notice)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + 32];
@@ -116,9 +111,6 @@ public static class SignedBytes
         return [.. buffer[..writer.Length], .. notice];
     }
 
-    /// <summary>What an authority signs to give a client rights.</summary>
-    /// <param name="chain">The chain.</param>
-    /// <param name="grant">The digest of the grant.</param>
     internal static byte[] Grant(ChainId chain, Digest grant)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + 32 + 32];
@@ -129,10 +121,7 @@ public static class SignedBytes
         return buffer[..writer.Length].ToArray();
     }
 
-    /// <summary>What a client signs with the key of its grant to use it in a session.</summary>
-    /// <param name="chain">The chain.</param>
-    /// <param name="session">The session.</param>
-    /// <param name="grant">The digest of the grant.</param>
+    /// <summary>Use of a grant in a session, signed with the grant's key.</summary>
     internal static byte[] GrantUse(ChainId chain, ClientId session, Digest grant)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + 32 + 16 + 32];
@@ -144,11 +133,7 @@ public static class SignedBytes
         return buffer[..writer.Length].ToArray();
     }
 
-    /// <summary>What a replica signs so that others recognize it by the certificate of a TLS connection.</summary>
-    /// <param name="chain">The chain.</param>
-    /// <param name="replica">Whose certificate it is.</param>
-    /// <param name="expiry">Until when it is valid, in seconds since 1970.</param>
-    /// <param name="publicKey">The digest of the certificate's public key (SubjectPublicKeyInfo).</param>
+    /// <summary>Binding of a replica to a TLS key (SubjectPublicKeyInfo digest). Expiry is in Unix seconds.</summary>
     internal static byte[] Certificate(ChainId chain, ReplicaId replica, long expiry, Digest publicKey)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + 32 + 4 + 8 + 32];
@@ -161,7 +146,7 @@ public static class SignedBytes
         return buffer[..writer.Length].ToArray();
     }
 
-    /// <summary>What a replica signs over a batch of replies to one client; <paramref name="results"/> is the digest of the encoded replies.</summary>
+    /// <summary>Replies to one client; <paramref name="results"/> hashes their encoding.</summary>
     public static byte[] Reply(ChainId chain, ReplicaId replica, ClientId client, Digest results)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + 32 + 4 + 16 + 32];
@@ -175,8 +160,7 @@ public static class SignedBytes
     }
 
     /// <summary>
-    /// What a replica signs over a batch of replies to one client where clients sign their commands; <paramref name="results"/> is the
-    /// digest of receipts, each of which names what was executed and where.
+    /// Replies to a signing client; <paramref name="results"/> hashes receipts, which name the commands and their position.
     /// </summary>
     public static byte[] Reply(ChainId chain, Epoch epoch, ReplicaId replica, ClientId client, Digest results)
     {
@@ -191,13 +175,7 @@ public static class SignedBytes
         return buffer[..writer.Length].ToArray();
     }
 
-    /// <summary>What a replica signs over the entries of its state at a checkpoint.</summary>
-    /// <param name="chain">The chain.</param>
-    /// <param name="epoch">The epoch in which the replica signs.</param>
-    /// <param name="height">The height of the last block in that state.</param>
-    /// <param name="block">That block.</param>
-    /// <param name="entries">How many entries there are.</param>
-    /// <param name="root">The root of the Merkle tree over them.</param>
+    /// <summary>Count and Merkle root of the state's entries after a checkpointed block, in the signer's current epoch.</summary>
     public static byte[] Entries(ChainId chain, Epoch epoch, Height height, BlockId block, int entries, Digest root)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + 32 + 8 + 8 + 32 + 4 + 32];
@@ -212,13 +190,7 @@ public static class SignedBytes
         return buffer[..writer.Length].ToArray();
     }
 
-    /// <summary>What a client signs to give commands.</summary>
-    /// <param name="chain">The chain.</param>
-    /// <param name="client">The client session.</param>
-    /// <param name="firstSequence">The sequence number of the first command.</param>
-    /// <param name="count">How many commands.</param>
-    /// <param name="validUntil">The last height at which a block may order them.</param>
-    /// <param name="body">The digest of the commands (<see cref="CommandSegment.BodyDigest"/>).</param>
+    /// <summary>A client batch; <paramref name="body"/> is its <see cref="CommandSegment.BodyDigest"/>.</summary>
     public static byte[] Commands(ChainId chain, ClientId client, long firstSequence, int count, Height validUntil, Digest body)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + 32 + 16 + 8 + 4 + 8 + 32];
@@ -233,12 +205,7 @@ public static class SignedBytes
         return buffer[..writer.Length].ToArray();
     }
 
-    /// <summary>What a replica signs to ask <paramref name="challenged"/> which replica it is.</summary>
-    /// <param name="chain">The chain.</param>
-    /// <param name="challenger">Who asks.</param>
-    /// <param name="challenged">Who is asked.</param>
-    /// <param name="nonce">What the proof must cover.</param>
-    /// <param name="instance">The number that the challenger's process chose when it started.</param>
+    /// <summary>A handshake challenge; <paramref name="instance"/> identifies the challenger's process.</summary>
     public static byte[] Hello(ChainId chain, ReplicaId challenger, ReplicaId challenged, UInt128 nonce, UInt128 instance)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + 32 + 4 + 4 + 16 + 16];
@@ -252,13 +219,10 @@ public static class SignedBytes
         return buffer[..writer.Length].ToArray();
     }
 
-    /// <summary>What a replica signs to prove to <paramref name="challenger"/>, over a link, which replica it is.</summary>
-    /// <param name="chain">The chain.</param>
-    /// <param name="prover">Who proves itself.</param>
-    /// <param name="challenger">Who asked.</param>
-    /// <param name="nonce">What the challenger chose for this challenge.</param>
-    /// <param name="token">What the prover will put on its unsigned messages to the challenger while this link lives.</param>
-    /// <param name="instance">The number that the prover's process chose when it started.</param>
+    /// <summary>
+    /// A handshake response. <paramref name="token"/> authenticates the prover's unsigned messages on this link;
+    /// <paramref name="instance"/> identifies its process.
+    /// </summary>
     public static byte[] LinkProof(ChainId chain, ReplicaId prover, ReplicaId challenger, UInt128 nonce, UInt128 token, UInt128 instance)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + 32 + 4 + 4 + 16 + 16 + 16];

@@ -3,10 +3,10 @@ namespace HotStuff.Consensus;
 /// <summary>Lengths in LEB128: seven bits a byte, least significant first. Zero takes one byte.</summary>
 public static class Varint
 {
-    /// <summary>Bytes of the longest length.</summary>
+    /// <summary>Maximum encoded bytes.</summary>
     public const int MaxSize = 5;
 
-    /// <summary>Bytes that <paramref name="value"/> (0 or more) takes.</summary>
+    /// <summary>Encoded bytes of a non-negative value.</summary>
     public static int SizeOf(int value)
     {
         var size = 1;
@@ -15,7 +15,7 @@ public static class Varint
         return size;
     }
 
-    /// <summary>Writes <paramref name="value"/> (0 or more) and returns how many bytes it took.</summary>
+    /// <summary>Writes a non-negative value and returns its size.</summary>
     public static int Write(Span<byte> destination, int value)
     {
         var position = 0;
@@ -31,8 +31,7 @@ public static class Varint
     }
 
     /// <summary>
-    /// Reads a length from bytes that may be anything and moves past it. False when the bytes end, the value is above
-    /// <see cref="int.MaxValue"/>, or it is not written in its shortest form (one value, one encoding).
+    /// Consumes a length from untrusted bytes; false if truncated, above <see cref="int.MaxValue"/>, or not in canonical shortest form.
     /// </summary>
     public static bool TryRead(ref ReadOnlySpan<byte> bytes, out int value)
     {

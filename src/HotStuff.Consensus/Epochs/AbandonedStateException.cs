@@ -1,8 +1,7 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// The chain went on without blocks that this replica has executed: operators decided so when it was away (<see cref="Salvage"/>), or more
-/// than f replicas are Byzantine.
+/// The chain dropped blocks that this replica executed, through a <see cref="Salvage"/> or more than f Byzantine replicas.
 /// </summary>
 public sealed class AbandonedStateException : HotStuffException
 {

@@ -1,24 +1,18 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// The command that ends an epoch: a segment of a client that nobody can be, whose sequence number is that of the next epoch and whose
-/// commands, one after the other, are the next epoch's configuration with the approvals that it needs. The protocol does not read it;
-/// <c>HotStuff.Crypto</c> checks it.
+/// The batch that ends an epoch. Its sequence number is the next epoch. Its concatenated commands hold the configuration and approvals,
+/// which <c>HotStuff.Crypto</c> verifies.
 /// </summary>
-/// <remarks>
-/// It is alone in its block, the <em>closing block</em>. Blocks above that order nothing, so that what is not committed with it is neither
-/// lost nor executed twice.
-/// </remarks>
+/// <remarks>It is alone in the closing block. Descendants are empty, so that no command is lost or executed twice.</remarks>
 public static class EpochChange
 {
-    /// <summary>The client of all changes. No key gives this identifier, so no client has it.</summary>
+    /// <summary>Reserved client id, which no key yields.</summary>
     public static ClientId Client => new(UInt128.MaxValue);
 
-    /// <summary>The change to <paramref name="next"/>.</summary>
-    /// <param name="next">The epoch that it begins, 1 or more.</param>
-    /// <param name="configuration">What the new epoch agrees on, with approvals.</param>
-    /// <param name="maxCommandBytes">How long a command of the chain may be. A longer configuration is several commands.</param>
-    /// <param name="salvage">From where the chain goes on, when operators decide that; null when it does by itself.</param>
+    /// <summary>
+    /// Splits the approved configuration of epoch 1 or later into commands. Ordinary changes have no <paramref name="salvage"/>.
+    /// </summary>
     public static CommandSegment Create(
         Epoch next, ReadOnlyMemory<byte> configuration, int maxCommandBytes = int.MaxValue, Salvage? salvage = null)
     {
@@ -29,19 +23,19 @@ public static class EpochChange
         return CommandSegment.Create(Client, next.Number, commands);
     }
 
-    /// <summary>Whether the segment changes the epoch.</summary>
+    /// <summary>Whether the batch changes the epoch.</summary>
     public static bool IsChange(CommandSegment segment) => segment.Client == Client;
 
-    /// <summary>The change that a block orders; null for a block that does not close its epoch.</summary>
+    /// <summary>A closing block's change, otherwise null.</summary>
     public static CommandSegment? In(Block block) => block.Segments is [var only] && IsChange(only) ? only : null;
 
-    /// <summary>Whether a block orders a change and something else, or two changes, which no block may.</summary>
+    /// <summary>Whether a block illegally combines a change with other batches.</summary>
     public static bool IsMixed(Block block) => block.Segments.Count > 1 && block.Segments.Any(IsChange);
 
     /// <summary>The epoch that a change begins.</summary>
     public static Epoch NextOf(CommandSegment change) => new(change.FirstSequence);
 
-    /// <summary>What the new epoch agrees on, with approvals.</summary>
+    /// <summary>The new configuration, with approvals.</summary>
     public static ReadOnlyMemory<byte> ConfigurationOf(CommandSegment change)
     {
         var content = ContentOf(change);
@@ -49,7 +43,7 @@ public static class EpochChange
         return content;
     }
 
-    /// <summary>From where the chain goes on, when operators decide that.</summary>
+    /// <summary>The salvage decision, if any.</summary>
     public static Salvage? SalvageOf(CommandSegment change)
     {
         var content = ContentOf(change);

@@ -1,10 +1,9 @@
 namespace HotStuff.Consensus;
 
-/// <summary>The bytes of a <see cref="Handover"/>, on disk and on the wire.</summary>
+/// <summary>Disk and wire encoding of a <see cref="Handover"/>.</summary>
 /// <remarks>
-/// Integers big-endian: tag "hotstuff/handover", version (1 byte, 1), epoch (8), height (8), closing block (32), opening block (32), length
-/// of the signature (2), signature, the change as it stands in a block. The digest of the change is not written, so that a handover is
-/// about its change.
+/// Big-endian: tag "hotstuff/handover", version (1 byte, 1), epoch (8), height (8), closing block (32), opening block (32), signature
+/// length (2), signature, encoded change. The change's digest is recomputed, so it always matches.
 /// </remarks>
 public static class HandoverCodec
 {
@@ -31,7 +30,7 @@ public static class HandoverCodec
         return buffer;
     }
 
-    /// <summary>Decodes bytes that may be anything; null unless they are the one encoding of a handover. It proves nothing yet.</summary>
+    /// <summary>Decodes untrusted bytes without verifying; null unless canonical.</summary>
     public static Handover? TryDecode(ReadOnlyMemory<byte> encoded)
     {
         var reader = new CanonicalReader(encoded.Span);

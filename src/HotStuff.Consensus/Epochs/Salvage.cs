@@ -1,13 +1,11 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// What operators decide when more replicas forgot what they signed than the others can do without (docs/protocol.md, "Salvage"): all views
-/// before a late one are given up, and a change ends the epoch there. It is a part of that change.
+/// Operator decision after too many replicas lost their records (docs/protocol.md, "Salvage"). Replicas skip to a far view and order the
+/// epoch change that carries the decision.
 /// </summary>
-/// <param name="View">
-/// The view in which the chain goes on: the time of the decision, so that a later decision has a later view.
-/// </param>
-/// <param name="From">The certificate of the block from which the chain goes on, or from a later one that enough replicas remember.</param>
+/// <param name="View">View to resume in. It is a timestamp, so later decisions rank higher.</param>
+/// <param name="From">QC to resume from, unless enough replicas know a later one.</param>
 /// <remarks>
 /// Encoded before the configuration in the change: tag "hotstuff/salvage/1", view (8, big-endian), certificate
 /// (<see cref="CertificateCodec"/>).
@@ -16,18 +14,17 @@ public sealed record Salvage(View View, QuorumCertificate From)
 {
     private const int Header = 1 + 18 + 8;
 
-    /// <summary>The first view that may be one of a decision. At 10,000 views a second replicas reach it after 3,500 years.</summary>
+    /// <summary>Lowest salvage view: 3,500 years away at 10,000 views a second.</summary>
     public static View FirstView => new(1L << 50);
 
     private static ReadOnlySpan<byte> Tag => "hotstuff/salvage/1"u8;
 
-    /// <summary>The view of a decision that is made at this time: microseconds since 1970.</summary>
+    /// <summary>A decision's view: microseconds since 1970.</summary>
     public static View ViewAt(DateTimeOffset time) =>
         new(Math.Max(FirstView.Number, (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond));
 
     /// <summary>
-    /// Whether a block is the first after a decision. In old chains it names a proposer, as all blocks do, that did not propose it: the
-    /// replicas made it out of the decision.
+    /// Whether a block is the first after a salvage. Old chains derived it from the decision, so its proposer is nominal.
     /// </summary>
     public static bool Proposes(Block block) => block.View >= FirstView && block.Justify.View < FirstView;
 
@@ -41,9 +38,7 @@ public sealed record Salvage(View View, QuorumCertificate From)
         return [.. encoded, .. CertificateCodec.Encode(From)];
     }
 
-    /// <summary>
-    /// Reads one from the start of bytes that may be anything, and leaves the rest; null when there is none. It proves nothing yet.
-    /// </summary>
+    /// <summary>Consumes an unverified decision from untrusted bytes; null if absent.</summary>
     public static Salvage? TryRead(ref ReadOnlyMemory<byte> encoded)
     {
         var reader = new CanonicalReader(encoded.Span);

@@ -1,15 +1,10 @@
 namespace HotStuff.Consensus;
 
-/// <summary>
-/// Sent to the leader of a view that begins with a timeout, in the one-round protocol: the last block that the sender voted for.
-/// </summary>
-/// <param name="View">The view that begins.</param>
-/// <param name="Signed">The status itself.</param>
-/// <param name="EntryCertificate">The certificate of the view before.</param>
-/// <param name="Complaint">
-/// The sender's complaint about the view before. The leader keeps it, so that a replica whose disk loses its latest writes hears what it
-/// promised (<see cref="HeldSignatures"/>).
-/// </param>
+/// <summary>A replica's last vote, sent to the new leader after a timeout in the one-round protocol.</summary>
+/// <param name="View">New view.</param>
+/// <param name="Signed">The status.</param>
+/// <param name="EntryCertificate">Previous view's TC.</param>
+/// <param name="Complaint">Complaint about the previous view, kept for the sender's recovery (<see cref="HeldSignatures"/>).</param>
 public sealed record ViewStatus(View View, SignedStatus Signed, TimeoutCertificate EntryCertificate, SignedComplaint Complaint)
     : ConsensusMessage
 {
@@ -20,27 +15,21 @@ public sealed record ViewStatus(View View, SignedStatus Signed, TimeoutCertifica
     public override Epoch Epoch => EntryCertificate.Statement.Epoch;
 }
 
-/// <summary>
-/// "The last vote that I gave below this view is for this block, and I give no other one." A replica signs it once for a view.
-/// </summary>
-/// <param name="Signer">Who says it.</param>
-/// <param name="Last">The block; null when the replica has not voted in the epoch.</param>
+/// <summary>A replica's promise that this is its final vote below a view. Signed once per view.</summary>
+/// <param name="Signer">Promising replica.</param>
+/// <param name="Last">Voted block; null before the epoch's first vote.</param>
 /// <param name="Signature">The identity signature over <see cref="SignedBytes.Status"/>.</param>
 public sealed record SignedStatus(ReplicaId Signer, VotedBlock? Last, Signature Signature);
 
-/// <summary>
-/// A block that was voted for, as its proposer signed it. Nobody can say that he voted for a block that no leader proposed.
-/// </summary>
+/// <summary>A voted block with its proposer's signature, so voters cannot invent one.</summary>
 /// <param name="View">The block's view.</param>
 /// <param name="Block">The block.</param>
-/// <param name="Proposer">The leader that proposed it.</param>
+/// <param name="Proposer">Its proposer.</param>
 /// <param name="Signature">The leader's signature over <see cref="SignedBytes.Proposal"/>.</param>
 public sealed record VotedBlock(View View, BlockId Block, ReplicaId Proposer, Signature Signature);
 
-/// <summary>
-/// The proposal of an earlier view, which another replica sends on because the block may be committed and its proposer may be gone.
-/// </summary>
-/// <param name="Sender">Who sends it; the proposal proves itself.</param>
+/// <summary>An earlier proposal, forwarded because it may be committed and its proposer down.</summary>
+/// <param name="Sender">Sender, irrelevant to validity.</param>
 /// <param name="Proposal">The proposal.</param>
 public sealed record ForwardedProposal(ReplicaId Sender, Proposal Proposal) : ConsensusMessage
 {

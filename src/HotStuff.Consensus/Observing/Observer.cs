@@ -2,15 +2,12 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus;
 
-/// <summary>Tells what people see in the events and effects of one replica: for the live page, and for traces of the simulator.</summary>
+/// <summary>Summarizes a replica's activity for the live page and simulator traces.</summary>
 public sealed class Observer
 {
     private Step _lock;
 
-    /// <summary>
-    /// What happened, in the order in which it did, when <see cref="Replica.Advance(ReplicaEvent, DateTimeOffset)"/> made
-    /// <paramref name="effects"/> of an event.
-    /// </summary>
+    /// <summary>Lists the occurrences in an event and its effects, in order.</summary>
     public IEnumerable<Occurrence> See(ReplicaEvent happened, ImmutableArray<Effect> effects)
     {
         if (Cause(happened, effects) is { } cause)
@@ -31,15 +28,18 @@ public sealed class Observer
     private static Occurrence? Cause(ReplicaEvent happened, ImmutableArray<Effect> effects) => happened switch
     {
         ReplicaEvent.ProposalReceived { Proposal.Value: { Block: var block } proposal } =>
-            new Occurrence(OccurrenceKind.ProposalHeard, block.View, proposal.From, block.Id, block.Parent, block.Height, block.CommandCount),
+            new Occurrence(
+                OccurrenceKind.ProposalHeard, block.View, proposal.From, block.Id, block.Parent, block.Height, block.CommandCount),
         ReplicaEvent.VoteReceived { Vote.Value: { Statement: var vote } heard } =>
             new Occurrence(OccurrenceKind.VoteHeard, vote.View, heard.From, vote.Block, Phase: vote.Phase),
-        ReplicaEvent.ComplaintReceived { Complaint.Value: var heard } => new Occurrence(OccurrenceKind.ComplaintHeard, heard.Statement.View, heard.From),
+        ReplicaEvent.ComplaintReceived { Complaint.Value: var heard } =>
+            new Occurrence(OccurrenceKind.ComplaintHeard, heard.Statement.View, heard.From),
         ReplicaEvent.CertificateFormed { Certificate.Value.Statement: var formed } =>
             new Occurrence(OccurrenceKind.Certified, formed.View, Block: formed.Block, Phase: formed.Phase),
         ReplicaEvent.TimeoutCertificateFormed { Certificate.Value: var formed } => new Occurrence(OccurrenceKind.GaveUp, formed.View),
-        // A timer that has become stale does nothing.
-        ReplicaEvent.TimerFired { Timer: { Kind: TimerKind.View } timer } when !effects.IsEmpty => new Occurrence(OccurrenceKind.TimedOut, timer.View),
+        // Stale timers have no effects.
+        ReplicaEvent.TimerFired { Timer: { Kind: TimerKind.View } timer } when !effects.IsEmpty =>
+            new Occurrence(OccurrenceKind.TimedOut, timer.View),
         _ => null,
     };
 
@@ -56,7 +56,8 @@ public sealed class Observer
             entered.Leader),
         Effect.Broadcast { Message: Proposal { Block: var block } } => new Occurrence(
             OccurrenceKind.Proposed, block.View, null, block.Id, block.Parent, block.Height, block.CommandCount),
-        Effect.Send { Message: Vote { Statement: var vote }, To: var to } => new Occurrence(OccurrenceKind.Voted, vote.View, to, vote.Block, Phase: vote.Phase),
+        Effect.Send { Message: Vote { Statement: var vote }, To: var to } =>
+            new Occurrence(OccurrenceKind.Voted, vote.View, to, vote.Block, Phase: vote.Phase),
         Effect.Send { Message: Complaint complaint, To: var to } => new Occurrence(OccurrenceKind.Complained, complaint.Statement.View, to),
         Effect.Commit { Blocks: [.., var last] blocks } => new Occurrence(
             OccurrenceKind.Committed, last.View, null, last.Id, null, last.Height, blocks.Sum(block => block.CommandCount)),

@@ -1,65 +1,72 @@
 namespace HotStuff.Consensus;
 
-/// <summary>What people see a replica do.</summary>
+/// <summary>Kinds of replica activity.</summary>
 public enum OccurrenceKind
 {
-    /// <summary>It entered a view by a quorum certificate.</summary>
+    /// <summary>Entered a view by QC.</summary>
     Entered,
 
-    /// <summary>It entered a view because a quorum gave up the one before: a view change.</summary>
+    /// <summary>Entered a view by TC.</summary>
     ViewChanged,
 
-    /// <summary>It started, in this view.</summary>
+    /// <summary>Started in this view.</summary>
     Started,
 
-    /// <summary>It proposed a block.</summary>
+    /// <summary>Proposed a block.</summary>
     Proposed,
 
-    /// <summary>A leader's proposal reached it.</summary>
+    /// <summary>Received a proposal.</summary>
     ProposalHeard,
 
-    /// <summary>It voted.</summary>
+    /// <summary>Voted.</summary>
     Voted,
 
-    /// <summary>A vote for a block of its own reached it.</summary>
+    /// <summary>Received a vote.</summary>
     VoteHeard,
 
-    /// <summary>It combined a quorum's votes into a certificate.</summary>
+    /// <summary>Formed a QC.</summary>
     Certified,
 
-    /// <summary>Its view lasted too long.</summary>
+    /// <summary>Timed out.</summary>
     TimedOut,
 
-    /// <summary>It complained about a view.</summary>
+    /// <summary>Sent a complaint.</summary>
     Complained,
 
-    /// <summary>A complaint reached it.</summary>
+    /// <summary>Received a complaint.</summary>
     ComplaintHeard,
 
-    /// <summary>It combined a quorum's complaints into a timeout certificate.</summary>
+    /// <summary>Formed a TC.</summary>
     GaveUp,
 
-    /// <summary>It locked a block.</summary>
+    /// <summary>Locked a block.</summary>
     Locked,
 
-    /// <summary>It committed blocks.</summary>
+    /// <summary>Committed blocks.</summary>
     Committed,
 
-    /// <summary>It did not accept an input.</summary>
+    /// <summary>Rejected an input.</summary>
     Refused,
 
-    /// <summary>It holds proof that a replica contradicted itself.</summary>
+    /// <summary>Found an equivocation.</summary>
     Accused,
 }
 
-/// <summary>One thing that people see a replica do, in the words of the protocol and without its signatures.</summary>
-/// <param name="Kind">What.</param>
-/// <param name="View">The view that it is about.</param>
-/// <param name="Other">Who else takes part: the leader entered under, the receiver of a vote or complaint, the author of what was heard, the culprit; null: nobody, or everybody.</param>
-/// <param name="Block">The block that it is about; null: none.</param>
-/// <param name="Parent">The parent of a block that is proposed; null for all else.</param>
-/// <param name="Height">The block's height where the replica knows it, otherwise genesis.</param>
-/// <param name="Count">Commands in what was proposed, or committed; otherwise 0.</param>
-/// <param name="Phase">The phase of a vote or a certificate; generic for all else.</param>
+/// <summary>One replica action, for display.</summary>
+/// <param name="Kind">The action.</param>
+/// <param name="View">Its view.</param>
+/// <param name="Other">Leader, recipient, sender or culprit; null for none or all.</param>
+/// <param name="Block">Its block, if any.</param>
+/// <param name="Parent">A proposal's parent, otherwise null.</param>
+/// <param name="Height">Block height; 0 if unknown.</param>
+/// <param name="Count">Proposed or committed commands, otherwise 0.</param>
+/// <param name="Phase">Vote or certificate phase, otherwise generic.</param>
 public readonly record struct Occurrence(
-    OccurrenceKind Kind, View View, ReplicaId? Other = null, BlockId? Block = null, BlockId? Parent = null, Height Height = default, int Count = 0, Phase Phase = Phase.Generic);
+    OccurrenceKind Kind,
+    View View,
+    ReplicaId? Other = null,
+    BlockId? Block = null,
+    BlockId? Parent = null,
+    Height Height = default,
+    int Count = 0,
+    Phase Phase = Phase.Generic);

@@ -5,7 +5,6 @@ namespace HotStuff.Consensus;
 /// <summary>Finds the <see cref="SafetyStep"/>s in events and effects.</summary>
 internal static class SafetySteps
 {
-    /// <summary>The blocks that an event brings.</summary>
     public static IEnumerable<SafetyStep> In(ReplicaEvent happened)
     {
         switch (happened)
@@ -22,7 +21,7 @@ internal static class SafetySteps
         }
     }
 
-    /// <summary>What an effect of this replica is, when it is done.</summary>
+    /// <summary>The steps of a completed effect.</summary>
     public static IEnumerable<SafetyStep> In(Effect effect, ReplicaId self)
     {
         switch (effect)

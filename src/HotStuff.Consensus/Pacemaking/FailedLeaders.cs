@@ -1,14 +1,10 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// How long the views of leaders may last that failed and cannot be passed over, as in the one-round protocol: an eighth of the timeout, so
-/// that a dead replica costs little. A leader that is back proposes in that time. On a slow network it may not, so it gets the whole
-/// timeout in every eighth round of views, and after 64 failures in every 64th.
+/// Gives failed leaders an eighth of the timeout where they cannot be skipped, as in the one-round protocol. A recovered leader on a slow
+/// network needs more, so every eighth rotation grants the full timeout; after 64 failures, every 64th.
 /// </summary>
-/// <remarks>
-/// The number of the view decides which round that is. Replicas that count failures for themselves, since their own start, would give a
-/// leader the whole timeout at different times, and then no quorum waits long enough for it.
-/// </remarks>
+/// <remarks>The view number selects that rotation. Local counters would differ, and no quorum would wait long enough.</remarks>
 public sealed class FailedLeaders
 {
     private const int Part = 8;
@@ -16,19 +12,16 @@ public sealed class FailedLeaders
 
     private readonly Dictionary<ReplicaId, int> _failures = [];
 
-    /// <summary>A view of a leader ended with a timeout.</summary>
+    /// <summary>Records a leader's timeout.</summary>
     public void Add(ReplicaId leader) => _failures[leader] = _failures.GetValueOrDefault(leader) + 1;
 
-    /// <summary>A block of a leader was certified.</summary>
+    /// <summary>Clears a successful leader.</summary>
     public void Remove(ReplicaId leader) => _failures.Remove(leader);
 
-    /// <summary>How long a view of a leader may last that does not get the whole timeout.</summary>
+    /// <summary>The timeout, shortened for a failed leader.</summary>
     public TimeSpan TimeoutOf(ReplicaId leader, TimeSpan timeout) => _failures.ContainsKey(leader) ? timeout / Part : timeout;
 
-    /// <summary>How long a view of a leader may last.</summary>
-    /// <param name="leader">The leader.</param>
-    /// <param name="round">How often all replicas have led before.</param>
-    /// <param name="timeout">The whole timeout.</param>
+    /// <summary>The leader's timeout in rotation number <paramref name="round"/>.</summary>
     public TimeSpan TimeoutOf(ReplicaId leader, long round, TimeSpan timeout) =>
         round % (_failures.GetValueOrDefault(leader) < Many ? Part : Many) == 0 ? timeout : TimeoutOf(leader, timeout);
 }

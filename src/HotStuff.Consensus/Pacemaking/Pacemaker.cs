@@ -1,21 +1,18 @@
 namespace HotStuff.Consensus;
 
-/// <summary>
-/// Which view the replica is in, for how long, and whom it complains to. A view is entered only with a certificate of the view before.
-/// </summary>
+/// <summary>Tracks the current view, its timeout and the recipients of complaints.</summary>
 public sealed class Pacemaker(Committee committee, ILeaderElection leaders, PacemakerSettings settings)
 {
-    /// <summary>After so many blocks a process has not just started: the code of a view has run often enough to be compiled.</summary>
+    /// <summary>Blocks until JIT warm-up is over.</summary>
     public const int BlocksOfStart = 100;
 
-    // Long enough for a leader that is back, or that only some have lost, to do its part.
+    // Timeout divisor. Leaves enough time for a reconnected or partly reachable leader.
     private const int LostInTimeout = 8;
 
-    // With one collector a Byzantine one could be alone with all complaints and last votes, and keep the certificate from the leader who
-    // would take over.
+    // A sole Byzantine collector could withhold the certificate from the deputy.
     private readonly int _firstCollectors = leaders.AllowsTakeover ? 2 : 1;
 
-    // Of a base above the cap, as in settings that name the base alone, the base is the cap.
+    // Settings may raise only the base; the cap then follows.
     private ViewTimeout _timeout =
         new(settings.BaseTimeout, settings.MaxTimeout > settings.BaseTimeout ? settings.MaxTimeout : settings.BaseTimeout)
         {
@@ -29,29 +26,27 @@ public sealed class Pacemaker(Committee committee, ILeaderElection leaders, Pace
     /// <summary>The current view; <see cref="View.Genesis"/> before the start.</summary>
     public View View { get; private set; } = View.Genesis;
 
-    /// <summary>How long the current view may last.</summary>
+    /// <summary>Current view timeout.</summary>
     public TimeSpan Timeout => _blocksUntilStarted > 0 && settings.StartTimeout > _timeout.Base
         ? (_timeout with { Base = settings.StartTimeout }).Duration
         : _timeout.Duration;
 
-    /// <summary>How long the current view may last when its leader is lost. Not longer after a start.</summary>
+    /// <summary>Timeout for a disconnected leader. Not extended during warm-up.</summary>
     public TimeSpan TimeoutOfLost => _timeout.Duration / LostInTimeout;
 
-    /// <summary>Whether the replica has given up the current view.</summary>
+    /// <summary>Whether the current view was abandoned.</summary>
     public bool Complaining => _collectors > 0;
 
-    /// <summary>How many views ended in a timeout certificate since the start.</summary>
+    /// <summary>Views ended by TC since the start.</summary>
     public long Timeouts { get; private set; }
 
-    /// <summary>Number of lost replicas (<see cref="ReplicaEvent.PeerLost"/>). Timeouts of their views say nothing about the network.</summary>
+    /// <summary>Sets the number of disconnected replicas. Their timeouts indicate no slow network.</summary>
     public void TolerateLost(int replicas) => _timeout = _timeout with { Tolerated = ToleratedWith(replicas, committee) };
 
-    /// <summary>Enters the view after a certificate's, if it is a later one.</summary>
-    /// <returns>Whether the view changed.</returns>
+    /// <summary>Enters a later view; false for any other.</summary>
     public bool Enter(View view, EntryReason reason)
     {
-        // Where leaders may be replaced, the timeout certificate of a view matters also when its quorum certificate came first, with the
-        // votes in the complaints.
+        // With takeover, a TC counts even if the complaints' votes formed a QC first.
         var isNews = view > View || (view == View && leaders.AllowsTakeover);
         if (reason == EntryReason.TimeoutCertificate && isNews && view > _afterTimeout)
         {
@@ -67,7 +62,7 @@ public sealed class Pacemaker(Committee committee, ILeaderElection leaders, Pace
         return true;
     }
 
-    /// <summary>Blocks were committed: views may be shorter again.</summary>
+    /// <summary>Reduces the back-off after a commit.</summary>
     public void Committed(int blocks)
     {
         _timeout = _timeout.AfterCommit(blocks);
@@ -75,18 +70,17 @@ public sealed class Pacemaker(Committee committee, ILeaderElection leaders, Pace
     }
 
     /// <summary>
-    /// Recipients of the complaint of <paramref name="self"/> about the current view: first the next leader, or the next two where leaders
-    /// may be replaced, then with each retry one of the coming leaders more (Cogsworth's relays: linear in the expected case, live in the
-    /// worst).
+    /// Recipients of the next complaint: the next leader (two with takeover), plus one per retry (Cogsworth's relays: expected linear cost,
+    /// worst-case liveness).
     /// </summary>
     /// <remarks>
-    /// With f+1 others one of them is honest, and when all are in the same view that is enough. Replicas whose views differ, because messages were lost, complain to
-    /// different relays; in the end everybody hears everybody, and who is behind is answered.
+    /// Within one view f+1 relays suffice, since one is honest. Replicas in different views use different relays, so retries eventually
+    /// reach all peers.
     /// </remarks>
     public IReadOnlyList<ReplicaId> NextCollectors(ReplicaId self)
     {
         _collectors = Math.Min(Math.Max(_collectors + 1, _firstCollectors), committee.Size);
-        // Twice n views contain a whole round, in which everybody leads once.
+        // 2n views contain a full rotation.
         return
         [
             .. Enumerable.Range(1, 2 * committee.Size).Select(offset => leaders.LeaderAfterTimeout(View.Plus(offset)))
@@ -94,7 +88,7 @@ public sealed class Pacemaker(Committee committee, ILeaderElection leaders, Pace
         ];
     }
 
-    // Of large clusters hardly ever more than three leaders in a row are dead without anybody knowing. When more views end in vain, they are
-    // too short: after a start on slow machines, for example, where each of f+1 would cost seconds.
+    // More than three undetected dead leaders in a row are rare. Further timeouts indicate too short views, and awaiting f+1 would cost
+    // seconds each on slow machines.
     private static int ToleratedWith(int dead, Committee committee) => Math.Min(committee.OneHonest, 3 + dead);
 }

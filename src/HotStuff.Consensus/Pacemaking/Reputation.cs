@@ -2,37 +2,36 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus;
 
-/// <summary>A replica that does not lead for a while, because views that it should have led passed without a block. Part of each block's header.</summary>
-/// <param name="Replica">Who.</param>
-/// <param name="Until">The last view that it does not lead, unless that view begins with a timeout certificate.</param>
-/// <param name="Failures">How often it failed since the last block of its own, 1 to <see cref="Reputation.MaxFailures"/>.</param>
+/// <summary>Temporary exclusion of a failed leader, stated in block headers.</summary>
+/// <param name="Replica">Excluded replica.</param>
+/// <param name="Until">Last excluded view. Views opened by a TC are exempt.</param>
+/// <param name="Failures">Failures since its last block, 1 to <see cref="Reputation.MaxFailures"/>.</param>
 public readonly record struct Suspension(ReplicaId Replica, View Until, byte Failures);
 
 /// <summary>
-/// Everybody leads in turn except those who lately did not get a block certified (the idea of Carousel, Cohen et al., arXiv 2110.00960, without needing to know
-/// who signed a certificate, which a threshold signature hides).
+/// Round robin without recently failed leaders. Follows Carousel (Cohen et al., arXiv 2110.00960), but needs no signer list, which
+/// threshold signatures hide.
 /// </summary>
 /// <remarks>
 /// <para>
-/// Each block states who is suspended, a function of its parent and its view that every voter checks, so a chain carries its own leaders: replicas agree on
-/// them however they got the chain. A block that skips views suspends their leaders; a suspension lasts <see cref="BaseViews"/> views for each replica of the committee, and
-/// <see cref="Growth"/> times as long with each further failure. When it is over the replica leads again, and a block of its own that is built upon clears it: a
-/// replica that came back is soon like any other, and one that stays away costs a timeout ever more rarely.
+/// Each block states the exclusions, which voters recompute from parent and view. Replicas with the same chain thus agree on leaders.
+/// Skipping a view excludes its leader. Repeated exclusions grow, so a dead replica costs ever fewer timeouts. Extending a replica's block
+/// clears its failures.
 /// </para>
 /// <para>
-/// At most f are suspended, those with the longest suspensions: a Byzantine leader that skips honest ones cannot put all of them aside. Views that begin with a
-/// timeout certificate are led in plain turn, because replicas may know different highest blocks then; that keeps the liveness of round robin.
+/// Only the f longest exclusions apply, so a Byzantine leader cannot exclude all honest ones. Views opened by a TC use plain round robin,
+/// because highest blocks may then differ. This preserves liveness.
 /// </para>
 /// </remarks>
 public sealed class Reputation(Committee committee) : ILeaderElection
 {
-    /// <summary>How many views a first suspension lasts, for each replica of the committee.</summary>
+    /// <summary>First exclusion length, in views per committee member.</summary>
     public const int BaseViews = 32;
 
-    /// <summary>How many times longer each further suspension lasts.</summary>
+    /// <summary>Growth factor of repeated exclusions.</summary>
     public const int Growth = 4;
 
-    /// <summary>Failures are counted up to here.</summary>
+    /// <summary>Maximum failure count.</summary>
     public const int MaxFailures = 5;
 
     /// <inheritdoc/>
@@ -44,7 +43,8 @@ public sealed class Reputation(Committee committee) : ILeaderElection
         var view = tip.View.Next;
         if (tip.Suspensions.IsEmpty)
             return LeaderAfterTimeout(view);
-        var leading = committee.Members.Except(tip.Suspensions.Where(suspension => suspension.Until >= view).Select(suspension => suspension.Replica)).ToList();
+        var leading = committee.Members
+            .Except(tip.Suspensions.Where(suspension => suspension.Until >= view).Select(suspension => suspension.Replica)).ToList();
         return leading[(int)(view.Number % leading.Count)];
     }
 
@@ -58,7 +58,8 @@ public sealed class Reputation(Committee committee) : ILeaderElection
         if (skipped == 0 && parent.Suspensions.IsEmpty)
             return [];
 
-        var suspended = parent.Suspensions.Where(suspension => suspension.Replica != parent.Proposer).ToDictionary(suspension => suspension.Replica);
+        var suspended = parent.Suspensions.Where(suspension => suspension.Replica != parent.Proposer)
+            .ToDictionary(suspension => suspension.Replica);
         for (var i = 1; i <= skipped; i++)
         {
             var missed = parent.View.Plus(i);

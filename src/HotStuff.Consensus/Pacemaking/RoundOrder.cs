@@ -4,19 +4,17 @@ using System.Security.Cryptography;
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// An order of the validators for each round of n views, decided by a hash: replicas of one site, whose numbers are neighbours, do not
-/// stand side by side in it, and no choice of faulty replicas is a bad one in every round.
+/// Shuffles the validators by hash for each round of n views. This separates one site's replicas, and no faulty set is worst-case in every
+/// round.
 /// </summary>
-/// <remarks>Safe for use from several threads at a time: what is kept of a round never changes, and may be computed twice.</remarks>
+/// <remarks>Thread-safe: cached rounds are immutable and may be computed twice.</remarks>
 internal sealed class RoundOrder(Committee committee)
 {
-    // Neighbouring rounds have different places.
+    // Indexed by round parity.
     private readonly Round?[] _latest = new Round?[2];
 
-    /// <summary>The place of a view in its round, 0 to n-1.</summary>
     public int PlaceOf(View view) => (int)(view.Number % committee.Size);
 
-    /// <summary>The order of the round that <paramref name="view"/> belongs to.</summary>
     public IReadOnlyList<ReplicaId> Of(View view)
     {
         var number = view.Number / committee.Size;

@@ -2,32 +2,26 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus;
 
-/// <summary>
-/// The replicas lead in turn, in an order that a hash decides for each round of n views. Those that failed lately are passed over, and
-/// after a timeout the leader of the next view takes over.
-/// </summary>
+/// <summary>Rotates leaders in shuffled order and skips recently failed ones.</summary>
 /// <remarks>
 /// <para>
-/// A view has two possible leaders: the <em>regular</em> one, who begins it with the certificate of the view before, and its
-/// <em>deputy</em>, who needs a timeout certificate. The deputy may propose on the certificate of the view before, too. Its block then
-/// shows that a quorum timed out although the parent was certified, so the regular leader was silent or kept the certificate back, and is
-/// suspended. The two are never the same replica: one that keeps certificates back cannot profit from the timeout that it causes.
+/// A view's regular leader needs the previous view's QC; its deputy needs a TC. A deputy's block on that QC proves the regular leader
+/// silent or withholding, and excludes it. The two always differ, so withholding never pays.
 /// </para>
 /// <para>
-/// Suspensions are part of the block header, a function of parent, view and proposer that every voter checks, as in
-/// <see cref="Reputation"/>. At most f replicas are suspended: those that failed last, and of the others those with the longest
-/// suspensions. Deputies are chosen without regard to suspensions, because replicas may know different highest blocks after a timeout.
+/// Voters recompute each header's exclusions, as in <see cref="Reputation"/>. At most f apply: the newest, then the longest. Exclusions do
+/// not apply to deputies, because highest blocks may differ after a timeout.
 /// </para>
 /// </remarks>
 public sealed class Shuffled(Committee committee) : ILeaderElection
 {
-    /// <summary>The shortest suspension in views, for each replica of the committee.</summary>
+    /// <summary>Shortest exclusion, in views per committee member.</summary>
     public const int BaseViews = 128;
 
-    /// <summary>How many times longer each further suspension lasts.</summary>
+    /// <summary>Growth factor of repeated exclusions.</summary>
     public const int Growth = 4;
 
-    /// <summary>Failures are counted up to here.</summary>
+    /// <summary>Maximum failure count.</summary>
     public const int MaxFailures = 4;
 
     private readonly RoundOrder _rounds = new(committee);
@@ -46,8 +40,8 @@ public sealed class Shuffled(Committee committee) : ILeaderElection
         if (MayLead(order[turn % committee.Size]))
             return order[turn % committee.Size];
 
-        // The turn goes to a replica whose own is far away: nobody leads so often in a row that it can leave a replica out of all blocks
-        // before the views rest.
+        // Pick a substitute far from its own turn. With consecutive turns it could withhold every block from a replica until the cluster
+        // idles.
         for (var i = 0; i < committee.Size; i++)
         {
             var substitute = order[(turn + (committee.Size / 2) + i) % committee.Size];
@@ -55,7 +49,7 @@ public sealed class Shuffled(Committee committee) : ILeaderElection
                 return substitute;
         }
 
-        // Of fewer than four.
+        // Only with fewer than four replicas.
         return order[turn % committee.Size];
 
         bool MayLead(ReplicaId replica) => replica != deputy && replica != tip.Proposer && !IsSuspended(tip, replica);
@@ -98,7 +92,6 @@ public sealed class Shuffled(Committee committee) : ILeaderElection
         return false;
     }
 
-    /// <summary>The leaders that a block on <paramref name="parent"/> shows to have failed, each once.</summary>
     private HashSet<ReplicaId> Failed(Block parent, View view, ReplicaId proposer, bool parentFinished)
     {
         var failed = new HashSet<ReplicaId>();
@@ -108,20 +101,18 @@ public sealed class Shuffled(Committee committee) : ILeaderElection
         else if (view > next || proposer != LeaderAfter(parent))
             failed.Add(LeaderAfter(parent));
 
-        // The views between were entered by timeout certificates, each led by its deputy.
+        // Deputies led the skipped views.
         var skipped = Math.Min(view.Number - next.Number, committee.Size);
         for (var i = parentFinished ? 1 : 0; i < skipped; i++)
             failed.Add(LeaderAfterTimeout(next.Plus(i)));
         return failed;
     }
 
-    /// <summary>A block of its own that was certified clears a replica, unless it proposed it as a deputy while it was suspended.</summary>
+    /// <summary>A certified block clears its proposer, unless proposed during the exclusion.</summary>
     private static bool IsCleared(Suspension suspension, Block parent, bool parentFinished) =>
         parentFinished && suspension.Replica == parent.Proposer && suspension.Until < parent.View;
 
-    /// <summary>
-    /// Suspensions that begin in one round end apart, so that replicas which are still down do not cost their timeouts in a row.
-    /// </summary>
+    /// <summary>Staggers expiries, so that dead replicas do not cause consecutive timeouts.</summary>
     private Suspension Suspend(ReplicaId replica, View view, int failures)
     {
         failures = Math.Min(failures, MaxFailures);

@@ -1,27 +1,22 @@
 namespace HotStuff.Consensus;
 
-/// <summary>
-/// How long a view may last: the base, and <see cref="Growth"/> times as long for each step beyond those that are tolerated, up to a cap. A
-/// timeout is a step up, a committed block a step down. A pure function of that history.
-/// </summary>
+/// <summary>View timeout with exponential back-off.</summary>
 /// <remarks>
-/// Blocks are what counts, not commits: with several dead leaders only one run of views in a round may be long enough to commit, but it commits the blocks of
-/// the whole round, and those outnumber the views that timed out. Counted by commits, the back-off would grow to its cap while everything works.
+/// Back-off falls per block, not per commit. With several dead leaders, one commit may cover a whole rotation. Counting commits would then
+/// reach the cap despite progress.
 /// </remarks>
-/// <param name="Base">The duration without back-off.</param>
-/// <param name="Cap">The longest duration.</param>
-/// <param name="Steps">How many views more timed out than blocks were committed, 0 and up.</param>
+/// <param name="Base">Duration without back-off.</param>
+/// <param name="Cap">Maximum duration.</param>
+/// <param name="Steps">Timeouts minus committed blocks, never negative.</param>
 public readonly record struct ViewTimeout(TimeSpan Base, TimeSpan Cap, int Steps = 0)
 {
-    /// <summary>How many times longer a view lasts with each step.</summary>
+    /// <summary>Growth factor per step.</summary>
     public const double Growth = 1.5;
 
-    /// <summary>
-    /// The steps that do not lengthen a view: so many timeouts in a row are the turns of dead leaders and say nothing about the network.
-    /// </summary>
+    /// <summary>Steps without back-off, attributed to dead leaders rather than the network.</summary>
     public int Tolerated { get; init; }
 
-    /// <summary>The duration of a view now.</summary>
+    /// <summary>Current timeout.</summary>
     public TimeSpan Duration
     {
         get
@@ -33,9 +28,9 @@ public readonly record struct ViewTimeout(TimeSpan Base, TimeSpan Cap, int Steps
         }
     }
 
-    /// <summary>After a view that timed out.</summary>
+    /// <summary>Steps up.</summary>
     public ViewTimeout AfterTimeout() => Duration < Cap ? this with { Steps = Steps + 1 } : this;
 
-    /// <summary>After <paramref name="blocks"/> blocks were committed.</summary>
+    /// <summary>Steps down once per block.</summary>
     public ViewTimeout AfterCommit(int blocks) => this with { Steps = Math.Max(0, Steps - blocks) };
 }

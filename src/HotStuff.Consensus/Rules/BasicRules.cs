@@ -1,17 +1,16 @@
 namespace HotStuff.Consensus;
 
-/// <summary>
-/// Basic HotStuff (paper, algorithm 2): each block goes through prepare, pre-commit and commit in one view, led by one leader.
-/// </summary>
+/// <summary>Basic HotStuff (paper, algorithm 2): prepare, pre-commit and commit in one view.</summary>
 /// <remarks>
-/// A prepare certificate is what the next block is built on (paper: prepareQC), a pre-commit certificate is the lock (lockedQC), a commit certificate decides.
-/// The commit votes go to the next leader, whose proposal carries their certificate: that is the paper's DECIDE, and tells the next leader more than a quorum of
-/// NEW-VIEW messages would.
+/// Blocks extend a prepare QC (paper: prepareQC). A pre-commit QC locks (lockedQC); a commit QC decides. The next proposal carries the
+/// commit QC (DECIDE). Collecting it tells the next leader more than a quorum of NEW-VIEW messages would.
 /// <para>
-/// Safety (paper, theorem 2): let b be decided in view v. A quorum voted to commit b and was locked on b's pre-commit certificate before. Let w be the block of
-/// the lowest view above v with a prepare certificate that conflicts with b. An honest replica did both, and voted for w with a lock of view v or above: w extends
-/// the locked block, or w's parent was certified above the lock. A certified block of view v is b, and one between v and w's view does not conflict with
-/// b, since w was the lowest. So w extends b: a contradiction.
+/// Safety (paper, theorem 2). Let b be decided in view v, and w be the first later conflicting block with a prepare QC.
+/// 1. A quorum locked on b before voting to commit it.
+/// 2. An honest member also voted for w, with a lock of view v or above.
+/// 3. So w extends that lock or a higher QC: either way a block c certified in view v or above.
+/// 4. In view v, c is b. Above v, c extends b, since w is the first conflict.
+/// 5. So w extends b: a contradiction.
 /// </para>
 /// </remarks>
 public sealed class BasicRules : IProtocolRules

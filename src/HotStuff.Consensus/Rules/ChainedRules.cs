@@ -1,18 +1,17 @@
 namespace HotStuff.Consensus;
 
-/// <summary>
-/// Chained HotStuff (paper, algorithm 3): one vote per view, each block's certificate is a phase for its ancestors.
-/// </summary>
+/// <summary>Chained HotStuff (paper, algorithm 3): one vote per view; each QC advances its ancestors' phases.</summary>
 /// <remarks>
-/// With the paper's names, for a certificate of b'': b'' carries the certificate of b' (its justify), b' that of b.
-/// The lock moves to b' (two-chain); b commits when b, b', b'' are of consecutive views (three-chain).
-/// The paper links by parents and fills skipped views with dummy blocks; here the parent is the justified block, so that "consecutive views" says the same.
+/// In a chain b, b', b'', the QC of b'' locks b' (two-chain). It commits b if their views are consecutive (three-chain). Justifies always
+/// certify the parent, so consecutive views replace the paper's dummy blocks.
 /// <para>
-/// Safety (paper, theorem 2 with lemma 1): let b commit, that is b, b', b'' of consecutive views v, v+1, v+2 are certified, each the parent of the next.
-/// The quorum that voted for b'' had seen the certificate of b' in it, so each honest member was locked on b or newer from then on. Let w be the block of the
-/// lowest view above v+2 that is certified and conflicts with b. An honest replica voted for both b'' and w. Either w extends its lock, a certified block
-/// of view v or more, or w's parent was certified in a view above the lock's. Whichever it is: if its view is at most v+2 it is b, b' or b'', one block being
-/// certified in a view, and if it is higher it does not conflict with b, since w was the lowest. So w extends b: a contradiction.
+/// Safety (paper, theorem 2 with lemma 1). Let b, b', b'' be certified in views v, v+1, v+2. Let w be the first later certified block that
+/// conflicts with b.
+/// 1. Honest voters of b'' saw the QC of b', so they stay locked on view v or above.
+/// 2. One of them also voted for w.
+/// 3. So w extends that lock or a higher QC: either way a block c certified in view v or above.
+/// 4. Up to v+2, c is b, b' or b'', since a view certifies one block. Above, c extends b, since w is the first conflict.
+/// 5. So w extends b: a contradiction.
 /// </para>
 /// </remarks>
 public sealed class ChainedRules : IProtocolRules

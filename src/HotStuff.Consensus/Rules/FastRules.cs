@@ -1,12 +1,11 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// A block commits after one round of votes, two message delays after its proposal. That needs n >= 5f-1 replicas, which is exact (Abraham,
-/// Nayak, Ren, Xiang, arXiv 2102.07240; Kuznetsov, Tonkikh, Zhang, arXiv 2102.12825). For f = 1 it is n = 4, as for all protocols.
+/// Commits after one voting round, in two message delays. Needs n >= 5f-1 (4 for f = 1), a tight bound (Abraham, Nayak, Ren, Xiang, arXiv
+/// 2102.07240; Kuznetsov, Tonkikh, Zhang, arXiv 2102.12825).
 /// </summary>
 /// <remarks>
-/// All replicas get all votes, so each makes the certificate itself. There is no lock. Instead the first block after a timeout shows what
-/// replicas last voted for, and extends what may be committed: see <see cref="StatusCertificate"/>, where the safety argument stands.
+/// Votes are broadcast, so each replica forms the QC. Statuses replace the lock; <see cref="StatusCertificate"/> has the safety argument.
 /// </remarks>
 public sealed class FastRules : IProtocolRules
 {
@@ -22,7 +21,7 @@ public sealed class FastRules : IProtocolRules
     /// <inheritdoc/>
     public bool CommitsInOneRound => true;
 
-    /// <summary>Always: what a block must extend is checked before it gets into the tree.</summary>
+    /// <summary>Always true: justifies are checked before blocks enter the tree.</summary>
     public bool MayVote(Block block, QuorumCertificate @lock, BlockTree tree) => true;
 
     /// <inheritdoc/>

@@ -1,16 +1,14 @@
 namespace HotStuff.Consensus;
 
-/// <summary>
-/// HotStuff-2 (Malkhi and Nayak, ePrint 2023/397), pipelined: two certified blocks of consecutive views commit the first, one phase less than chained HotStuff.
-/// </summary>
+/// <summary>Pipelined HotStuff-2 (Malkhi and Nayak, ePrint 2023/397): two certified blocks of consecutive views commit the first.</summary>
 /// <remarks>
-/// The price is paid after a timeout only: a replica may be locked on a certificate that no other honest one has, so the leader waits until everybody's highest
-/// certificate has had time to arrive, and then proposes on one that no honest lock is above.
+/// After a timeout, a single honest replica may hold the highest lock. The leader therefore waits for the replicas' highest QCs.
 /// <para>
-/// Safety: let b commit, that is b and b' of consecutive views v, v+1 are certified, b the parent of b'. The quorum that voted for b' had seen the certificate of b
-/// in it, so each honest member was locked on view v or above from then on. Let w be the block of the lowest view above v+1 that is certified and conflicts with b.
-/// An honest replica voted for both b' and w, so w's parent was certified in view v or above. In v or v+1 that is b or b', one block being certified in a
-/// view; above it does not conflict with b, since w was the lowest. So w extends b: a contradiction.
+/// Safety. Let b and its child b' be certified in views v and v+1. Let w be the first later certified block that conflicts with b.
+/// 1. Honest voters of b' saw the QC of b, so they stay locked on view v or above.
+/// 2. One of them also voted for w, so w's parent c was certified in view v or above.
+/// 3. Up to v+1, c is b or b', since a view certifies one block. Above, c extends b, since w is the first conflict.
+/// 4. So w extends b: a contradiction.
 /// </para>
 /// </remarks>
 public sealed class HotStuff2Rules : IProtocolRules

@@ -1,49 +1,40 @@
 namespace HotStuff.Consensus;
 
-/// <summary>
-/// What distinguishes a variant of HotStuff: in which phases to vote, when, what to lock, what to commit. Pure functions of certificates and the block tree;
-/// everything else (collection, certificates, sync, leaders, pacemaker) is shared.
-/// </summary>
+/// <summary>A variant's voting, locking and commit rules, as pure functions. Variants share everything else.</summary>
 public interface IProtocolRules
 {
-    /// <summary>The name in the genesis file and on the command line, for example <c>chained</c>.</summary>
+    /// <summary>Name in genesis file and command line.</summary>
     string Name { get; }
 
     /// <summary>
-    /// The phases of a view, in order, one at least. A certificate of one calls for votes of the next, which the view's leader collects; votes of the last go to
-    /// the leader of the next view, and their certificate ends the view.
+    /// A view's phases in order, at least one. Each QC starts the next phase. The leader collects votes; the last phase's go to the next
+    /// leader.
     /// </summary>
     IReadOnlyList<Phase> Phases { get; }
 
-    /// <summary>
-    /// Whether the leader of a view that began with a timeout certificate waits for certificates higher than those it knows
-    /// (<see cref="PacemakerSettings.Delta"/>) before it proposes.
-    /// </summary>
+    /// <summary>Whether leaders wait <see cref="PacemakerSettings.Delta"/> for higher QCs after a timeout.</summary>
     bool WaitsAfterTimeout { get; }
 
     /// <summary>
-    /// Whether one round of votes commits a block. Then votes go to all replicas, fewer of them may be Byzantine
-    /// (<see cref="Resilience.OneFifth"/>), and the first block after a timeout shows what it must extend
-    /// (<see cref="StatusCertificate"/>).
+    /// Whether one voting round commits. Implies broadcast votes, <see cref="Resilience.OneFifth"/>, and a <see cref="StatusCertificate"/>
+    /// after timeouts.
     /// </summary>
     bool CommitsInOneRound => false;
 
-    /// <summary>
-    /// Whether the block may be voted for, in the first phase, with this lock (paper: safeNode). View, leader, earlier votes and complaints are checked elsewhere.
-    /// </summary>
+    /// <summary>Whether the lock permits a first-phase vote (paper: safeNode). Checks nothing else.</summary>
     bool MayVote(Block block, QuorumCertificate @lock, BlockTree tree);
 
-    /// <summary>The lock after seeing <paramref name="seen"/>, a certificate of a block in the tree; never one of an earlier view.</summary>
+    /// <summary>The lock after a QC of a block in the tree. Never moves back.</summary>
     QuorumCertificate LockAfter(QuorumCertificate seen, QuorumCertificate @lock, BlockTree tree);
 
-    /// <summary>The newest block that <paramref name="seen"/>, a certificate of a block in the tree, commits together with its ancestors; null when none.</summary>
+    /// <summary>Newest block committed by a QC of a block in the tree, or null.</summary>
     Block? CommitAfter(QuorumCertificate seen, BlockTree tree);
 }
 
-/// <summary>What follows from the phases of a variant.</summary>
+/// <summary>Queries on a variant's phases.</summary>
 public static class PhaseExtensions
 {
-    /// <summary>The phase after <paramref name="phase"/> in the same view; null when it is the last, or none of the variant's.</summary>
+    /// <summary>Next phase; null after the last or an unknown one.</summary>
     public static Phase? PhaseAfter(this IProtocolRules rules, Phase phase)
     {
         for (var i = 0; i < rules.Phases.Count - 1; i++)
@@ -59,9 +50,7 @@ public static class PhaseExtensions
     public static bool EndsView(this IProtocolRules rules, QuorumCertificate certificate) =>
         certificate.View == View.Genesis || certificate.Statement.Phase == rules.Phases[^1];
 
-    /// <summary>
-    /// The latest view in which whoever has the certificate may be: the next one when it ends its view, otherwise its own, which a quorum has entered.
-    /// </summary>
+    /// <summary>The next view if the QC ends its view, otherwise its own.</summary>
     public static View ViewOpenedBy(this IProtocolRules rules, QuorumCertificate certificate) =>
         rules.EndsView(certificate) ? certificate.View.Next : certificate.View;
 }

@@ -1,17 +1,17 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// A replica's private keys. Signing is deterministic: the same bytes give the same signature. Keys that remember what they signed refuse
-/// what contradicts it: their signature is <see cref="Signature.None"/> then, and nothing is sent.
+/// A replica's deterministic signer. Stateful signers return <see cref="Signature.None"/> for conflicting statements, which are then not
+/// sent.
 /// </summary>
 public interface IReplicaSigner
 {
-    /// <summary>Whose keys these are.</summary>
+    /// <summary>Key owner.</summary>
     ReplicaId Replica { get; }
 
-    /// <summary>Signs a share of a certificate, with the key of the quorum signature scheme.</summary>
+    /// <summary>Signs with the quorum scheme's key.</summary>
     Signature SignShare(ReadOnlySpan<byte> statement);
 
-    /// <summary>Signs with the replica's identity key, whatever the quorum signature scheme is.</summary>
+    /// <summary>Signs with the identity key.</summary>
     Signature Sign(ReadOnlySpan<byte> statement);
 }

@@ -1,27 +1,23 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// What a replica that has just started learns from others about its own past (docs/protocol.md, "Recovery after a start"). Until it is
-/// complete, no vote and no proposal is signed.
+/// Collects recovery responses (docs/protocol.md, "Recovery after a start"). Votes and proposals wait for its completion.
 /// </summary>
 /// <remarks>
 /// <para>
-/// <b>Trusting the record.</b> A signature may be held by a single honest replica: a vote goes to one collector. So the record is trusted
-/// at once only when all others have answered and nobody shows more than it knows. When the time for that is over
-/// (<see cref="ExpireWait"/>), answers of n-f-1 others are enough: with this replica they are a quorum, so they come whenever the cluster
-/// can make progress.
+/// Trusting the record. A vote may reach only one collector, so all peers must confirm the record. After <see cref="ExpireWait"/>, n-f-1
+/// suffice: with this replica they form a quorum, so they respond whenever progress is possible.
 /// </para>
 /// <para>
-/// <b>The floor.</b> Once somebody shows more, the record is not the latest that was written: this replica is one that forgot, and others
-/// must make progress without it, so it may wait for n-f others. Among these is an honest one that was in the view before w, the last one
-/// in which this replica signed anything: to enter view w, n-f replicas signed in w-1, at least f of them honest others, of whom n-f
-/// answers miss at most f-1. Its certificates are of view w-2 or later, so nothing was signed above the highest certificate's view + 2:
-/// that is the floor.
+/// The floor. A replica with a stale record counts as faulty, so it may await n-f peers. Let w be the last view in which it signed.
+/// 1. Entering w took n-f signers in w-1, including at least f honest peers.
+/// 2. The n-f responses miss at most f-1 peers, so one of those signers responds.
+/// 3. It reports a certificate of view w-2 or later.
+/// 4. So w is at most the highest certificate's view + 2: the floor.
 /// </para>
 /// <para>
-/// <b>Complaints are signed meanwhile</b>, so that views go on to change. That keeps the proof whole: who complains about w-1 is in it by a
-/// certificate of w-2, which is in its record before the complaint leaves, also while it remembers. What a complaint of this life does to
-/// the record hides no lost vote (<see cref="SafetyRules.SignComplaint"/>).
+/// Complaints continue during recovery, so views still change. Step 3 holds: even a recovering replica persists its certificate of w-2
+/// before complaining about w-1. New complaints hide no lost vote (<see cref="SafetyRules.SignComplaint"/>).
 /// </para>
 /// </remarks>
 internal sealed class Remembrance(Committee committee, UInt128 number)
@@ -29,15 +25,11 @@ internal sealed class Remembrance(Committee committee, UInt128 number)
     private readonly HashSet<ReplicaId> _answered = [];
     private bool _hasExpired;
 
-    /// <summary>The number of the inquiry.</summary>
     public UInt128 Number => number;
 
-    /// <summary>The highest view in which this replica signed something that its record does not know; view 0 when it knows all.</summary>
+    /// <summary>Highest view of a signature missing from the record, or 0.</summary>
     public View Forgotten { get; private set; }
 
-    /// <summary>
-    /// Whether enough others have answered to go on: with the record as it is or, when something was forgotten, with a floor.
-    /// </summary>
     public bool IsComplete => _answered.Count >= Math.Min(Needed, committee.Size - 1);
 
     private int Needed =>
@@ -45,12 +37,8 @@ internal sealed class Remembrance(Committee committee, UInt128 number)
         : _hasExpired ? committee.Quorum - 1
         : committee.Size - 1;
 
-    /// <summary>Whether a replica has still to answer.</summary>
     public bool Awaits(ReplicaId peer) => !_answered.Contains(peer);
 
-    /// <summary>Takes an answer.</summary>
-    /// <param name="peer">Who answers.</param>
-    /// <param name="forgotten">The highest view of what it showed that the record does not know, if any.</param>
     public void Take(ReplicaId peer, View? forgotten)
     {
         _answered.Add(peer);
@@ -58,13 +46,12 @@ internal sealed class Remembrance(Committee committee, UInt128 number)
             Forget(view);
     }
 
-    /// <summary>Something that the record does not know was seen.</summary>
+    /// <summary>Notes a lost signature.</summary>
     public void Forget(View view)
     {
         if (view > Forgotten)
             Forgotten = view;
     }
 
-    /// <summary>The time in which all others were to answer is over.</summary>
     public void ExpireWait() => _hasExpired = true;
 }

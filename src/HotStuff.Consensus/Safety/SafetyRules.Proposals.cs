@@ -1,14 +1,14 @@
 namespace HotStuff.Consensus;
 
 /// <content>
-/// Proposals. A leader must never propose two blocks in one view, also not after a crash. So a proposal waits for the disk, unless its view
-/// was reserved in the record of an earlier vote: after a crash, a reserved view counts as one in which this replica has proposed.
+/// Leaders never propose twice in a view, even across crashes. A proposal therefore awaits the disk, unless an earlier write reserved its
+/// view. After a crash, reservations count as used.
 /// </content>
 public sealed partial class SafetyRules
 {
     private View? _reserved;
 
-    /// <summary>What to write before an orderly stop: the record without a reservation that was not used. Null when there is none.</summary>
+    /// <summary>The record without its unused reservation; null if none.</summary>
     internal SafetyRecord? WithoutReservation =>
         _reserved is { } view ? Record with { LastProposal = Reservation(view.Previous) } : null;
 
@@ -16,13 +16,10 @@ public sealed partial class SafetyRules
     private View LastProposed =>
         Record.LastProposal is not { View: var last } ? View.Genesis : last == _reserved ? last.Previous : last;
 
-    /// <summary>Whether a block of this replica's own is later than all that its record knows of.</summary>
+    /// <summary>Whether an own block is newer than the record.</summary>
     public bool HasForgotten(Block own) => own.View > Record.Floor && own.View > LastProposed;
 
-    /// <summary>
-    /// Signs a proposal of the current view. Null when another block was proposed in this view or a later one: an honest leader never equivocates, also
-    /// not after a restart. A signer that remembers may know of one that was never sent.
-    /// </summary>
+    /// <summary>Signs a proposal; null if it might equivocate. A stateful signer may also refuse because of an unsent proposal.</summary>
     public Proposal? SignProposal(Block block)
     {
         var statement = new VoteStatement(block.Epoch, block.View, block.Id, rules.Phases[0]);
@@ -37,7 +34,7 @@ public sealed partial class SafetyRules
         return new Proposal(block, rules.ViewOpenedBy(block.Justify) == block.View ? null : HighTc, signature);
     }
 
-    /// <summary>Reserves a view that this replica will lead. <see cref="Record"/> must be durable before it counts.</summary>
+    /// <summary>Reserves a view, effective once <see cref="Record"/> is durable.</summary>
     internal void Reserve(View view)
     {
         if (view <= LastProposed)
@@ -46,7 +43,6 @@ public sealed partial class SafetyRules
         _reserved = view;
     }
 
-    /// <summary>Whether the view is reserved and was not used.</summary>
     internal bool HasReserved(View view) => _reserved == view;
 
     private VoteStatement Reservation(View view) => new(Record.Epoch, view, SafetyRecord.AnyBlock, rules.Phases[0]);

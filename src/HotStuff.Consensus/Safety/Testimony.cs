@@ -1,14 +1,12 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// The latest statements of every other replica that came here with its signature, to be told to it when it starts again. One of each kind for each replica, so that nobody can
-/// make it grow. In memory only: what it is for is one replica that lost its record, not all at once.
+/// Each peer's latest signature of each kind, for its recovery. Memory suffices: this covers one lost record, not all at once.
 /// </summary>
 internal sealed class Testimony
 {
     private readonly Dictionary<ReplicaId, HeldSignatures> _held = [];
 
-    /// <summary>What is held of one replica.</summary>
     public HeldSignatures Of(ReplicaId signer) => _held.GetValueOrDefault(signer) ?? new HeldSignatures(signer, null, null, null);
 
     public void Note(Vote vote)

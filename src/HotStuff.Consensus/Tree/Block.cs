@@ -3,18 +3,15 @@ using System.Security.Cryptography;
 
 namespace HotStuff.Consensus;
 
-/// <summary>
-/// A block of the chain, with its encoding: one flat array, made once, that goes to every peer and to the store as it is.
-/// </summary>
+/// <summary>A block, encoded once for all peers and the store.</summary>
 /// <remarks>
-/// Encoding, integers big-endian: version (1 byte, 2), epoch (8), view (8), height (8), time (8, milliseconds since 1970; not in version 1,
-/// see <see cref="ProtocolLimits.TimedBlocks"/>), proposer (4), number of suspensions (1) and for each
-/// replica (4), until (8), failures (1), justify (epoch 8, view 8, block 32, phase 1, signature length 2, signature), payload digest (32), payload length (4), payload. The header is everything before the payload length;
-/// the id is SHA-256 of the tag, the chain id and the header. The parent is the block that justify certifies.
+/// Encoding, big-endian: version (1 byte, 2), epoch (8), view (8), height (8), time (8, Unix milliseconds; not in version 1), proposer (4),
+/// exclusion count (1), exclusions (replica 4, until 8, failures 1), justify (epoch 8, view 8, block 32, phase 1, signature length 2,
+/// signature), payload digest (32), payload length (4), payload. The header ends before the payload length.
 /// </remarks>
 public sealed class Block
 {
-    /// <summary>Bytes that a block needs beside its payload and its time, at most.</summary>
+    /// <summary>Maximum bytes besides payload and time.</summary>
     public const int MaxOverhead = FixedHeader + (byte.MaxValue * SuspensionSize) + Signature.MaxSize + 4;
 
     private const byte Untimed = 1;
@@ -50,40 +47,35 @@ public sealed class Block
         Encoded = encoded;
     }
 
-    /// <summary>Bytes that a block of a chain needs beside its payload, at most.</summary>
+    /// <summary>Maximum bytes besides the payload.</summary>
     public static int MaxOverheadOf(ProtocolLimits limits)
     {
         ArgumentNullException.ThrowIfNull(limits);
         return MaxOverhead + (limits.TimedBlocks ? TimeSize : 0);
     }
 
-    /// <summary>The epoch in which it was proposed.</summary>
+    /// <summary>Proposal epoch.</summary>
     public Epoch Epoch { get; }
 
-    /// <summary>The view in which it was proposed.</summary>
+    /// <summary>Proposal view.</summary>
     public View View { get; }
 
     /// <summary>Its parent's height plus one.</summary>
     public Height Height { get; }
 
-    /// <summary>
-    /// When it was proposed, by its proposer's clock, and never before its parent; in milliseconds. Null on chains whose blocks do not say
-    /// it.
-    /// </summary>
+    /// <summary>Proposer's time in whole milliseconds, never before the parent's. Null on untimed chains.</summary>
     public DateTimeOffset? Time { get; }
 
-    /// <summary>The leader that proposed it.</summary>
+    /// <summary>Proposing leader.</summary>
     public ReplicaId Proposer { get; }
 
-    /// <summary>
-    /// Who does not lead for a while (<see cref="ILeaderElection.SuspensionsAfter(Block, View, ReplicaId, bool)"/>); at most 255.
-    /// </summary>
+    /// <summary>Excluded leaders, at most 255.</summary>
     public ImmutableArray<Suspension> Suspensions { get; }
 
-    /// <summary>The certificate of its parent.</summary>
+    /// <summary>The parent's certificate.</summary>
     public QuorumCertificate Justify { get; }
 
-    /// <summary>The commands that it orders, well-formed and within the limits; none when there was nothing to order.</summary>
+    /// <summary>Client batches, well-formed and within the limits.</summary>
     public IReadOnlyList<CommandSegment> Segments { get; }
 
     /// <summary>SHA-256 of tag, chain and header.</summary>
@@ -95,31 +87,29 @@ public sealed class Block
     /// <summary>The parent's id.</summary>
     public BlockId Parent => Justify.Block;
 
-    /// <summary>How many commands it orders.</summary>
+    /// <summary>Number of commands.</summary>
     public int CommandCount => Segments.Sum(segment => segment.Count);
 
     /// <summary>Whether it orders no command.</summary>
     public bool IsEmpty => Segments.Count == 0;
 
-    /// <summary>The block at height 0 that every replica of the chain starts from; nobody proposed it and it needs no justification.</summary>
+    /// <summary>The block at height 0, without proposer or justification.</summary>
     public static Block Genesis(ChainId chain)
     {
         var nothing = new QuorumCertificate(new VoteStatement(Epoch.Genesis, View.Genesis, default, Phase.Generic), Signature.None);
         return Create(chain, Epoch.Genesis, View.Genesis, Height.Genesis, default, nothing, []);
     }
 
-    /// <summary>The certificate of the genesis block, valid by definition.</summary>
+    /// <summary>The genesis QC, valid by definition.</summary>
     public static QuorumCertificate GenesisCertificate(ChainId chain) =>
         new(new VoteStatement(Epoch.Genesis, View.Genesis, Genesis(chain).Id, Phase.Generic), Signature.None);
 
-    /// <summary>Whether it is the first block of an epoch after the first (<see cref="Opening"/>).</summary>
+    /// <summary>Whether it is an <see cref="Opening"/> block.</summary>
     public bool IsOpening => View == View.Genesis && Height > Height.Genesis;
 
     /// <summary>
-    /// The block that opens the epoch after <paramref name="closing"/>'s: on the closing block, one higher and with its time, in view 0 of
-    /// the new epoch. Nobody proposes it: all replicas make the same one, and its certificate is valid by definition for who knows how the
-    /// old epoch ended (<see cref="EndCertificate.Opening"/>). Its justify is no certificate and only names its parent, in view 0: views of
-    /// the old epoch say nothing in the new one.
+    /// Derives the next epoch's first block, identical on all replicas and certified by <see cref="EndCertificate.Opening"/>. Its justify
+    /// only names the parent, with view 0, because views restart each epoch.
     /// </summary>
     public static Block Opening(ChainId chain, Block closing)
     {
@@ -127,7 +117,7 @@ public sealed class Block
         return Create(chain, closing.Epoch.Next, View.Genesis, closing.Height.Next, closing.Time, default, parent, [], []);
     }
 
-    /// <summary>Makes a block that does not say when it was proposed, and encodes it.</summary>
+    /// <summary>Creates an untimed block.</summary>
     public static Block Create(
         ChainId chain,
         Epoch epoch,
@@ -139,16 +129,7 @@ public sealed class Block
         ImmutableArray<Suspension> suspensions = default) =>
         Create(chain, epoch, view, height, null, proposer, justify, segments, suspensions.IsDefault ? [] : suspensions);
 
-    /// <summary>Makes a block and encodes it.</summary>
-    /// <param name="chain">The chain.</param>
-    /// <param name="epoch">The epoch in which it is proposed.</param>
-    /// <param name="view">The view in which it is proposed.</param>
-    /// <param name="height">Its parent's height plus one.</param>
-    /// <param name="time">When it is proposed: where, and only where, blocks say it (<see cref="ProtocolLimits.TimedBlocks"/>).</param>
-    /// <param name="proposer">The leader that proposes it.</param>
-    /// <param name="justify">The certificate of its parent.</param>
-    /// <param name="segments">The commands that it orders.</param>
-    /// <param name="suspensions">Who does not lead for a while.</param>
+    /// <summary>Creates a block. Pass a time exactly if <see cref="ProtocolLimits.TimedBlocks"/> is set.</summary>
     public static Block Create(
         ChainId chain,
         Epoch epoch,
@@ -202,9 +183,8 @@ public sealed class Block
     }
 
     /// <summary>
-    /// Reads a block from bytes that may be anything. Null when they are not exactly one block whose payload has the digest that its header
-    /// states and is a row of well-formed segments within <paramref name="limits"/>. The block keeps slices of <paramref name="encoded"/>,
-    /// which nobody may change any more.
+    /// Decodes untrusted bytes; null if format, payload digest or limits are violated. The block retains <paramref name="encoded"/>, which
+    /// must not change.
     /// </summary>
     public static Block? TryDecode(ChainId chain, ProtocolLimits limits, ReadOnlyMemory<byte> encoded)
     {
@@ -244,7 +224,7 @@ public sealed class Block
         return new Block(epoch, view, height, TimeOf(time), proposer, suspensions, justify, segments, id, encoded);
     }
 
-    /// <summary>The epoch that an encoded block states, and with it its limits; any epoch when the bytes are no block.</summary>
+    /// <summary>Peeks at the epoch, which determines the limits. Arbitrary for malformed input.</summary>
     internal static Epoch EpochOf(ReadOnlySpan<byte> encoded)
     {
         var reader = new CanonicalReader(encoded);

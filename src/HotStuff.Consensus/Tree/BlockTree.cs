@@ -2,15 +2,13 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus;
 
-/// <summary>
-/// The blocks above the last committed one, each linked to its parent. Everything below the last commit, and every branch that lost, is pruned.
-/// </summary>
+/// <summary>The last committed block and its descendants.</summary>
 public sealed class BlockTree
 {
     private readonly Dictionary<BlockId, Node> _nodes = [];
     private int _nonEmpty;
 
-    /// <summary>A tree that starts at the last committed block.</summary>
+    /// <summary>Creates a tree.</summary>
     public BlockTree(Block root)
     {
         Root = root;
@@ -20,32 +18,26 @@ public sealed class BlockTree
     /// <summary>The last committed block.</summary>
     public Block Root { get; private set; }
 
-    /// <summary>How many blocks there are above the root.</summary>
+    /// <summary>Number of uncommitted blocks.</summary>
     public int Count => _nodes.Count - 1;
 
-    /// <summary>The certificates that the root and the blocks above it carry.</summary>
+    /// <summary>All justifies, including the root's.</summary>
     public IEnumerable<QuorumCertificate> Justifies => _nodes.Values.Select(node => node.Block.Justify);
 
-    /// <summary>The block with this id, if it is the root or above.</summary>
+    /// <summary>Finds a block; null if absent.</summary>
     public Block? Find(BlockId id) => _nodes.GetValueOrDefault(id)?.Block;
 
-    /// <summary>The parent of <paramref name="block"/>, if it is the root or above.</summary>
+    /// <summary>Finds the parent; null if absent.</summary>
     public Block? ParentOf(Block block) => Find(block.Parent);
 
-    /// <summary>
-    /// Whether <paramref name="block"/> fits its parent: one higher, in a later view, not proposed before it, with a justify of the
-    /// parent's own view.
-    /// </summary>
+    /// <summary>Whether height, view, time and justify are consistent with the parent.</summary>
     public static bool Fits(Block block, Block parent) =>
         block.Height == parent.Height.Next
         && block.View > parent.View
         && !(block.Time < parent.Time)
         && (block.Justify.View == parent.View);
 
-    /// <summary>
-    /// Adds a block whose parent is in the tree and fits. <paramref name="committedByJustify"/> is the height that its justify commits, if any:
-    /// what everyone who receives the block knows to be committed.
-    /// </summary>
+    /// <summary>Adds a block that fits a parent in the tree, noting the height that its justify commits.</summary>
     public void Add(Block block, Height? committedByJustify)
     {
         if (_nodes.ContainsKey(block.Id))
@@ -60,7 +52,7 @@ public sealed class BlockTree
             _nonEmpty++;
     }
 
-    /// <summary>Whether <paramref name="ancestor"/> is <paramref name="block"/> itself, or its parent, or its parent's parent ...</summary>
+    /// <summary>Whether <paramref name="block"/> is or descends from <paramref name="ancestor"/>.</summary>
     public bool Extends(Block block, BlockId ancestor)
     {
         for (var current = block; current is not null; current = ParentOf(current))
@@ -72,10 +64,9 @@ public sealed class BlockTree
         return false;
     }
 
-    /// <summary>The same for a block that is known by its id, if it is the root or above.</summary>
     internal bool Extends(BlockId id, BlockId ancestor) => Find(id) is { } block && Extends(block, ancestor);
 
-    /// <summary><paramref name="tip"/> and its ancestors down to, not including, the root: newest first.</summary>
+    /// <summary>The branch of <paramref name="tip"/> above the root, newest first.</summary>
     public IEnumerable<Block> Uncommitted(Block tip)
     {
         for (var current = tip; current is not null && current.Height > Root.Height; current = ParentOf(current))
@@ -83,14 +74,14 @@ public sealed class BlockTree
     }
 
     /// <summary>
-    /// Whether a block in the tree, or an ancestor from the root on, closes the epoch, so that nothing may be ordered above it. When a
-    /// quorum did order something, it has the first release's program, which takes a change for a client's command: then the epoch goes on.
+    /// Whether the block or an ancestor closes the epoch. Commands certified above it reopen the epoch: that quorum runs the first release,
+    /// which ignores changes.
     /// </summary>
     public bool IsClosed(Block block) => _nodes[block.Id].IsClosed;
 
     /// <summary>
-    /// Whether commands above the root may still commit as they are: on the branch of the highest certificate, or in a block of the current view, which may yet
-    /// be certified. Other blocks lost, and whoever wants their commands executed proposes them again; waiting for them would never end.
+    /// Whether commands await commit on the certified branch or in the current view. Other branches never commit; their commands are
+    /// proposed again.
     /// </summary>
     public bool AwaitsCommit(BlockId certified, View current)
     {
@@ -100,13 +91,9 @@ public sealed class BlockTree
             || (Find(certified) is { } tip && Uncommitted(tip).Any(block => !block.IsEmpty));
     }
 
-    /// <summary>
-    /// Whether everybody who has <paramref name="tip"/> knows that each command up to it is committed, so that the views may rest:
-    /// all blocks up to <paramref name="tip"/> that the tip's own ancestry does not prove committed are empty.
-    /// </summary>
+    /// <summary>Whether the ancestry of <paramref name="tip"/> proves all its commands committed, so the cluster may idle.</summary>
     public bool IsSettled(Block tip) => IsSettled(tip, Height.Genesis);
 
-    /// <summary>The same for those who also know that all is committed up to a height.</summary>
     internal bool IsSettled(Block tip, Height committed)
     {
         var known = _nodes[tip.Id].KnownCommitted;
@@ -115,7 +102,7 @@ public sealed class BlockTree
         {
             if (!current.IsEmpty)
                 return false;
-            // Below the root blocks are gone; when they matter, one more block settles them.
+            // Pruned blocks cannot be checked; one more block settles them.
             if (current.Id == Root.Id)
                 return Root.Height.Number - 1 <= known.Number;
         }
@@ -124,8 +111,7 @@ public sealed class BlockTree
     }
 
     /// <summary>
-    /// Makes <paramref name="block"/> the root. Returns the blocks that this commits, oldest first; empty when it is not a proper descendant of
-    /// the root, which the protocol excludes.
+    /// Moves the root and returns the newly committed blocks, oldest first. Returns none for a non-descendant, which the protocol excludes.
     /// </summary>
     public ImmutableArray<Block> Commit(Block block)
     {
@@ -138,12 +124,12 @@ public sealed class BlockTree
         return path;
     }
 
-    /// <summary>
-    /// Begins anew with a committed block above the root. What was above it stays if it is linked to it.
-    /// </summary>
+    /// <summary>Jumps to a higher committed root, keeping its descendants.</summary>
     public void Restart(Block root)
     {
-        var above = Find(root.Id) is null ? [] : _nodes.Values.Where(node => node.Block.Id != root.Id && Extends(node.Block, root.Id)).ToList();
+        var above = Find(root.Id) is null
+            ? []
+            : _nodes.Values.Where(node => node.Block.Id != root.Id && Extends(node.Block, root.Id)).ToList();
         Root = root;
         _nodes.Clear();
         _nodes.Add(root.Id, NodeOf(root));
@@ -152,7 +138,7 @@ public sealed class BlockTree
         _nonEmpty = above.Count(node => !node.Block.IsEmpty);
     }
 
-    /// <summary>Forgets all blocks that are neither ancestors of one of <paramref name="tips"/> nor of view <paramref name="since"/> or later.</summary>
+    /// <summary>Removes blocks before view <paramref name="since"/>, except the branches of <paramref name="tips"/>.</summary>
     public void Trim(View since, params ReadOnlySpan<BlockId> tips)
     {
         var kept = new HashSet<BlockId> { Root.Id };
@@ -164,7 +150,7 @@ public sealed class BlockTree
 
         var before = _nodes.Count;
         Keep(node => kept.Contains(node.Block.Id) || node.Block.View >= since);
-        // A recent block whose ancestors went is of no use: without its parent nothing can be said about it.
+        // Blocks that lost their parent are unusable.
         while (_nodes.Count < before)
         {
             before = _nodes.Count;

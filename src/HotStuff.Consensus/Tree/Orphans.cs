@@ -1,19 +1,14 @@
 namespace HotStuff.Consensus;
 
-/// <summary>
-/// Proposals whose parents are not here yet. A few for each proposer, the latest, so that a Byzantine one can only push out its own.
-/// </summary>
+/// <summary>Proposals awaiting their parents. Bounded per proposer, so a Byzantine one evicts only its own.</summary>
 internal sealed class Orphans
 {
-    /// <summary>How many there are of one proposer, at most.</summary>
     public const int MostOfProposer = 4;
 
     private readonly Dictionary<ReplicaId, List<Proposal>> _byProposer = [];
 
-    /// <summary>How many there are.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Keeps a proposal until its parent is here.</summary>
     public void Add(Proposal proposal)
     {
         if (!_byProposer.TryGetValue(proposal.From, out var kept))
@@ -28,14 +23,12 @@ internal sealed class Orphans
         Count--;
     }
 
-    /// <summary>Forgets those up to a view: a later block is committed.</summary>
     public void Prune(View committed)
     {
         foreach (var kept in _byProposer.Values)
             Count -= kept.RemoveAll(proposal => proposal.Block.View <= committed);
     }
 
-    /// <summary>Takes the proposals of blocks whose parent this is.</summary>
     public List<Proposal> TakeChildrenOf(BlockId parent)
     {
         var children = _byProposer.Values.SelectMany(kept => kept).Where(proposal => proposal.Block.Parent == parent).ToList();
@@ -45,9 +38,7 @@ internal sealed class Orphans
         return children;
     }
 
-    /// <summary>
-    /// Takes the proposals of a block and those before it, oldest first, up to the tree. None when one is missing in between.
-    /// </summary>
+    /// <summary>Takes the path from tree to head; empty if incomplete.</summary>
     public List<Proposal> TakePathTo(BlockId head, BlockTree tree)
     {
         var path = new List<Proposal>();

@@ -1,6 +1,6 @@
 namespace HotStuff.Consensus;
 
-/// <summary>Which vote of a view a statement is about. Chained variants have one per view, basic HotStuff three.</summary>
+/// <summary>A voting round within a view.</summary>
 public enum Phase : byte
 {
     /// <summary>The only phase of the pipelined variants (paper, algorithm 3).</summary>
@@ -15,14 +15,11 @@ public enum Phase : byte
     /// <summary>Basic HotStuff, algorithm 2, lines 23-29.</summary>
     Commit = 3,
 
-    /// <summary>
-    /// No vote: in the one-round protocol a certificate of this phase shows that a block may be committed, so that the next one must extend
-    /// it (<see cref="StatusCertificate"/>).
-    /// </summary>
+    /// <summary>Marks a <see cref="StatusCertificate"/>; never voted in.</summary>
     Status = 4,
 }
 
-/// <summary>One phase of one view: what a replica votes in once. Ordered by view, then by phase.</summary>
+/// <summary>A view and phase, ordered by view first. Replicas vote once per step.</summary>
 public readonly record struct Step(View View, Phase Phase) : IComparable<Step>
 {
     /// <summary>The least step after this one.</summary>
@@ -47,47 +44,47 @@ public readonly record struct Step(View View, Phase Phase) : IComparable<Step>
     public override string ToString() => Phase == Phase.Generic ? $"{View}" : $"{View} {Phase}";
 }
 
-/// <summary>What a vote says: "in this epoch, view and phase I vote for this block".</summary>
+/// <summary>Signed content of a vote.</summary>
 public readonly record struct VoteStatement(Epoch Epoch, View View, BlockId Block, Phase Phase)
 {
-    /// <summary>When it is said: once by each replica.</summary>
+    /// <summary>View and phase.</summary>
     public Step Step => new(View, Phase);
 
     /// <inheritdoc/>
     public override string ToString() => $"{View} {Block}{(Phase == Phase.Generic ? "" : $" {Phase}")}";
 }
 
-/// <summary>What a complaint says: "in this epoch, this view made no progress".</summary>
+/// <summary>Signed content of a complaint.</summary>
 public readonly record struct ComplaintStatement(Epoch Epoch, View View)
 {
     /// <inheritdoc/>
     public override string ToString() => View.ToString();
 }
 
-/// <summary>A quorum's votes for one block in one view and phase, combined by the signature scheme.</summary>
-/// <param name="Statement">What the quorum said.</param>
-/// <param name="Signature">The combined signature, n-f distinct signers by construction.</param>
+/// <summary>QC: a quorum's votes for one block in one step.</summary>
+/// <param name="Statement">Signed statement.</param>
+/// <param name="Signature">Combined signature of n-f replicas.</param>
 public sealed record QuorumCertificate(VoteStatement Statement, Signature Signature)
 {
-    /// <summary>The view in which the votes were cast.</summary>
+    /// <summary>The votes' view.</summary>
     public View View => Statement.View;
 
-    /// <summary>The view and phase in which the votes were cast.</summary>
+    /// <summary>The votes' step.</summary>
     public Step Step => Statement.Step;
 
-    /// <summary>The block that is certified.</summary>
+    /// <summary>Certified block.</summary>
     public BlockId Block => Statement.Block;
 
     /// <inheritdoc/>
     public override string ToString() => $"QC({Statement})";
 }
 
-/// <summary>A quorum's complaints about one view, combined by the signature scheme.</summary>
-/// <param name="Statement">What the quorum said.</param>
-/// <param name="Signature">The combined signature, n-f distinct signers by construction.</param>
+/// <summary>TC: a quorum's complaints about one view.</summary>
+/// <param name="Statement">Signed statement.</param>
+/// <param name="Signature">Combined signature of n-f replicas.</param>
 public sealed record TimeoutCertificate(ComplaintStatement Statement, Signature Signature)
 {
-    /// <summary>The view that the quorum gave up.</summary>
+    /// <summary>Abandoned view.</summary>
     public View View => Statement.View;
 
     /// <inheritdoc/>

@@ -1,30 +1,29 @@
 namespace HotStuff.Consensus;
 
-/// <summary>What a checkpoint share says: "after the committed block at this height my snapshot was this one".</summary>
-/// <param name="Epoch">The epoch whose validators sign.</param>
-/// <param name="Height">The height of the last block that is in the snapshot, 1 or more.</param>
+/// <summary>Signed content of a checkpoint.</summary>
+/// <param name="Epoch">Signers' epoch.</param>
+/// <param name="Height">Last included block's height, at least 1.</param>
 /// <param name="Block">That block.</param>
-/// <param name="Snapshot">The digest of the snapshot's manifest, and so of all its bytes.</param>
+/// <param name="Snapshot">Manifest digest, covering all bytes.</param>
 public readonly record struct CheckpointStatement(Epoch Epoch, Height Height, BlockId Block, Digest Snapshot)
 {
     /// <inheritdoc/>
     public override string ToString() => $"{Height} {Block} snapshot {Snapshot}";
 }
 
-/// <summary>One replica's part of a checkpoint certificate: it took this snapshot itself.</summary>
-/// <param name="Statement">What it says.</param>
+/// <summary>A replica's attestation of its own snapshot.</summary>
+/// <param name="Statement">Signed statement.</param>
 /// <param name="Share">The partial signature over <see cref="SignedBytes.Checkpoint"/>.</param>
 public sealed record CheckpointShare(CheckpointStatement Statement, SignatureShare Share);
 
 /// <summary>
-/// A quorum took the same snapshot, so at least one honest replica did: whoever has the certificate may take the snapshot from anybody. It also says that its block is
-/// committed, since an honest replica executes nothing else.
+/// Proof that a quorum took the same snapshot. One signer is honest, so the block is committed and any source may supply the snapshot.
 /// </summary>
-/// <param name="Statement">What the quorum said.</param>
-/// <param name="Signature">The combined signature, n-f distinct signers by construction.</param>
+/// <param name="Statement">Signed statement.</param>
+/// <param name="Signature">Combined signature of n-f replicas.</param>
 public sealed record CheckpointCertificate(CheckpointStatement Statement, Signature Signature)
 {
-    /// <summary>The height of the last block that is in the snapshot.</summary>
+    /// <summary>Last included block's height.</summary>
     public Height Height => Statement.Height;
 
     /// <inheritdoc/>

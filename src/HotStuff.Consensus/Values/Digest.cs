@@ -3,10 +3,9 @@ using System.Security.Cryptography;
 
 namespace HotStuff.Consensus;
 
-/// <summary>A SHA-256 digest as a value: 32 bytes, compared by content, without an array behind it.</summary>
+/// <summary>An allocation-free SHA-256 value.</summary>
 /// <remarks>
-/// Four numbers of 64 bits, and not two of 128: .NET compiles no method ahead that knows the layout of a type with a
-/// <see cref="UInt128"/> in it, and almost every method of the protocol knows this one.
+/// Uses four 64-bit fields, because .NET cannot precompile methods that depend on a layout containing <see cref="UInt128"/>.
 /// </remarks>
 public readonly record struct Digest
 {
@@ -28,7 +27,7 @@ public readonly record struct Digest
         _fourth = BinaryPrimitives.ReadUInt64BigEndian(bytes[24..]);
     }
 
-    /// <summary>The SHA-256 digest of <paramref name="data"/>.</summary>
+    /// <summary>Hashes <paramref name="data"/>.</summary>
     public static Digest Of(ReadOnlySpan<byte> data)
     {
         Span<byte> hash = stackalloc byte[Size];
@@ -36,7 +35,7 @@ public readonly record struct Digest
         return new Digest(hash);
     }
 
-    /// <summary>Writes the 32 bytes to the start of <paramref name="destination"/>.</summary>
+    /// <summary>Writes the 32 bytes.</summary>
     public void CopyTo(Span<byte> destination)
     {
         BinaryPrimitives.WriteUInt64BigEndian(destination, _first);
@@ -45,7 +44,7 @@ public readonly record struct Digest
         BinaryPrimitives.WriteUInt64BigEndian(destination[24..], _fourth);
     }
 
-    /// <summary>The 32 bytes in an array of their own.</summary>
+    /// <summary>Copies into a new array.</summary>
     public byte[] ToArray()
     {
         var bytes = new byte[Size];

@@ -1,18 +1,15 @@
 namespace HotStuff.Consensus;
 
-/// <summary>
-/// The bytes of a signature, compared by content. What they mean (one Ed25519 signature, a list with a bitmap,
-/// a threshold signature) is the signature scheme's affair; the protocol only carries them.
-/// </summary>
+/// <summary>Signature bytes, compared by content. Only the signature scheme interprets them.</summary>
 public readonly struct Signature : IEquatable<Signature>
 {
-    /// <summary>The longest signature that is read from anyone, in bytes: a list of 256 Ed25519 signatures and its bitmap.</summary>
+    /// <summary>Maximum bytes: 256 Ed25519 signatures and a bitmap.</summary>
     public const int MaxSize = (256 * 64) + 32 + 2;
 
-    /// <summary>Wraps bytes that nobody changes any more.</summary>
+    /// <summary>Wraps bytes that must not change.</summary>
     public Signature(ReadOnlyMemory<byte> bytes) => Bytes = bytes;
 
-    /// <summary>The signature of the genesis certificate: no bytes.</summary>
+    /// <summary>The empty signature.</summary>
     public static Signature None => default;
 
     /// <summary>The bytes themselves.</summary>
@@ -40,6 +37,6 @@ public readonly struct Signature : IEquatable<Signature>
 }
 
 /// <summary>One replica's part of a certificate.</summary>
-/// <param name="Signer">Who signed.</param>
+/// <param name="Signer">Signing replica.</param>
 /// <param name="Signature">The partial signature.</param>
 public readonly record struct SignatureShare(ReplicaId Signer, Signature Signature);

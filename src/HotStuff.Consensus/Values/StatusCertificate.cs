@@ -3,36 +3,38 @@ using System.Collections.Immutable;
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// The statuses of a quorum at the start of a view: they show which block may be committed already, so that the view's block must extend
-/// it. It is the justify of that block, as a <see cref="QuorumCertificate"/> of <see cref="Phase.Status"/>.
+/// A quorum's statuses, which identify the possibly committed block that a new view must extend. Carried as a justify of
+/// <see cref="Phase.Status"/>.
 /// </summary>
-/// <param name="View">The view that begins.</param>
-/// <param name="Statuses">The statuses, of distinct replicas in rising order.</param>
+/// <param name="View">New view.</param>
+/// <param name="Statuses">Statuses by strictly ascending signer.</param>
 /// <remarks>
 /// <para>
-/// <b>The rule.</b> Of the blocks that the statuses name, those of the highest view count. When there are two, their leader proposed two
-/// blocks and is Byzantine, so its own status does not count, and there must be n-f others. The new block extends the one that most name.
+/// Rule. Extend the most often named block of the highest view. If that view has several blocks, its leader equivocated: ignore its status
+/// and require n-f others.
 /// </para>
 /// <para>
-/// <b>Safety.</b> Let b be committed in view w. At least n-2f honest replicas voted for it, and at least n-3f of them are in each later
-/// quorum of statuses. They name b, or a block of a later view, which extends b by induction. If w is the highest view and nobody names
-/// another block of it, b is chosen. If somebody does, the leader is Byzantine and left out, so at least n-3f+1 honest voters of b count,
-/// and at most 2f-1 others: b has the most, because n >= 5f-1. proofs/Fast.dfy proves it for any n.
+/// Safety (proofs/Fast.dfy, for any n). Let b be committed in view w.
+/// 1. At least n-2f honest replicas voted for b. Every later status quorum contains n-3f of them.
+/// 2. They name b or a later block, which extends b by induction.
+/// 3. If w is the highest view and b its only named block, b is chosen.
+/// 4. If b has a rival, the Byzantine leader is ignored. At least n-3f+1 honest voters of b then count, against at most 2f-1 others. So b
+///       wins, because n >= 5f-1.
 /// </para>
 /// <para>
-/// Encoding, integers big-endian: view (8), number of blocks (1), for each: view (8), block (32), proposer (4), length of the signature
-/// (1), signature; number of statuses (1), for each: signer (4), block (1, from 1; 0 for none), length of the signature (1), signature.
+/// Encoding, big-endian: view (8), block count (1), blocks (view 8, block 32, proposer 4, signature length 1, signature), status count (1),
+/// statuses (signer 4, block index 1, signature length 1, signature). Indexes start at 1; 0 means none.
 /// </para>
 /// </remarks>
 public sealed record StatusCertificate(View View, ImmutableArray<SignedStatus> Statuses)
 {
-    /// <summary>The largest committee whose certificates fit a <see cref="Signature"/>, whatever Byzantine replicas name.</summary>
+    /// <summary>Largest committee for which every certificate fits a <see cref="Signature"/>.</summary>
     public const int MaxCommittee = 100;
 
     private const int BlockSize = 8 + Digest.Size + 4 + 1;
     private const int StatusSize = 4 + 1 + 1;
 
-    /// <summary>Reads the statuses of a justify. Null when they are not well-formed; whether signatures hold is another question.</summary>
+    /// <summary>Reads a justify's statuses without verifying; null if malformed.</summary>
     public static StatusCertificate? TryRead(QuorumCertificate justify)
     {
         ArgumentNullException.ThrowIfNull(justify);
@@ -62,13 +64,8 @@ public sealed record StatusCertificate(View View, ImmutableArray<SignedStatus> S
         return reader.AtEnd ? new StatusCertificate(view, statuses.DrainToImmutable()) : null;
     }
 
-    /// <summary>The blocks that a new one may extend: several where as many replicas name them.</summary>
-    /// <param name="statuses">Statuses of distinct replicas.</param>
-    /// <param name="committee">The validators.</param>
-    /// <param name="leaders">Who leads a view after a timeout; the only leader of the view.</param>
-    /// <returns>
-    /// Null when more statuses are needed; none when no replica has voted yet, so that the first block of the epoch is extended.
-    /// </returns>
+    /// <summary>Chooses the permitted parents, several on a tie, from distinct replicas' statuses.</summary>
+    /// <returns>Null if more statuses are needed. Empty if none names a vote: extend the epoch's first block.</returns>
     public static IReadOnlyList<VotedBlock>? Choose(
         IReadOnlyCollection<SignedStatus> statuses, Committee committee, ILeaderElection leaders)
     {
@@ -86,10 +83,7 @@ public sealed record StatusCertificate(View View, ImmutableArray<SignedStatus> S
         return [.. choices.Where(choice => choice.Count() == most).Select(choice => choice.First().Last!)];
     }
 
-    /// <summary>Whether the statuses allow to extend a block, and each names a block of its view's leader.</summary>
-    /// <param name="parent">The block; that of view 0 is the first of the epoch.</param>
-    /// <param name="committee">The validators.</param>
-    /// <param name="leaders">Who leads a view after a timeout.</param>
+    /// <summary>Whether the statuses permit this parent and name only blocks of rightful leaders.</summary>
     public bool Allows(VoteStatement parent, Committee committee, ILeaderElection leaders)
     {
         ArgumentNullException.ThrowIfNull(leaders);
@@ -110,7 +104,7 @@ public sealed record StatusCertificate(View View, ImmutableArray<SignedStatus> S
 
     private byte[] Encode()
     {
-        // Not by the block alone: a Byzantine leader may have signed it for another of its views, too.
+        // Compare whole entries: a Byzantine leader may sign one block for several views.
         var blocks = Statuses.Select(status => status.Last).OfType<VotedBlock>().Distinct().ToList();
         var encoded = new byte[
             8 + 1 + 1 + blocks.Sum(block => BlockSize + block.Signature.Bytes.Length)

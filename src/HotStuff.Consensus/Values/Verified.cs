@@ -1,21 +1,20 @@
 namespace HotStuff.Consensus;
 
-/// <summary>Something that came from outside and nobody has checked. The protocol does not accept it.</summary>
-/// <param name="Value">What it claims.</param>
+/// <summary>Unchecked input, which the protocol does not accept.</summary>
+/// <param name="Value">Claimed value.</param>
 public readonly record struct Unverified<T>(T Value)
     where T : class;
 
 /// <summary>
-/// Something whose signatures, certificates and bounds hold, so that a handler of the protocol cannot be given unchecked input. Programs
-/// that use the library cannot make one. Its own projects can, and a test sees that only HotStuff.Crypto does. A share of a certificate may be left to the certificate: some schemes verify only
-/// what shares combine to, and answer which were bad.
+/// Input with checked signatures, certificates and bounds. Only HotStuff.Crypto constructs it, as a test enforces. Some schemes defer
+/// checking shares until they are combined.
 /// </summary>
 public sealed class Verified<T>
     where T : class
 {
     internal Verified(T value) => Value = value;
 
-    /// <summary>What was checked.</summary>
+    /// <summary>Checked value.</summary>
     public T Value { get; }
 
     /// <inheritdoc/>
