@@ -6,25 +6,21 @@ using Microsoft.Win32.SafeHandles;
 namespace HotStuff.Storage;
 
 /// <summary>
-/// A preallocated write-ahead log of the latest batches. RocksDB has one as well, but it grows, and many file systems write their journal
-/// when a file that has grown is flushed: here a flush takes a third of the time. RocksDB's is flushed when this one begins again, and for
-/// batches that are too large for it. Not thread-safe.
+/// Preallocated write-ahead log of recent write batches. It flushes three times faster than RocksDB's growing log, which causes journal
+/// writes. RocksDB's log is flushed on wraparound and for oversized batches. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// <para>
-/// The file (batches.flushed) has 1,025 pages of 4 KiB, integers big-endian. The first one begins with the tag "hotstuff/batches/1" and a
-/// salt (32). An entry begins with a page: number of its first write (8), of its last one (8), length of its batches (4), the batches,
-/// each behind its length (4), SHA-256 of the salt and everything before (32). Clients choose what is in batches, but do not know the
-/// salt: they cannot make a page in the middle of an entry look like another one. RocksDB counts the writes.
+/// The file (batches.flushed) has 1,025 pages of 4 KiB, big-endian. Page 0: tag "hotstuff/batches/1", salt (32). Page-aligned entries:
+/// first and last RocksDB sequence number (8 each), total length (4), batches with length prefixes (4), SHA-256 of salt and entry (32). The
+/// secret salt keeps clients from forging entries inside batches.
 /// </para>
 /// <para>
-/// An entry without batches says that RocksDB flushed its log itself from there on. If the latest entry is another one, all that
-/// RocksDB's log lacks at its end is in this file.
+/// An empty entry hands flushing over to RocksDB. If the latest entry is nonempty, this file covers any missing tail of RocksDB's log.
 /// </para>
 /// </remarks>
 internal sealed class BatchLog : IDisposable
 {
-    /// <summary>More than this is flushed by RocksDB.</summary>
     internal const int MaxBatchBytes = 64 * 1024;
 
     private const string FileName = "batches.flushed";
@@ -32,7 +28,7 @@ internal sealed class BatchLog : IDisposable
     private const int Pages = 1025;
     private const int SaltBytes = 32;
 
-    // Saying who flushes from here on takes a flush itself: not worth it while large and small batches take turns.
+    // Switching logs costs a flush, so switch back only after this many small flushes.
     private const int SmallOnesInARow = 8;
 
     private const int Header = 8 + 8 + 4;
@@ -59,18 +55,15 @@ internal sealed class BatchLog : IDisposable
 
     private static ReadOnlySpan<byte> Tag => "hotstuff/batches/1"u8;
 
-    /// <summary>Whether a directory has such a log.</summary>
     public static bool Exists(string directory) => File.Exists(Path.Combine(directory, FileName));
 
-    /// <summary>Makes the file.</summary>
-    /// <exception cref="IOException">It cannot be written.</exception>
     public static void Create(string directory)
     {
         var path = Path.Combine(directory, FileName);
         var begun = path + ".new";
         using (var file = File.OpenHandle(begun, FileMode.Create, FileAccess.Write, FileShare.None))
         {
-            // Written and not only reserved: the first write into reserved space makes the file system write its journal.
+            // Write every page: first writes into merely reserved space cause journal writes.
             var pages = new byte[Pages * Page];
             var writer = new CanonicalWriter(pages);
             writer.Tag(Tag);
@@ -83,8 +76,7 @@ internal sealed class BatchLog : IDisposable
         DirectoryFlush.Flush(directory);
     }
 
-    /// <summary>What the log of a directory holds; null when there is none.</summary>
-    /// <exception cref="StoreException">It is damaged.</exception>
+    /// <summary>Reads the log; null if absent. Throws if damaged.</summary>
     public static LoggedBatches? Read(string directory)
     {
         var path = Path.Combine(directory, FileName);
@@ -114,7 +106,7 @@ internal sealed class BatchLog : IDisposable
         return new LoggedBatches(entries);
     }
 
-    /// <summary>Goes on with the log of a directory, whose batches are all in the database and on the disk.</summary>
+    /// <summary>Opens the log. Its batches must already be durable in RocksDB.</summary>
     public static BatchLog Open(string directory, Action flushDatabase)
     {
         var file = File.OpenHandle(Path.Combine(directory, FileName), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
@@ -123,10 +115,7 @@ internal sealed class BatchLog : IDisposable
         return new BatchLog(file, salt, flushDatabase);
     }
 
-    /// <summary>
-    /// Adds a batch that the database has written, from write number <paramref name="first"/> to <paramref name="last"/>. It is on the
-    /// disk after the next <see cref="Flush"/>.
-    /// </summary>
+    /// <summary>Buffers an applied batch until the next <see cref="Flush"/>.</summary>
     public void Add(ulong first, ulong last, ReadOnlySpan<byte> batch)
     {
         if (_length == 0 && !_isTooLarge)
@@ -141,8 +130,6 @@ internal sealed class BatchLog : IDisposable
         _length += sizeof(int) + batch.Length;
     }
 
-    /// <summary>All that was added is on the disk when this returns.</summary>
-    /// <exception cref="IOException">It may not be.</exception>
     public void Flush()
     {
         _smallOnes = _isTooLarge ? 0 : Math.Min(_smallOnes + 1, SmallOnesInARow);
@@ -158,7 +145,7 @@ internal sealed class BatchLog : IDisposable
 
         if (_page + PagesOf(_length) > Pages)
         {
-            // What is written over now must be in RocksDB's log.
+            // Entries must be durable in RocksDB before they are overwritten.
             _flushDatabase();
             _page = 1;
         }
@@ -196,7 +183,7 @@ internal sealed class BatchLog : IDisposable
         writer.Int32(_length);
         Digest.Of(_buffer.AsSpan(0, end)).CopyTo(_buffer.AsSpan(end));
 
-        // Whole pages: part of one would be read first.
+        // Whole pages avoid a read-modify-write.
         var pages = PagesOf(_length);
         RandomAccess.Write(_file, _buffer.AsSpan(SaltBytes, pages * Page), (long)_page * Page);
         DataFlush.Flush(_file);

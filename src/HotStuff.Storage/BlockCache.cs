@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
-/// <summary>The blocks that were written last, up to a number of bytes, so that they need not be read and decoded again. Thread-safe.</summary>
+/// <summary>Cache of recently written blocks, saving reads and decoding. Thread-safe.</summary>
 internal sealed class BlockCache(long maxBytes)
 {
     private readonly Lock _gate = new();
@@ -29,14 +29,14 @@ internal sealed class BlockCache(long maxBytes)
                 var oldest = _order.Dequeue();
                 _bytes -= oldest.Encoded.Length;
 
-                // A removed block that came again is in the queue twice; only its own entry may be dropped.
+                // A re-added block is queued twice; drop only the matching instance.
                 if (_blocks.TryGetValue(oldest.Id, out var current) && ReferenceEquals(current, oldest))
                     _blocks.Remove(oldest.Id);
             }
         }
     }
 
-    /// <summary>Forgets a block; its bytes count until it would have been dropped anyway.</summary>
+    // The bytes still count until eviction.
     public void Remove(BlockId id)
     {
         lock (_gate)

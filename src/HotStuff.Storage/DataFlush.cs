@@ -3,18 +3,15 @@ using Microsoft.Win32.SafeHandles;
 
 namespace HotStuff.Storage;
 
-/// <summary>
-/// Flushes a file's data, but not its time of change, for which many file systems write their journal: three times as fast as .NET's own
-/// flush, when the file is preallocated.
-/// </summary>
+/// <summary>Flushes data without timestamps, avoiding journal writes. Three times faster than .NET's flush on preallocated files.</summary>
 internal static class DataFlush
 {
     private const int Interrupted = 4;
 
-    /// <exception cref="IOException">What was written may not be on the disk, now or later: a second try would not tell.</exception>
+    /// <exception cref="IOException">The data may be lost, even if a retry succeeds.</exception>
     public static void Flush(SafeFileHandle file)
     {
-        // On macOS only .NET's own asks the disk, too.
+        // On macOS only .NET's flush empties the drive cache.
         if (!OperatingSystem.IsLinux())
         {
             RandomAccess.FlushToDisk(file);

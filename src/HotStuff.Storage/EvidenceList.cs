@@ -17,14 +17,15 @@ internal sealed class EvidenceList
         }
     }
 
-    /// <summary>Keeps a piece; its number, from 0, or null when it is not kept.</summary>
+    /// <summary>Returns the new index; null if rejected.</summary>
     public int? Add(Evidence evidence)
     {
         ArgumentNullException.ThrowIfNull(evidence);
         lock (_gate)
         {
             var same = _all.Where(one => one.Culprit == evidence.Culprit).ToList();
-            if (same.Count >= IEvidenceStore.MaxPerReplica || same.Exists(one => one.View == evidence.View && one.GetType() == evidence.GetType()))
+            if (same.Count >= IEvidenceStore.MaxPerReplica
+                || same.Exists(one => one.View == evidence.View && one.GetType() == evidence.GetType()))
                 return null;
             _all.Add(evidence);
             return _all.Count - 1;

@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 
 namespace HotStuff.Storage;
 
-/// <summary>Properties of files on Linux that .NET does not show.</summary>
+/// <summary>Linux file metadata that .NET hides. Missing files throw.</summary>
 internal static class FileStatus
 {
-    // Of statx(2) and its result.
+    // From statx(2).
     private const int CurrentDirectory = -100;
     private const uint TypeOwnerNumberAndBirth = 0x1 | 0x8 | 0x100 | 0x800;
     private const int OwnerAt = 20;
@@ -19,10 +19,9 @@ internal static class FileStatus
     private const int OrdinaryFile = 0x8000;
 
     /// <summary>
-    /// Bytes that tell a file from its copy: on Linux its number and its time of birth, 0 where the file system has none. .NET gives the
-    /// last change instead, which a copy can keep. Elsewhere the time of birth.
+    /// Distinguishes a file from its copies by birth time (0 if unsupported) and, on Linux, inode. There .NET reports the modification
+    /// time, which copies can preserve.
     /// </summary>
-    /// <exception cref="IOException">There is no such file.</exception>
     public static byte[] IdentityOf(string path)
     {
         if (OperatingSystem.IsLinux())
@@ -36,13 +35,10 @@ internal static class FileStatus
         return birth;
     }
 
-    /// <summary>Whether a file that exists is a pipe or a device, which is written into and never replaced.</summary>
-    /// <exception cref="IOException">There is no such file.</exception>
+    // Such files must be written in place, never replaced.
     public static bool IsPipeOrDevice(string path) =>
         OperatingSystem.IsLinux() && (BinaryPrimitives.ReadUInt16LittleEndian(Read(path).AsSpan(ModeAt)) & TypeMask) != OrdinaryFile;
 
-    /// <summary>Whether a file belongs to the administrator.</summary>
-    /// <exception cref="IOException">There is no such file.</exception>
     public static bool IsOfRoot(string path) =>
         OperatingSystem.IsLinux() && BinaryPrimitives.ReadUInt32LittleEndian(Read(path).AsSpan(OwnerAt)) == 0;
 

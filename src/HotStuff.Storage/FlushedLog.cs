@@ -4,13 +4,11 @@ using Microsoft.Win32.SafeHandles;
 namespace HotStuff.Storage;
 
 /// <summary>
-/// How far the log of a database was flushed: the number of its last write that is on the disk. RocksDB takes a damaged length in its
-/// newest log for the unfinished end that a crash leaves, and drops what was flushed behind it without a word; this number tells the two
-/// apart. Safe for use from several threads at a time.
+/// Records the last flushed sequence number. RocksDB mistakes a corrupt length for a torn tail and silently drops later writes; this number
+/// detects that. Thread-safe.
 /// </summary>
 /// <remarks>
-/// The file (log.flushed), integers big-endian: the number (8), its complement (8). It is written after each flush and never flushed
-/// itself: it outlives the process, and after a loss of power it may be old, and less is noticed.
+/// The file (log.flushed), big-endian: number (8), complement (8). It is never flushed itself, so after power loss it may detect less.
 /// </remarks>
 internal sealed class FlushedLog : IDisposable
 {
@@ -21,8 +19,7 @@ internal sealed class FlushedLog : IDisposable
     private readonly SafeFileHandle? _file;
     private ulong _flushed;
 
-    /// <summary>Goes on with a database whose last write has the number <paramref name="found"/>.</summary>
-    /// <exception cref="StoreException">A later one was flushed.</exception>
+    /// <exception cref="StoreException">A write after <paramref name="found"/> was flushed.</exception>
     public FlushedLog(string directory, ulong found)
     {
         var path = Path.Combine(directory, FileName);
@@ -33,7 +30,7 @@ internal sealed class FlushedLog : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Whoever cannot write here learns it from the database.
+            // The database reports an unwritable directory.
         }
 
         if (_flushed <= found)
@@ -42,7 +39,6 @@ internal sealed class FlushedLog : IDisposable
         throw StoreErrors.LostWrites(directory, _flushed, found);
     }
 
-    /// <summary>All writes up to this number are on the disk.</summary>
     public void Note(ulong flushed)
     {
         if (_file is null)
@@ -61,7 +57,7 @@ internal sealed class FlushedLog : IDisposable
             }
             catch (IOException)
             {
-                // An older number notices less. That the disk is full is for the next write to say.
+                // A stale number only detects less. The next write reports a full disk.
             }
         }
     }

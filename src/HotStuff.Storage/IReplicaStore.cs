@@ -2,124 +2,119 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
-/// <summary>Where a replica keeps its <see cref="SafetyRecord"/>.</summary>
+/// <summary>Storage for the <see cref="SafetyRecord"/>.</summary>
 public interface ISafetyStore
 {
-    /// <summary>The record last written; null when none ever was.</summary>
-    /// <exception cref="StoreException">There is something, but it cannot be read or is not of this chain. The node must not sign.</exception>
+    /// <summary>Loads the last record; null if none.</summary>
+    /// <exception cref="StoreException">Unreadable or of another chain. The node must not sign.</exception>
     SafetyRecord? LoadRecord();
 }
 
-/// <summary>Where a replica keeps blocks. Reads may come from other threads than writes.</summary>
+/// <summary>Block storage. Reads may run concurrently with writes.</summary>
 public interface IBlockStore
 {
-    /// <summary>The block with this id; null when it is not here.</summary>
+    /// <summary>Finds a block; null if absent.</summary>
     Block? Find(BlockId id);
 
-    /// <summary>The committed block at this height; null when nothing is committed there, or it was pruned.</summary>
+    /// <summary>Finds a committed block; null if absent or pruned.</summary>
     Block? FindCommitted(Height height);
 
-    /// <summary>The height of the last committed block; 0 when only the genesis block is.</summary>
+    /// <summary>Last committed height, initially 0.</summary>
     Height CommittedHeight { get; }
 
-    /// <summary>The height of the oldest committed block that is still here, the genesis block apart; above <see cref="CommittedHeight"/> when none is.</summary>
+    /// <summary>Oldest retained committed height after genesis; above <see cref="CommittedHeight"/> if none.</summary>
     Height OldestHeight { get; }
 
-    /// <summary>Keeps blocks that are not committed (yet), for example fetched ones, without waiting for the disk.</summary>
+    /// <summary>Stores uncommitted blocks without flushing.</summary>
     void Put(IReadOnlyList<Block> blocks);
 
     /// <summary>
-    /// Records that blocks are committed, oldest first, continuing at <see cref="CommittedHeight"/>; keeps those that it does not have. Does not wait for the
-    /// disk: what is lost here is decided again from the certificates.
+    /// Stores and commits the blocks following <see cref="CommittedHeight"/>, oldest first. Does not flush: certificates restore lost
+    /// commits.
     /// </summary>
     void Commit(IReadOnlyList<Block> blocks);
 
-    /// <summary>Blocks that are kept and not committed, above <see cref="CommittedHeight"/>, by height: what to rebuild the block tree from at start.</summary>
+    /// <summary>Blocks above <see cref="CommittedHeight"/>, by height, for rebuilding the tree.</summary>
     IReadOnlyList<Block> Uncommitted();
 
-    /// <summary>Forgets the committed blocks below a height, but never the last committed one. Costs as much as is forgotten; others may write meanwhile.</summary>
+    /// <summary>Deletes committed blocks below a height, never the last. Takes linear time and allows concurrent writes.</summary>
     void Prune(Height below);
 
     /// <summary>
-    /// Goes on from a block that a checkpoint certificate names, above <see cref="CommittedHeight"/>: it becomes the last committed block, and the only one. Blocks at its
-    /// height and below are forgotten; higher ones that are not committed stay. Atomic, and flushed as a <see cref="IReplicaStore.Persist"/> is.
+    /// Makes a checkpointed block the only committed one, keeping higher blocks. Atomic and durable like
+    /// <see cref="IReplicaStore.Persist"/>.
     /// </summary>
     /// <exception cref="ArgumentException">The block is not above the last committed one.</exception>
     void Restart(Block root);
 }
 
-/// <summary>Where a replica keeps what shows that others broke the protocol.</summary>
+/// <summary>Storage for evidence of protocol violations.</summary>
 public interface IEvidenceStore
 {
-    /// <summary>How many pieces of evidence are kept of each replica at most: the first ones.</summary>
+    /// <summary>Maximum entries per culprit; later ones are dropped.</summary>
     const int MaxPerReplica = 100;
 
-    /// <summary>All of it, oldest first.</summary>
+    /// <summary>All evidence, oldest first.</summary>
     IReadOnlyList<Evidence> Evidence { get; }
 
-    /// <summary>Keeps a piece, unless there is one of the same kind about the same replica and view, or <see cref="MaxPerReplica"/> of this replica. Does not wait for the disk.</summary>
-    /// <returns>Whether it is new and kept.</returns>
+    /// <summary>
+    /// Stores evidence without flushing. False for a duplicate kind, culprit and view, or beyond <see cref="MaxPerReplica"/>.
+    /// </summary>
     bool Keep(Evidence evidence);
 }
 
-/// <summary>The stores of a replica, which are one: record and block are written together.</summary>
+/// <summary>A replica's stores, combined for atomic writes.</summary>
 public interface IReplicaStore : ISafetyStore, IBlockStore, IEvidenceStore, IDisposable
 {
-    /// <summary>How the epochs of the chain ended, from epoch 0 on, as far as this replica knows.</summary>
+    /// <summary>Known handovers, from epoch 0.</summary>
     IReadOnlyList<Handover> Handovers => [];
 
-    /// <summary>
-    /// Keeps how the epoch after the last one in <see cref="Handovers"/> ended. Does not wait for the disk: what is written and flushed
-    /// later is not there without it.
-    /// </summary>
-    /// <exception cref="NotSupportedException">The store can only hold chains whose epoch never changes.</exception>
+    /// <summary>Appends the next handover, durable with the next flush.</summary>
+    /// <exception cref="NotSupportedException">The store lacks epoch support.</exception>
     void Keep(Handover handover) => throw new NotSupportedException("the store cannot keep a change of the epoch");
 
     /// <summary>
-    /// Writes the record, and the blocks that came with it, in one atomic write, and returns when it is as durable as <see cref="Durability"/> says. What depends on
-    /// it may be sent only after.
+    /// Writes record and blocks atomically, with the configured <see cref="Durability"/>. Send dependent messages only afterwards.
     /// </summary>
     void Persist(SafetyRecord record, params ReadOnlySpan<Block> blocks);
 
-    /// <summary>The certificate of the last committed block, if it was written with it; otherwise null.</summary>
+    /// <summary>Certificate stored with the last committed block, or null.</summary>
     QuorumCertificate? LastCertificate => null;
 
-    /// <summary>As <see cref="IBlockStore.Commit"/>, together with the certificate of the last block, if there is one.</summary>
+    /// <summary>Commits blocks with the last one's optional certificate.</summary>
     void Commit(IReadOnlyList<Block> blocks, QuorumCertificate? certificate) => Commit(blocks);
 
     /// <summary>
-    /// Whether the store was closed in order the last time, with a record that could be trusted (<see cref="TrustRecord"/>): then
-    /// <see cref="ISafetyStore.LoadRecord"/> gives the latest that was ever written.
+    /// Whether the store last closed cleanly with a trusted record (<see cref="TrustRecord"/>), which is therefore current.
     /// </summary>
     bool WasStoppedCleanly => false;
 
     /// <summary>
-    /// Says whether the record is the latest that was ever written, as far as others could tell. Until it is said, it is what
-    /// <see cref="WasStoppedCleanly"/> says: a replica that started from an old record and stops before it has learned so must not find a
-    /// clean stop.
+    /// Sets whether recovery found the record current. Defaults to <see cref="WasStoppedCleanly"/>, so stopping during recovery cannot make
+    /// a stale record trusted.
     /// </summary>
     void TrustRecord(bool isLatest)
     {
     }
 
-    /// <summary>The replica's snapshots, which survive what <see cref="Persist"/> does.</summary>
+    /// <summary>Snapshots, as durable as <see cref="Persist"/>.</summary>
     ISnapshotStore Snapshots { get; }
 }
 
-/// <summary>What a replica's writes survive.</summary>
+/// <summary>Durability level of writes.</summary>
 public enum Durability
 {
     /// <summary>Flushed to the disk: survives power loss.</summary>
     Fsync,
 
-    /// <summary>Handed to the operating system: survives the death of the process, not of the machine.</summary>
+    /// <summary>Unflushed: survives process crashes, but not power loss.</summary>
     Os,
 
-    /// <summary>Kept in memory: survives nothing. For tests, and for comparing with implementations that store nothing.</summary>
+    /// <summary>Volatile, for tests and comparisons with diskless implementations.</summary>
     Memory,
 }
 
-/// <summary>A store cannot be opened, read or written. The message says in one line what, where and what to do.</summary>
+/// <summary>A storage failure. The one-line message gives cause, location and remedy.</summary>
 public sealed class StoreException : HotStuffException
 {
     /// <summary>With a message.</summary>
@@ -128,12 +123,12 @@ public sealed class StoreException : HotStuffException
     {
     }
 
-    /// <summary>With a message and what caused it.</summary>
+    /// <summary>With a message and cause.</summary>
     public StoreException(string message, Exception inner)
         : base(message, inner)
     {
     }
 
-    /// <summary>Whether the directory is the wrong one for this node, or not one that it may use, and what is in it is not at fault.</summary>
+    /// <summary>Whether the directory is wrong or inaccessible, rather than corrupt.</summary>
     public bool IsWrongDirectory { get; init; }
 }

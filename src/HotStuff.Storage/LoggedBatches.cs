@@ -3,9 +3,7 @@ using RocksDbSharp;
 
 namespace HotStuff.Storage;
 
-/// <summary>
-/// What was found in the file of a <see cref="BatchLog"/>: the latest entries that follow each other without a gap, the oldest first.
-/// </summary>
+/// <summary>Latest gapless entries of a <see cref="BatchLog"/>, oldest first.</summary>
 internal sealed class LoggedBatches
 {
     private readonly List<Entry> _entries;
@@ -19,11 +17,10 @@ internal sealed class LoggedBatches
         _entries.RemoveRange(0, Math.Max(0, start));
     }
 
-    /// <summary>Whether the end of the database's own log may be missing or damaged: what it lacks is here.</summary>
+    /// <summary>Whether these entries cover a lost tail of RocksDB's log.</summary>
     public bool HaveTheEnd => _entries is [.., { Batches.Length: > 0 }];
 
-    /// <summary>Writes what the database lacks.</summary>
-    /// <exception cref="StoreException">It lacks more than that.</exception>
+    /// <summary>Replays missing writes. Throws if the entries cannot close the gap.</summary>
     public void WriteTo(RocksDb database, string path)
     {
         if (_entries.Count == 0)
@@ -51,9 +48,6 @@ internal sealed class LoggedBatches
         Native.Instance.rocksdb_flush_wal(database.Handle, 1);
     }
 
-    /// <summary>Some batches.</summary>
-    /// <param name="First">The number of their first write.</param>
-    /// <param name="Last">The number of their last one.</param>
-    /// <param name="Batches">Each behind its length. None: RocksDB flushed its log itself from here on.</param>
+    /// <summary>Length-prefixed batches with their sequence range. Empty if RocksDB took over flushing.</summary>
     internal readonly record struct Entry(ulong First, ulong Last, ReadOnlyMemory<byte> Batches);
 }

@@ -3,13 +3,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
-/// <summary>
-/// A store that keeps everything in memory and survives nothing (<see cref="Durability.Memory"/>). Committed blocks beyond a number of bytes are
-/// dropped, oldest first; the last one always stays. Thread-safe.
-/// </summary>
+/// <summary>Volatile store. Evicts the oldest committed blocks beyond a byte limit, but never the last. Thread-safe.</summary>
 public sealed class MemoryStore : IReplicaStore
 {
-    /// <summary>How many bytes of committed blocks are kept unless told otherwise: 48 MiB.</summary>
+    /// <summary>Default retention: 48 MiB.</summary>
     public const long DefaultRetainedBytes = 48L * 1024 * 1024;
 
     private readonly Lock _gate = new();
@@ -26,9 +23,7 @@ public sealed class MemoryStore : IReplicaStore
     private Height _oldest = Height.Genesis.Next;
     private long _committedBytes;
 
-    /// <summary>An empty store of <paramref name="chain"/>.</summary>
-    /// <param name="chain">The chain, whose genesis block is committed from the start.</param>
-    /// <param name="retainedBytes">How many bytes of encoded committed blocks are kept at most, 0 or more.</param>
+    /// <summary>Creates a store retaining up to <paramref name="retainedBytes"/> (0 or more) of committed blocks.</summary>
     public MemoryStore(ChainId chain, long retainedBytes = DefaultRetainedBytes)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(retainedBytes);
@@ -194,7 +189,7 @@ public sealed class MemoryStore : IReplicaStore
             return [.. _uncommitted.All.Select(at => _blocks[at.Id])];
     }
 
-    /// <summary>Does nothing: what is kept stays readable, as the memory of a replica that a test stops and starts again.</summary>
+    /// <summary>Does nothing, so tests can restart replicas on this store.</summary>
     public void Dispose()
     {
     }

@@ -3,12 +3,12 @@ using HotStuff.Consensus;
 namespace HotStuff.Storage;
 
 /// <summary>
-/// How often the safety record was written. The number stands in the database with each record, and in a file beside it: at opening and closing, and now and then between. A database that is behind
-/// the file has lost records that were written: it was put back from a copy, or what was not flushed went with the power. Not thread-safe.
+/// Counts safety record writes in the database, and copies the count to a file on open, close and periodically. A database behind the file
+/// has lost records through a restore or power loss. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// The file (record.generation), integers big-endian: tag "hotstuff/record-generation/1", generation (8), SHA-256 of everything before (32). It is put in place whole, and never waited for: if it is old, missing
-/// or damaged, less is noticed, and nothing that is fine is refused.
+/// The file (record.generation), big-endian: tag "hotstuff/record-generation/1", generation (8), SHA-256 of both (32). It is replaced
+/// atomically and never flushed. A stale, missing or corrupt file detects less, but raises no false alarm.
 /// </remarks>
 internal sealed class RecordGeneration
 {
@@ -19,8 +19,6 @@ internal sealed class RecordGeneration
     private readonly string _file;
     private long _noted;
 
-    /// <summary>Goes on from the generation that is in the database in <paramref name="directory"/>, 0 when no record was written.</summary>
-    /// <exception cref="StoreException">A later one is known to have been written.</exception>
     public RecordGeneration(string directory, long stored)
     {
         _file = Path.Combine(directory, FileName);
@@ -28,8 +26,10 @@ internal sealed class RecordGeneration
         if (_noted > stored)
         {
             throw new StoreException(
-                $"The store in {directory} has lost safety records: it is at record {stored}, and record {_noted} was written. It was put back from an older copy, or the power failed where durability is Os. "
-                + $"If that is so for not more than f replicas at a time, remove {_file} and start again: the replica asks the others what it has signed.");
+                $"The store in {directory} has lost safety records: it is at record {stored}, and record {_noted} was written. "
+                + "It was put back from an older copy, or the power failed where durability is Os. "
+                + $"If that is so for not more than f replicas at a time, remove {_file} and start again: "
+                + "the replica asks the others what it has signed.");
         }
 
         Current = stored;
@@ -38,10 +38,9 @@ internal sealed class RecordGeneration
 
     private static ReadOnlySpan<byte> Tag => "hotstuff/record-generation/1"u8;
 
-    /// <summary>How many records were written.</summary>
     public long Current { get; private set; }
 
-    /// <summary>The record that is the next one of <see cref="Current"/> was written, as durably as it is to be.</summary>
+    /// <summary>Counts a record after it is persisted.</summary>
     public void Advance()
     {
         Current++;
@@ -49,7 +48,7 @@ internal sealed class RecordGeneration
             Note();
     }
 
-    /// <summary>Writes the file, unless it says so already.</summary>
+    /// <summary>Updates the file.</summary>
     public void Note()
     {
         if (Current == _noted)
@@ -66,13 +65,13 @@ internal sealed class RecordGeneration
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // An older number than could be there notices less. That the disk is full is for the next record to say.
+            // A stale number only detects less. The next write reports a full disk.
         }
 
         _noted = Current;
     }
 
-    /// <summary>What the file says; 0 when there is none, or a damaged one.</summary>
+    /// <summary>Reads the generation; 0 if missing or corrupt.</summary>
     internal static long Read(string file)
     {
         Span<byte> bytes = stackalloc byte[FileBytes];

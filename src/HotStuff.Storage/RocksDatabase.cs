@@ -4,8 +4,8 @@ using RocksDbSharp;
 namespace HotStuff.Storage;
 
 /// <summary>
-/// The opened RocksDB directory of one chain. Reads and writes may come from any thread; closing waits for those that have begun and
-/// refuses those that come later, because a closed native handle would crash the process.
+/// An open RocksDB, callable from any thread. Closing awaits running calls and rejects later ones, because a closed native handle would
+/// crash the process. Callers must serialize writes, because the batch log is not thread-safe.
 /// </summary>
 internal sealed class RocksDatabase : IDisposable
 {
@@ -30,33 +30,27 @@ internal sealed class RocksDatabase : IDisposable
         Evidence = database.GetColumnFamily("evidence");
     }
 
-    /// <summary>The directory.</summary>
     public string Path { get; }
 
-    /// <summary>Whether whoever had it open last left it by <see cref="CleanStop.Leave"/>.</summary>
     public bool WasStoppedCleanly { get; private set; }
 
-    /// <summary>Format, chain, replica and the mark of a clean stop.</summary>
+    /// <summary>Format, chain, replica and clean-stop marker.</summary>
     public ColumnFamilyHandle Meta { get; }
 
-    /// <summary>The safety record with its generation, the handovers, and the certificate of the last committed block.</summary>
+    /// <summary>Safety record, generation, handovers and last commit certificate.</summary>
     public ColumnFamilyHandle Record { get; }
 
-    /// <summary>
-    /// Height and id to a block's encoding. By height, so that files of blocks hardly ever overlap and are moved instead of merged.
-    /// </summary>
+    /// <summary>Blocks by height and id, so files rarely overlap and need no merging.</summary>
     public ColumnFamilyHandle Blocks { get; }
 
-    /// <summary>A kept block's id to its height.</summary>
+    /// <summary>Heights by block id.</summary>
     public ColumnFamilyHandle Heights { get; }
 
-    /// <summary>A height to the id of the block committed there.</summary>
+    /// <summary>Committed block ids by height.</summary>
     public ColumnFamilyHandle Committed { get; }
 
-    /// <summary>A number to a piece of evidence.</summary>
     public ColumnFamilyHandle Evidence { get; }
 
-    /// <summary>Opens or creates the directory and checks that it is of this format, chain and replica.</summary>
     public static RocksDatabase Open(string path, ChainId chain, ReplicaId? replica, bool survivesPowerLoss)
     {
         path = System.IO.Path.GetFullPath(path);
@@ -87,9 +81,9 @@ internal sealed class RocksDatabase : IDisposable
 
         try
         {
-            // Once more, now that no other process writes.
+            // Reread, now that no other process writes.
             BatchLog.Read(path)?.WriteTo(database._database, path);
-            // Without a flush for each record, a loss of power takes writes that the process had seen flushed by nobody.
+            // Without per-record flushes, lost writes are expected after power loss.
             if (survivesPowerLoss)
                 database._flushed = new FlushedLog(path, database._database.GetLatestSequenceNumber());
             StoreIdentity.Check(database, chain, replica);
@@ -107,7 +101,6 @@ internal sealed class RocksDatabase : IDisposable
         }
     }
 
-    /// <summary>The value of a key; null when there is none.</summary>
     public byte[]? Get(ReadOnlySpan<byte> key, ColumnFamilyHandle family)
     {
         Enter();
@@ -125,8 +118,7 @@ internal sealed class RocksDatabase : IDisposable
         }
     }
 
-    /// <summary>An empty batch. Even adding to one needs an open database: it reads the native column family.</summary>
-    /// <exception cref="ObjectDisposedException">The database is closed.</exception>
+    // Even filling a batch needs an open database: it reads the native column family.
     public WriteBatch NewBatch()
     {
         Enter();
@@ -134,7 +126,7 @@ internal sealed class RocksDatabase : IDisposable
         return new WriteBatch();
     }
 
-    /// <summary>Writes a batch as one; with <paramref name="flush"/> it, and everything written before it, is on the disk after.</summary>
+    /// <summary>Writes atomically. A flush also covers all earlier writes.</summary>
     public void Write(WriteBatch batch, bool flush)
     {
         Enter();
@@ -147,7 +139,6 @@ internal sealed class RocksDatabase : IDisposable
             if (!flush)
                 return;
             _batches?.Flush();
-            // A flush covers all that was written before, so this batch is on the disk up to its last entry.
             _flushed?.Note(last);
         }
         catch (Exception e) when (e is RocksDbSharpException or IOException)
@@ -160,10 +151,7 @@ internal sealed class RocksDatabase : IDisposable
         }
     }
 
-    /// <summary>
-    /// The keys from <paramref name="first"/> on up to, not including, <paramref name="end"/> (null: to the last), at most
-    /// <paramref name="max"/>, in order, without their values.
-    /// </summary>
+    /// <summary>Keys in a half-open range; a null end is unbounded.</summary>
     public List<byte[]> Keys(byte[] first, byte[]? end, int max, ColumnFamilyHandle family) => Iterate(family, iterator =>
     {
         var keys = new List<byte[]>();
@@ -178,7 +166,6 @@ internal sealed class RocksDatabase : IDisposable
         return keys;
     });
 
-    /// <summary>All values of a small family, in the order of their keys.</summary>
     public List<byte[]> Values(ColumnFamilyHandle family) => Iterate(family, iterator =>
     {
         var values = new List<byte[]>();
@@ -187,21 +174,15 @@ internal sealed class RocksDatabase : IDisposable
         return values;
     });
 
-    /// <summary>The first key; null when there is none.</summary>
     public byte[]? First(ColumnFamilyHandle family) => Keys([], null, 1, family) is [var first] ? first : null;
 
-    /// <summary>The last key and its value; null when there is none.</summary>
     public (byte[] Key, byte[] Value)? Last(ColumnFamilyHandle family) => Iterate<(byte[], byte[])?>(family, iterator =>
     {
         iterator.SeekToLast();
         return iterator.Valid() ? (iterator.Key(), iterator.Value()) : null;
     });
 
-    /// <summary>
-    /// Gives the space of files back in which there is nothing but blocks below <paramref name="end"/>, at once; what is in others goes
-    /// when they are compacted. What was written before is on the disk first: a file is gone for good, and after a loss of power nothing
-    /// may say that its blocks are here.
-    /// </summary>
+    /// <summary>Deletes files entirely below <paramref name="end"/>. Flushes first, so no index refers to them after power loss.</summary>
     public void DropFilesBelow(ReadOnlySpan<byte> end, ColumnFamilyHandle family)
     {
         Enter();
@@ -221,7 +202,6 @@ internal sealed class RocksDatabase : IDisposable
         }
     }
 
-    /// <summary>Closes it, and so lets others open it.</summary>
     public void Dispose()
     {
         _open.EnterWriteLock();
@@ -239,10 +219,7 @@ internal sealed class RocksDatabase : IDisposable
         }
     }
 
-    /// <summary>
-    /// Lets only the owner enter the directory: the data of clients is plain in it. The directory of another user, such as a volume that a
-    /// group shares, keeps its mode.
-    /// </summary>
+    /// <summary>Restricts access to the owner, because client data is unencrypted.</summary>
     private static void KeepOthersOut(string path)
     {
         const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
@@ -254,13 +231,11 @@ internal sealed class RocksDatabase : IDisposable
         }
         catch (UnauthorizedAccessException)
         {
-            // Its owner decides.
+            // Another user's directory, such as a shared volume, keeps its mode.
         }
     }
 
-    /// <summary>
-    /// Where every record was flushed to RocksDB's log, damage before its unfinished end could hide a vote, so it stops the node.
-    /// </summary>
+    // In a flushed log, corruption before the tail could hide a vote and must stop the node.
     private static RocksDb OpenWithLog(string path, bool survivesPowerLoss)
     {
         var isLogFlushed = survivesPowerLoss && BatchLog.Read(path) is not { HaveTheEnd: true };
@@ -289,7 +264,7 @@ internal sealed class RocksDatabase : IDisposable
         {
             using var iterator = _database.NewIterator(family);
             var result = read(iterator);
-            // An iterator that meets a damaged file says nothing: it is merely at its end.
+            // Iterators end silently at a corrupt file.
             Native.Instance.rocksdb_iter_get_error(iterator.Handle);
             return result;
         }

@@ -2,14 +2,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
-/// <summary>
-/// A replica's store on disk, in RocksDB. One process at a time may have it open. Thread-safe: writes wait for each other, reads wait for
-/// nobody.
-/// </summary>
+/// <summary>RocksDB store, opened by one process at a time. Thread-safe: writes are serialized and do not block lookups.</summary>
 /// <remarks>
-/// All writes go through one log, in order, and each is atomic; what a crash takes away is the end of that log. So a reopened store is the
-/// store as it was after some earlier write: commits are a prefix, and the block that came with the record is there. After
-/// <see cref="Durability.Fsync"/>'s <see cref="Persist"/>, that earlier write is this one or a later one.
+/// Writes are atomic and share one log, so a crash loses only the latest ones. Commits remain a prefix, and a record keeps its block. With
+/// <see cref="Durability.Fsync"/>, everything up to the last <see cref="Persist"/> survives.
 /// </remarks>
 public sealed class RocksDbStore : IReplicaStore
 {
@@ -32,7 +28,7 @@ public sealed class RocksDbStore : IReplicaStore
         _isLatest = database.WasStoppedCleanly;
         _record = new StoredRecord(database, chain);
         _snapshots = new SnapshotFiles(Path.Combine(database.Path, "snapshots"), chain, flushes);
-        // What is here was checked under the limits of its epoch.
+        // Stored blocks already passed their epoch's limits.
         _blocks = new StoredBlocks(database, chain, limits.Largest);
         _handovers = new StoredHandovers(database);
         _evidence = new StoredEvidence(database, chain);
@@ -56,27 +52,15 @@ public sealed class RocksDbStore : IReplicaStore
     /// <inheritdoc/>
     public IReadOnlyList<Handover> Handovers => _handovers.All;
 
-    /// <summary>Opens the store in a directory, or creates it.</summary>
-    /// <param name="path">
-    /// The directory, created when it does not exist; nothing else may be in it. Its subdirectory <c>snapshots</c> holds the snapshots, its
-    /// file <c>record.generation</c> how often the record was written.
-    /// </param>
-    /// <param name="chain">The chain that it must be of.</param>
-    /// <param name="limits">The limits of one of the chain's epochs.</param>
-    /// <param name="durability"><see cref="Durability.Fsync"/> or <see cref="Durability.Os"/>.</param>
-    /// <exception cref="StoreException">
-    /// It is in use, damaged, of another chain, of a newer format, older than what is known to have been written, or may not be read or
-    /// written.
-    /// </exception>
+    /// <summary>
+    /// Opens or creates a store in a dedicated directory, given any epoch's limits. Durability must be <see cref="Durability.Fsync"/> or
+    /// <see cref="Durability.Os"/>.
+    /// </summary>
+    /// <exception cref="StoreException">It is in use, corrupt, stale, inaccessible, of another chain or a newer format.</exception>
     public static RocksDbStore Open(string path, ChainId chain, ProtocolLimits limits, Durability durability) =>
         Open(path, chain, replica: null, limits, durability);
 
-    /// <summary>Opens or creates the store of one replica. A store that does not say of which replica it is becomes this one's.</summary>
-    /// <param name="path">The directory, as for the other overload.</param>
-    /// <param name="chain">The chain that it must be of.</param>
-    /// <param name="replica">The replica that it must be of; null: whichever.</param>
-    /// <param name="limits">The limits of one of the chain's epochs.</param>
-    /// <param name="durability"><see cref="Durability.Fsync"/> or <see cref="Durability.Os"/>.</param>
+    /// <summary>Opens or creates a store and binds it permanently to <paramref name="replica"/>, unless null.</summary>
     /// <exception cref="StoreException">As for the other overload, or it is of another replica.</exception>
     public static RocksDbStore Open(string path, ChainId chain, ReplicaId? replica, ProtocolLimits limits, Durability durability)
     {
@@ -187,7 +171,7 @@ public sealed class RocksDbStore : IReplicaStore
             return _blocks.Uncommitted();
     }
 
-    /// <summary>Closes the store. Calls that come later throw <see cref="ObjectDisposedException"/>.</summary>
+    /// <summary>Closes the store. Later calls throw <see cref="ObjectDisposedException"/>.</summary>
     public void Dispose()
     {
         _snapshots.Dispose();
@@ -200,7 +184,7 @@ public sealed class RocksDbStore : IReplicaStore
         }
     }
 
-    // In steps, so that nobody who wants to write waits long.
+    // Small steps keep writers' waits short.
     private bool PruneSome(Height end)
     {
         lock (_writing)
@@ -216,7 +200,7 @@ public sealed class RocksDbStore : IReplicaStore
         }
         catch (StoreException)
         {
-            // A disk that is full, for example: then the next start asks the others for longer.
+            // Without the marker, the next recovery merely waits longer.
         }
     }
 }

@@ -2,14 +2,12 @@ using RocksDbSharp;
 
 namespace HotStuff.Storage;
 
-/// <summary>Errors of a database and its directory as <see cref="StoreException"/>s: one line with what, where and what to do.</summary>
+/// <summary>Translates database errors into <see cref="StoreException"/>.</summary>
 internal static class RocksErrors
 {
-    /// <summary>The directory cannot be made or entered.</summary>
     public static StoreException Unusable(string path, Exception e) =>
         WrongDirectory($"The data directory {path} cannot be used ({OneLine(e)}): make it a directory that this user may write.", e);
 
-    /// <summary>The database cannot be opened.</summary>
     public static StoreException Unopened(string path, RocksDbSharpException e)
     {
         var reason = OneLine(e);
@@ -31,18 +29,15 @@ internal static class RocksErrors
             $"The store in {path} cannot be opened ({reason}): check that this user may read and write all of the directory.", e);
     }
 
-    /// <summary>A later version of the program wrote the database.</summary>
     public static StoreException NewerFormat(string path, string what, Exception? cause = null)
     {
         var message = $"The store in {path} has {what}: start the program that wrote it, or use another data directory.";
         return cause is null ? new StoreException(message) : new StoreException(message, cause);
     }
 
-    /// <summary>A write failed.</summary>
     public static StoreException Unwritable(string path, Exception e) =>
         new($"The store in {path} cannot be written ({OneLine(e)}): free disk space or check the disk, then start again.", e);
 
-    /// <summary>A read failed.</summary>
     public static StoreException Unreadable(string path, RocksDbSharpException e) =>
         StoreErrors.Damaged($"The store in {path}", OneLine(e), e);
 

@@ -2,16 +2,11 @@ using RocksDbSharp;
 
 namespace HotStuff.Storage;
 
-/// <summary>
-/// Options of a store's database and of its column families. A store needs about 40 MiB in all: the rest of the replica's memory belongs to
-/// the protocol.
-/// </summary>
+/// <summary>RocksDB options, sized for about 40 MiB to leave memory for the protocol.</summary>
 internal static class RocksOptions
 {
     private const ulong MiB = 1024 * 1024;
 
-    /// <summary>Options of the database.</summary>
-    /// <param name="survivesPowerLoss">Whether every safety record is flushed.</param>
     public static DbOptions Database(bool survivesPowerLoss) => new DbOptions()
         .SetCreateIfMissing(true)
         .SetCreateMissingColumnFamilies(true)
@@ -26,12 +21,10 @@ internal static class RocksOptions
         .SetKeepLogFileNum(2)
         .SetStatsDumpPeriodSec(0)
 
-        // Where every record was flushed, only the unfinished end of the log may be missing after a crash: damage before it could hide a
-        // vote, so it stops the node. Where nothing was, a crash of the machine may damage any of the log, and the writes before that are
-        // what is left.
+        // A flushed log may lose only its torn tail: earlier corruption could hide a vote. An unflushed log may break anywhere, so keep its
+        // intact prefix.
         .SetWalRecoveryMode(survivesPowerLoss ? Recovery.TolerateCorruptedTailRecords : Recovery.PointInTime);
 
-    /// <summary>The column families, which share a cache. <see cref="RocksDatabase"/> says what is in each.</summary>
     public static ColumnFamilies Families()
     {
         var cache = Cache.CreateLru(8 * MiB);
@@ -47,7 +40,7 @@ internal static class RocksOptions
         };
     }
 
-    // Blocks hold what clients sent; compressing them would cost the processor that the protocol needs.
+    // Compression would take CPU from the protocol.
     private static ColumnFamilyOptions Family(Cache cache, ulong memtable) => new ColumnFamilyOptions()
         .SetWriteBufferSize(memtable)
         .SetMaxWriteBufferNumber(3)

@@ -2,17 +2,14 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
-/// <summary>
-/// The bytes of a <see cref="SafetyRecord"/> on disk. One record has one encoding, and every flipped bit is noticed: a replica that
-/// signs from a damaged record could contradict itself.
-/// </summary>
+/// <summary>Canonical encoding of a <see cref="SafetyRecord"/>. Checksummed, because a corrupt record could cause equivocation.</summary>
 /// <remarks>
-/// Integers big-endian: tag "hotstuff/safety-record", version (1 byte, 2 or 3), chain (32), epoch (8), last vote (presence byte; statement,
-/// signer 4, signature), last proposal (presence byte; statement), highest complaint (8), lock (statement, signature), highest quorum
-/// certificate (the same), highest timeout certificate (presence byte; epoch 8, view 8, signature), floor (8; not in version 1), the block
-/// voted for (view 8, block 32, proposer 4, signature; only in version 3, which only the one-round protocol writes), SHA-256 of everything
-/// before (32). A statement is epoch (8), view (8), block (32), phase (1); a signature is its length (2) and its bytes. Later versions keep
-/// tag, version and checksum where they are.
+/// Big-endian: tag "hotstuff/safety-record", version (1 byte, 2 or 3), chain (32), epoch (8), last vote (presence byte; statement, signer
+/// 4, signature), last proposal (presence byte; statement), highest complaint (8), lock and highest QC (each statement, signature), highest
+/// TC (presence byte; epoch 8, view 8, signature), floor (8; not in version 1), voted block (view 8, block 32, proposer 4, signature; only
+/// in version 3, for the one-round protocol), SHA-256 of everything before (32).
+/// A statement is epoch (8), view (8), block (32), phase (1). A signature is length (2) and bytes.
+/// Later versions must not move tag, version or checksum.
 /// </remarks>
 public static class SafetyRecordCodec
 {
@@ -67,10 +64,9 @@ public static class SafetyRecordCodec
         return buffer[..writer.Length];
     }
 
-    /// <summary>Decodes a record that <see cref="Encode"/> made for the same chain.</summary>
-    /// <param name="chain">The chain that the record must be of.</param>
-    /// <param name="encoded">What was read; the record keeps slices of it.</param>
-    /// <param name="store">Where it was read, for the message, for example a directory.</param>
+    /// <summary>
+    /// Decodes a record, retaining slices of <paramref name="encoded"/>. <paramref name="store"/> names the source in errors.
+    /// </summary>
     /// <exception cref="StoreException">It is damaged, of a newer version or of another chain.</exception>
     public static SafetyRecord Decode(ChainId chain, ReadOnlyMemory<byte> encoded, string store)
     {
@@ -87,7 +83,8 @@ public static class SafetyRecordCodec
         if (version > Version)
         {
             throw new StoreException(
-                $"The safety record in {store} has version {version}, this program reads up to {Version}: start the newer program that wrote it.");
+                $"The safety record in {store} has version {version}, this program reads up to {Version}: "
+                + "start the newer program that wrote it.");
         }
 
         var owner = new ChainId(reader.Digest());
@@ -113,7 +110,8 @@ public static class SafetyRecordCodec
         var highQc = ReadCertificate(ref reader, body, ref wellFormed);
         var highTc = ReadPresence(ref reader, ref wellFormed)
             ? new TimeoutCertificate(
-                new ComplaintStatement(new Epoch(reader.Int64()), new View(reader.Int64())), ReadSignature(ref reader, body, ref wellFormed))
+                new ComplaintStatement(new Epoch(reader.Int64()), new View(reader.Int64())),
+                ReadSignature(ref reader, body, ref wellFormed))
             : null;
         var floor = version > 1 ? new View(reader.Int64()) : View.Genesis;
         var voted = version > WithoutVotedBlock

@@ -24,10 +24,8 @@ internal static class SafetyStepText
         },
     };
 
-    /// <summary>The line of a step, without its end.</summary>
     public static string Encode(SafetyStep step) => JsonSerializer.Serialize(step, Options);
 
-    /// <summary>The step of a line; null when the line is none.</summary>
     public static SafetyStep? TryDecode(string line)
     {
         try
@@ -49,7 +47,7 @@ internal static class SafetyStepText
         _ => true,
     };
 
-    /// <summary>The member <c>step</c> says which step it is, as in <c>"step":"voted"</c>.</summary>
+    /// <summary>Adds the discriminator, as in <c>"step":"voted"</c>.</summary>
     private static void NameSteps(JsonTypeInfo type)
     {
         if (type.Type != typeof(SafetyStep))

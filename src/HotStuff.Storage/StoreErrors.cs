@@ -2,25 +2,29 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
-/// <summary>Messages that several parts of a store give: one line with what, where and what to do.</summary>
+/// <summary>Shared storage errors.</summary>
 internal static class StoreErrors
 {
-    // A replica without a record asks the others what it has signed, and signs nothing where it may have signed before: but not more than f of them can be told.
+    // Recovery makes wiping a store safe, for at most f replicas at once.
     public static StoreException Damaged(string what, string how, Exception? cause = null)
     {
-        var message = $"{what} is damaged ({how}): check the disk, then remove the data directory, not those of more than f replicas at a time, and start again: "
+        var message = $"{what} is damaged ({how}): check the disk, then remove the data directory, "
+            + "not those of more than f replicas at a time, and start again: "
             + "the replica asks the others what it has signed, and fetches blocks and state from them.";
         return cause is null ? new StoreException(message) : new StoreException(message, cause);
     }
 
-    /// <summary>Writes that were flushed are gone.</summary>
     public static StoreException LostWrites(string directory, ulong flushed, ulong found) =>
         Damaged($"The store in {directory}", $"write {flushed} was flushed to its log, and write {found} is the last that can be read");
 
     public static StoreException WrongChain(string what, ChainId owner, ChainId wanted) =>
-        new($"{what} belongs to chain {owner}, not to chain {wanted}: start with that chain's genesis file, or use another data directory.") { IsWrongDirectory = true };
+        new($"{what} belongs to chain {owner}, not to chain {wanted}: "
+            + "start with that chain's genesis file, or use another data directory.")
+        {
+            IsWrongDirectory = true,
+        };
 
-    // What another replica has signed must not be taken for what this one has.
+    // A replica must never adopt another's safety record.
     public static StoreException WrongReplica(string what, ReplicaId owner, ReplicaId wanted) =>
         new($"{what} belongs to replica {owner}, not to {wanted}: start with the key file of {owner}, or use another data directory; "
             + "a replica with an empty one fetches all it needs.")
@@ -28,7 +32,6 @@ internal static class StoreErrors
             IsWrongDirectory = true,
         };
 
-    /// <summary>Throws unless <paramref name="root"/> is above the last committed block.</summary>
     public static void ThrowUnlessAbove(Block root, Height committed)
     {
         ArgumentNullException.ThrowIfNull(root);
@@ -36,7 +39,6 @@ internal static class StoreErrors
             throw new ArgumentException($"Block {root} is not above the last committed height {committed}.", nameof(root));
     }
 
-    /// <summary>Throws unless <paramref name="blocks"/> are the next ones after the block <paramref name="tip"/> at <paramref name="height"/>.</summary>
     public static void ThrowUnlessNext(IReadOnlyList<Block> blocks, Height height, BlockId tip)
     {
         ArgumentNullException.ThrowIfNull(blocks);

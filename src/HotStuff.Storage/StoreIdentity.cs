@@ -3,18 +3,16 @@ using RocksDbSharp;
 
 namespace HotStuff.Storage;
 
-/// <summary>Format, chain and replica of a database, which are written into it when it is new.</summary>
+/// <summary>A database's format, chain and replica, written at creation.</summary>
 internal static class StoreIdentity
 {
-    // Format 2 has a BatchLog beside the database, and may have epochs. Programs of format 1 know neither.
+    // Format 2 adds the BatchLog and epochs.
     private const int FormatVersion = 2;
     private const int FirstFormat = 1;
     private static readonly byte[] FormatKey = "format"u8.ToArray();
     private static readonly byte[] ChainKey = "chain"u8.ToArray();
     private static readonly byte[] ReplicaKey = "replica"u8.ToArray();
 
-    /// <summary>Checks that a database is of this format and chain, and of the replica when there is one.</summary>
-    /// <exception cref="StoreException">It is not.</exception>
     public static void Check(RocksDatabase database, ChainId chain, ReplicaId? replica)
     {
         CheckChain(database, chain);
@@ -22,7 +20,7 @@ internal static class StoreIdentity
             CheckReplica(database, owner);
     }
 
-    /// <summary>Adds to a batch that only programs that know epochs may open the database from now on.</summary>
+    /// <summary>Locks out programs without epoch support.</summary>
     public static void PutFormat(WriteBatch batch, RocksDatabase database) => batch.Put(FormatKey, Number(FormatVersion), database.Meta);
 
     private static void CheckChain(RocksDatabase database, ChainId chain)
@@ -38,7 +36,7 @@ internal static class StoreIdentity
         var version = new CanonicalReader(format).Int32();
         if (version is < FirstFormat or > FormatVersion)
             throw RocksErrors.NewerFormat(database.Path, $"format {version}, this program knows formats up to {FormatVersion}");
-        // An operator may have removed a damaged log. A store of format 1 had none before its first epoch ended.
+        // The log may be missing after manual removal or an upgrade from format 1.
         if (version == FormatVersion && !BatchLog.Exists(database.Path))
             BatchLog.Create(database.Path);
         if (database.Get(ChainKey, database.Meta) is not { Length: Digest.Size } owner)
@@ -47,7 +45,7 @@ internal static class StoreIdentity
             throw StoreErrors.WrongChain($"The store in {database.Path}", found, chain);
     }
 
-    // Stores of the first release do not say whose they are: they belong to whoever opens them first.
+    // First-release stores name no owner; the first opener claims them.
     private static void CheckReplica(RocksDatabase database, ReplicaId replica)
     {
         if (database.Get(ReplicaKey, database.Meta) is { } encoded)

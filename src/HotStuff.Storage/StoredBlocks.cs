@@ -3,10 +3,7 @@ using RocksDbSharp;
 
 namespace HotStuff.Storage;
 
-/// <summary>
-/// The chain in a store's database: the blocks that are kept, which of them are committed, and from which height on. Reads may come from
-/// any thread, <see cref="Uncommitted"/> and writes from one at a time.
-/// </summary>
+/// <summary>The stored chain. Reads are thread-safe; callers serialize writes and <see cref="Uncommitted"/>.</summary>
 internal sealed class StoredBlocks
 {
     private const int PrunedAtOnce = 256;
@@ -23,8 +20,6 @@ internal sealed class StoredBlocks
     private long _committedHeight;
     private long _oldestHeight = 1;
 
-    /// <summary>Goes on with what is in the database.</summary>
-    /// <exception cref="StoreException">It is damaged.</exception>
     public StoredBlocks(RocksDatabase database, ChainId chain, ProtocolLimits limits)
     {
         _database = database;
@@ -72,7 +67,7 @@ internal sealed class StoredBlocks
             return null;
         if (_table.FindCommitted(height) is not { } id)
         {
-            // Between the checks it may have been pruned.
+            // It may have been pruned meanwhile.
             return height < OldestHeight
                 ? null
                 : throw StoreErrors.Damaged($"The store in {_database.Path}", $"it does not say what is committed at {height}");
@@ -95,7 +90,7 @@ internal sealed class StoredBlocks
         Add(batch, added, flush: false);
     }
 
-    /// <summary>Writes a batch together with those of some blocks that are new.</summary>
+    /// <summary>Adds the new blocks to a batch and writes it.</summary>
     public void Write(WriteBatch batch, ReadOnlySpan<Block> blocks, bool flush)
     {
         var added = new List<Block>();
@@ -132,7 +127,6 @@ internal sealed class StoredBlocks
         Interlocked.Exchange(ref _committedHeight, blocks[^1].Height.Number);
     }
 
-    /// <summary>Forgets some of the oldest blocks. False when there is nothing below <paramref name="end"/>.</summary>
     public bool PruneSome(Height end)
     {
         // A restart from a checkpoint may have come between two steps.
@@ -141,7 +135,7 @@ internal sealed class StoredBlocks
         var next = new Height(Math.Min(end.Number, OldestHeight.Number + PrunedAtOnce));
         using var batch = _database.NewBatch();
         Forget(batch, OldestHeight, next);
-        // Before the write: who finds nothing must find that it was pruned.
+        // Publish first, so readers do not mistake pruning for corruption.
         Interlocked.Exchange(ref _oldestHeight, next.Number);
         _database.Write(batch, flush: false);
         return true;
@@ -166,7 +160,7 @@ internal sealed class StoredBlocks
         DropFilesBelow(root.Height);
     }
 
-    // A block at or below the committed height that is not kept yet lost, and can never be committed.
+    // Unknown blocks up to the committed height can never commit.
     private bool IsNew(Block block) => block.Height > CommittedHeight && !_uncommitted.Contains(block.Height, block.Id);
 
     private void Add(WriteBatch batch, List<Block> added, bool flush)

@@ -2,15 +2,13 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
-/// <summary>The evidence in a store's database, by number. Kept from one thread at a time, read from any.</summary>
+/// <summary>Stored evidence. Allows one writer and concurrent readers.</summary>
 internal sealed class StoredEvidence
 {
     private readonly RocksDatabase _database;
     private readonly ChainId _chain;
     private readonly EvidenceList _list = new();
 
-    /// <summary>Goes on with what is in the database.</summary>
-    /// <exception cref="StoreException">It is damaged.</exception>
     public StoredEvidence(RocksDatabase database, ChainId chain)
     {
         _database = database;

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
-/// <summary>The handovers in a store's database, in the order of their epochs. Kept from one thread at a time, read from any.</summary>
+/// <summary>Stored handovers in epoch order. Allows one writer and concurrent readers.</summary>
 internal sealed class StoredHandovers
 {
     private static readonly byte[] KeyPrefix = "handover"u8.ToArray();
@@ -11,8 +11,6 @@ internal sealed class StoredHandovers
     private readonly RocksDatabase _database;
     private ImmutableList<Handover> _all = [];
 
-    /// <summary>Goes on with what is in the database.</summary>
-    /// <exception cref="StoreException">It is damaged.</exception>
     public StoredHandovers(RocksDatabase database)
     {
         _database = database;

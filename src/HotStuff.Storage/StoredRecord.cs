@@ -3,10 +3,7 @@ using RocksDbSharp;
 
 namespace HotStuff.Storage;
 
-/// <summary>
-/// The safety record in a store's database, with its generation: how often it was written. <see cref="Load"/> may be called from any
-/// thread, the rest from one at a time.
-/// </summary>
+/// <summary>The stored safety record and its write count. Only <see cref="Load"/> is thread-safe.</summary>
 internal sealed class StoredRecord
 {
     private static readonly byte[] RecordKey = "record"u8.ToArray();
@@ -16,8 +13,6 @@ internal sealed class StoredRecord
     private readonly ChainId _chain;
     private readonly RecordGeneration _generation;
 
-    /// <summary>Goes on with the record that is in the database.</summary>
-    /// <exception cref="StoreException">A later one is known to have been written.</exception>
     public StoredRecord(RocksDatabase database, ChainId chain)
     {
         _database = database;
@@ -29,7 +24,6 @@ internal sealed class StoredRecord
     public SafetyRecord? Load() =>
         _database.Get(RecordKey, _database.Record) is { } encoded ? SafetyRecordCodec.Decode(_chain, encoded, _database.Path) : null;
 
-    /// <summary>Adds the next record to a batch.</summary>
     public void Put(WriteBatch batch, byte[] encoded)
     {
         batch.Put(RecordKey, encoded, _database.Record);

@@ -2,17 +2,16 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
-/// <summary>Which kept blocks are not committed, by height. Not thread-safe.</summary>
+/// <summary>Uncommitted block ids by height. Not thread-safe.</summary>
 internal sealed class UncommittedIds
 {
     private readonly SortedDictionary<Height, List<BlockId>> _byHeight = [];
 
-    /// <summary>All of them, lowest first.</summary>
     public IEnumerable<(Height Height, BlockId Id)> All => _byHeight.SelectMany(at => at.Value, (at, id) => (at.Key, id));
 
     public bool Contains(Height height, BlockId id) => _byHeight.TryGetValue(height, out var ids) && ids.Contains(id);
 
-    /// <summary>Adds one that is not contained yet.</summary>
+    /// <summary>Adds an id, which must be new.</summary>
     public void Add(Height height, BlockId id)
     {
         if (!_byHeight.TryGetValue(height, out var ids))
@@ -20,7 +19,7 @@ internal sealed class UncommittedIds
         ids.Add(id);
     }
 
-    /// <summary>Those that lose when <paramref name="committed"/>, which are consecutive, are committed: they share a height with one of them.</summary>
+    /// <summary>Rivals at the committed blocks' heights.</summary>
     public IEnumerable<(Height Height, BlockId Id)> Losers(IReadOnlyList<Block> committed)
     {
         foreach (var block in committed)
@@ -35,7 +34,6 @@ internal sealed class UncommittedIds
         }
     }
 
-    /// <summary>Forgets those at a height and below, and returns them.</summary>
     public IReadOnlyList<(Height Height, BlockId Id)> TakeUpTo(Height height)
     {
         List<(Height Height, BlockId Id)> taken = [.. All.TakeWhile(at => at.Height <= height)];
@@ -44,7 +42,6 @@ internal sealed class UncommittedIds
         return taken;
     }
 
-    /// <summary>Forgets the heights of <paramref name="committed"/>.</summary>
     public void Forget(IReadOnlyList<Block> committed)
     {
         foreach (var block in committed)

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
-/// <summary>Collects a snapshot in memory, for a store that takes only whole ones.</summary>
+/// <summary>Buffers a snapshot for stores without streaming writes.</summary>
 internal sealed class BufferedSnapshotWriter(ISnapshotStore store, Block block, int chunkBytes) : ISnapshotWriter
 {
     private readonly ArrayBufferWriter<byte> _contents = new();

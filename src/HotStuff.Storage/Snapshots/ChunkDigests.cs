@@ -4,17 +4,15 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
-/// <summary>The digests of a snapshot's pieces, made while its bytes come.</summary>
+/// <summary>Hashes a snapshot's chunks incrementally.</summary>
 internal sealed class ChunkDigests(int chunkBytes) : IDisposable
 {
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly ImmutableArray<Digest>.Builder _done = ImmutableArray.CreateBuilder<Digest>();
     private int _length;
 
-    /// <summary>The bytes of each piece but the last.</summary>
     public int ChunkBytes => chunkBytes;
 
-    /// <summary>How many bytes came.</summary>
     public long Size { get; private set; }
 
     public void Add(ReadOnlySpan<byte> bytes)
@@ -31,7 +29,6 @@ internal sealed class ChunkDigests(int chunkBytes) : IDisposable
         }
     }
 
-    /// <summary>The digests of all pieces; nothing comes any more.</summary>
     public ImmutableArray<Digest> Finish()
     {
         if (_length > 0)

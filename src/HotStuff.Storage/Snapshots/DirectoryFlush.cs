@@ -3,17 +3,16 @@ using System.Runtime.InteropServices;
 namespace HotStuff.Storage;
 
 /// <summary>
-/// Puts a directory on the disk: a file's new name survives the loss of power only then. .NET opens no directories, so this asks the
-/// operating system. On macOS the disk may still have it in its cache, which only F_FULLFSYNC empties.
+/// Flushes a directory, so renames survive power loss. .NET cannot open directories. On macOS only F_FULLFSYNC would also empty the drive
+/// cache.
 /// </summary>
 internal static class DirectoryFlush
 {
     private const int ReadOnly = 0;
 
-    /// <exception cref="IOException">The directory cannot be flushed.</exception>
     public static void Flush(string directory)
     {
-        // Windows flushes no directories. NTFS keeps a new name in its journal, which is on the disk some seconds later.
+        // Windows cannot flush directories. NTFS persists its journal within seconds.
         if (OperatingSystem.IsWindows())
             return;
         var descriptor = Open(directory, ReadOnly);

@@ -3,12 +3,12 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
-/// <content>The snapshot that this replica takes.</content>
+/// <content>Writing local snapshots.</content>
 internal sealed partial class MemorySnapshots
 {
     public ISnapshotWriter Begin(Block block, int chunkBytes) => new Taking(this, block, chunkBytes);
 
-    // In the pieces that it is kept in, so that no more memory is taken than it has bytes.
+    // Writes directly into chunks to avoid a second copy.
     private sealed class Taking(MemorySnapshots store, Block block, int chunkBytes) : ISnapshotWriter
     {
         private readonly ChunkDigests _digests = new(chunkBytes);

@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace HotStuff.Storage;
 
-/// <content>The snapshot that is being fetched.</content>
+/// <content>Downloading snapshots.</content>
 internal sealed partial class SnapshotFiles
 {
     private PartialFile? _fetching;
@@ -13,17 +13,18 @@ internal sealed partial class SnapshotFiles
         var wanted = new StoredSnapshot(manifest, certificate);
         lock (_gate)
         {
-            // Whoever still holds it must not finish it with the bytes of this one.
+            // The previous download must not complete with this one's bytes.
             _fetching?.Dispose();
             if (ReadHead(PathOf(Partial + Head))?.Manifest.Digest != manifest.Digest)
                 RemovePartial();
 
             Place(WriteHead(Partial, wanted));
-            return _fetching = new PartialFile(this, wanted, File.OpenHandle(PathOf(Partial + Data), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
+            return _fetching = new PartialFile(
+                this, wanted, File.OpenHandle(PathOf(Partial + Data), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
         }
     });
 
-    /// <summary>A crash while a fetched snapshot was finished may have come when its bytes had their new name already, and no head: they are what was being fetched again.</summary>
+    /// <summary>Restores a download that crashed between renaming its data and placing its head.</summary>
     private void TakeBackFetched()
     {
         if (ReadHead(PathOf(Partial + Head)) is not { } fetched || _all.ContainsKey(fetched.Height) || File.Exists(PathOf(Partial + Data)))
@@ -47,7 +48,7 @@ internal sealed partial class SnapshotFiles
         private readonly SafeFileHandle _file;
         private readonly SortedSet<int> _missing = [];
 
-        /// <summary>What is in the file already is found by its digests.</summary>
+        /// <summary>Recognizes existing chunks by digest.</summary>
         public PartialFile(SnapshotFiles files, StoredSnapshot snapshot, SafeFileHandle file)
         {
             _files = files;

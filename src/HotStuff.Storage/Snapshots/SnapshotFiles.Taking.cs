@@ -4,7 +4,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace HotStuff.Storage;
 
-/// <content>The snapshot that this replica takes.</content>
+/// <content>Writing local snapshots.</content>
 internal sealed partial class SnapshotFiles
 {
     private const string Taken = "taken";
@@ -54,7 +54,7 @@ internal sealed partial class SnapshotFiles
             files.Flush(_file);
             _file.Dispose();
             var whole = manifest(_digests);
-            // Who executes again after a restart takes the same again: the one that is here may be certified.
+            // Replay after a restart retakes the snapshot; keep its certificate.
             var kept = files.Keep(new StoredSnapshot(whole, files.Find(whole.Digest)?.Certificate), path);
             Dispose();
             return kept;
@@ -67,7 +67,7 @@ internal sealed partial class SnapshotFiles
             _isOver = true;
             _file.Dispose();
             _digests.Dispose();
-            // Nothing is there when it was completed.
+            // No-op after completion.
             File.Delete(path);
         }
 
@@ -79,7 +79,7 @@ internal sealed partial class SnapshotFiles
             }
             catch
             {
-                // On a full disk others need the room.
+                // Free the space: the disk may be full.
                 Dispose();
                 throw;
             }

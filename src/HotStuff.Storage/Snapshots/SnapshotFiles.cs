@@ -5,8 +5,8 @@ using Microsoft.Win32.SafeHandles;
 namespace HotStuff.Storage;
 
 /// <summary>
-/// Snapshots in a directory: for each a file of its bytes (HEIGHT.data) and a small one with its manifest and certificate (HEIGHT.head). A head is put in place, whole, after the bytes are on the disk: a
-/// snapshot without one is not there. What is being fetched is called fetch.head and fetch.data. Files that are not whole yet have one more ending (.new), and go when the store is opened.
+/// Snapshots as files: HEIGHT.data (bytes) and HEIGHT.head (manifest, certificate). A snapshot exists once its head is atomically placed,
+/// after the data is durable. Downloads use fetch.head and fetch.data. Unfinished files (.new) are deleted on open.
 /// </summary>
 internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
 {
@@ -22,7 +22,6 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
     private readonly bool _flushes;
     private readonly SortedDictionary<Height, StoredSnapshot> _all = [];
 
-    /// <summary>Opens the snapshots in a directory, which is made when there is none.</summary>
     /// <exception cref="StoreException">The directory cannot be used, or a newer program wrote there.</exception>
     public SnapshotFiles(string directory, ChainId chain, bool flushes)
     {
@@ -116,7 +115,6 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
         }
     }
 
-    /// <summary>Closes the files of what is being fetched and taken.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -151,15 +149,15 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
         return file.Exists && file.Length <= SnapshotHead.MaxSize ? SnapshotHead.TryDecode(_chain, File.ReadAllBytes(path), path) : null;
     }
 
-    /// <summary>Makes bytes that are on the disk under another name a snapshot.</summary>
+    /// <summary>Installs a flushed data file as a snapshot.</summary>
     private StoredSnapshot Keep(StoredSnapshot snapshot, string data)
     {
         lock (_gate)
         {
             var name = NameOf(snapshot.Height);
-            // What may fail on a full disk comes before what is here is touched.
+            // Write first, so a full disk leaves the existing snapshot intact.
             var head = WriteHead(name, snapshot);
-            // The head of other bytes must not be found beside these.
+            // The old head must never accompany the new data.
             _all.Remove(snapshot.Height);
             File.Delete(PathOf(name + Head));
             File.Move(data, PathOf(name + Data), overwrite: true);
@@ -169,7 +167,7 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
         }
     }
 
-    /// <summary>Writes a head beside the place where it is to be; answers where.</summary>
+    /// <summary>Writes a temporary head and returns its path.</summary>
     private string WriteHead(string name, StoredSnapshot snapshot)
     {
         var head = PathOf(name + Head + New);
@@ -192,7 +190,7 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
             RandomAccess.FlushToDisk(file);
     }
 
-    /// <summary>False when the bytes are not there; null when they cannot be read now, as when too many files are open, which says nothing about them.</summary>
+    /// <summary>Returns false for missing bytes, and null for transient errors such as descriptor exhaustion.</summary>
     private bool? Read(SnapshotManifest manifest, long start, Span<byte> bytes)
     {
         try
@@ -234,7 +232,7 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
         _all.Remove(height);
         Try("removed", () =>
         {
-            // The head first: without it the rest is nothing, and goes when the store is opened next.
+            // Head first: the next open deletes headless data.
             File.Delete(PathOf(NameOf(height) + Head));
             File.Delete(PathOf(NameOf(height) + Data));
             return true;
@@ -250,7 +248,9 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new StoreException(
-                $"A snapshot in {_directory} cannot be {what} ({e.Message.ReplaceLineEndings(" ")}): free disk space and check that this user may write there, then start again.", e);
+                $"A snapshot in {_directory} cannot be {what} ({e.Message.ReplaceLineEndings(" ")}): "
+                + "free disk space and check that this user may write there, then start again.",
+                e);
         }
     }
 }

@@ -2,12 +2,11 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
-/// <summary>
-/// The small file beside a snapshot's bytes: its manifest, and its certificate when there is one.
-/// </summary>
+/// <summary>File with a snapshot's manifest and optional certificate.</summary>
 /// <remarks>
-/// Integers big-endian: tag "hotstuff/snapshot-head", version (1 byte, 1), chain (32), length of the manifest (4), manifest, presence of the certificate (1 byte); its epoch (8), height (8), block (32),
-/// snapshot (32), length of the signature (2), signature; SHA-256 of everything before (32). Later versions keep tag, version and checksum where they are.
+/// Big-endian: tag "hotstuff/snapshot-head", version (1 byte, 1), chain (32), manifest length (4), manifest, certificate (presence byte;
+/// epoch 8, height 8, block 32, snapshot 32, signature length 2, signature), SHA-256 of everything before (32). Later versions must not
+/// move tag, version or checksum.
 /// </remarks>
 internal static class SnapshotHead
 {
@@ -16,14 +15,15 @@ internal static class SnapshotHead
 
     private static ReadOnlySpan<byte> Tag => "hotstuff/snapshot-head"u8;
 
-    /// <summary>The longest head of a snapshot, in bytes.</summary>
     public static long MaxSize => 1024 + Signature.MaxSize + SnapshotManifest.MaxStoredBytes;
 
     public static byte[] Encode(ChainId chain, StoredSnapshot snapshot)
     {
         var manifest = snapshot.Manifest.Encode();
         var certificate = snapshot.Certificate;
-        var buffer = new byte[1 + Tag.Length + 1 + Digest.Size + 4 + manifest.Length + 1 + Statement + 2 + (certificate?.Signature.Bytes.Length ?? 0) + Digest.Size];
+        var buffer = new byte[
+            1 + Tag.Length + 1 + Digest.Size + 4 + manifest.Length + 1 + Statement + 2
+            + (certificate?.Signature.Bytes.Length ?? 0) + Digest.Size];
         var writer = new CanonicalWriter(buffer);
         writer.Tag(Tag);
         writer.Byte(Version);
@@ -45,7 +45,7 @@ internal static class SnapshotHead
         return buffer[..writer.Length];
     }
 
-    /// <summary>Reads what <see cref="Encode"/> wrote for the same chain; null for anything else.</summary>
+    /// <summary>Returns null if corrupt or of another chain.</summary>
     /// <exception cref="StoreException">A newer program wrote it.</exception>
     public static StoredSnapshot? TryDecode(ChainId chain, ReadOnlyMemory<byte> encoded, string file)
     {
@@ -57,11 +57,14 @@ internal static class SnapshotHead
         if (!reader.Take(reader.Byte()).SequenceEqual(Tag))
             return null;
         if (reader.Byte() is var version and > Version)
-            throw new StoreException($"The snapshot {file} has version {version}, this program reads up to {Version}: start the newer program that wrote it.");
+            throw new StoreException(
+                $"The snapshot {file} has version {version}, this program reads up to {Version}: start the newer program that wrote it.");
         if (new ChainId(reader.Digest()) != chain || SnapshotManifest.TryDecode(reader.Take(reader.Int32())) is not { } manifest)
             return null;
         var certificate = reader.Byte() switch { 1 => ReadCertificate(ref reader, body), _ => null };
-        return reader.AtEnd && (certificate is null || certificate.Statement.Snapshot == manifest.Digest) ? new StoredSnapshot(manifest, certificate) : null;
+        return reader.AtEnd && (certificate is null || certificate.Statement.Snapshot == manifest.Digest)
+            ? new StoredSnapshot(manifest, certificate)
+            : null;
     }
 
     private static CheckpointCertificate ReadCertificate(ref CanonicalReader reader, ReadOnlyMemory<byte> body)
@@ -70,6 +73,7 @@ internal static class SnapshotHead
             new Epoch(reader.Int64()), new Height(reader.Int64()), new BlockId(reader.Digest()), reader.Digest());
         var length = reader.UInt16();
         var start = reader.Position;
-        return new CheckpointCertificate(statement, reader.Take(length).Length == length ? new Signature(body.Slice(start, length)) : Signature.None);
+        return new CheckpointCertificate(
+            statement, reader.Take(length).Length == length ? new Signature(body.Slice(start, length)) : Signature.None);
     }
 }

@@ -6,18 +6,18 @@ using HotStuff.Consensus;
 namespace HotStuff.Storage;
 
 /// <summary>
-/// What a snapshot is made of: all its bytes in pieces of <see cref="ProtocolLimits.SnapshotChunkBytes"/>, the last one shorter, each with its digest, so that every piece can be checked by
-/// itself. Its own <see cref="Digest"/> is what replicas sign.
+/// Digests of a snapshot's chunks (<see cref="ProtocolLimits.SnapshotChunkBytes"/>), making each verifiable alone. Replicas sign its
+/// <see cref="Digest"/>.
 /// </summary>
 public sealed class SnapshotManifest
 {
-    /// <summary>The largest snapshot that fits into one piece of memory, as <see cref="ISnapshotStore.ReadAll"/> wants it.</summary>
+    /// <summary>Largest snapshot that fits one array (<see cref="ISnapshotStore.ReadAll"/>).</summary>
     public const int MaxBytes = int.MaxValue - 64;
 
-    // A manifest of 8 MiB: with pieces of 256 KiB a snapshot of 64 GiB.
+    // An 8 MiB manifest: 64 GiB in 256 KiB chunks.
     private const long MostChunks = 262_144;
 
-    // Those of the smallest and of the largest blocks.
+    // Chunk sizes for the smallest and largest block limits.
     private const int LeastChunkBytes = 1024;
     private const int MostChunkBytes = 256 * 1024;
 
@@ -33,37 +33,33 @@ public sealed class SnapshotManifest
         Digest = Digest.Of(Encode());
     }
 
-    /// <summary>The height of the last block that is in the snapshot, 1 or more.</summary>
+    /// <summary>Last included block's height, at least 1.</summary>
     public Height Height { get; }
 
-    /// <summary>That block.</summary>
+    /// <summary>Last included block.</summary>
     public BlockId Block { get; }
 
-    /// <summary>The bytes of the snapshot, 1 to <see cref="MaxSize"/>.</summary>
+    /// <summary>Snapshot bytes, 1 to <see cref="MaxSize"/>.</summary>
     public long Size { get; }
 
-    /// <summary><see cref="Size"/> where it is at most <see cref="MaxBytes"/>; for programs written when no snapshot was larger.</summary>
+    /// <summary>Legacy <see cref="Size"/>, valid up to <see cref="MaxBytes"/>.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public int Length => (int)Math.Min(Size, int.MaxValue);
 
-    /// <summary>The bytes of each piece but the last.</summary>
+    /// <summary>Bytes per chunk, except the last.</summary>
     public int ChunkBytes { get; }
 
-    /// <summary>SHA-256 of each piece, in order.</summary>
+    /// <summary>SHA-256 of each chunk, in order.</summary>
     public ImmutableArray<Digest> Chunks { get; }
 
     /// <summary>SHA-256 of <see cref="Encode"/>.</summary>
     public Digest Digest { get; }
 
-    /// <summary>The most bytes that <see cref="Encode"/> makes, under whatever limits.</summary>
     internal static int MaxStoredBytes => MaxEncodedBytes(LeastChunkBytes);
 
     private static ReadOnlySpan<byte> Tag => "hotstuff/snapshot/1"u8;
 
-    /// <summary>The manifest of a snapshot.</summary>
-    /// <param name="block">The last block that is in it.</param>
-    /// <param name="contents">All its bytes, at least one.</param>
-    /// <param name="chunkBytes">The bytes of each piece but the last.</param>
+    /// <summary>Computes the manifest of a nonempty snapshot ending at <paramref name="block"/>.</summary>
     public static SnapshotManifest Of(Block block, ReadOnlySequence<byte> contents, int chunkBytes)
     {
         ArgumentNullException.ThrowIfNull(block);
@@ -81,30 +77,28 @@ public sealed class SnapshotManifest
         return MaxSizeIn(limits.SnapshotChunkBytes);
     }
 
-    /// <summary>Where a piece begins in the snapshot.</summary>
+    /// <summary>A chunk's byte offset.</summary>
     public long StartOf(int chunk) => (long)chunk * ChunkBytes;
 
-    /// <summary>How long a piece is.</summary>
+    /// <summary>A chunk's byte length.</summary>
     public int LengthOf(int chunk) => (int)Math.Min(ChunkBytes, Size - StartOf(chunk));
 
-    /// <summary>
-    /// <see cref="StartOf"/> and <see cref="LengthOf"/>; for programs written when no snapshot was larger than <see cref="MaxBytes"/>.
-    /// </summary>
+    /// <summary>Legacy <see cref="StartOf"/> and <see cref="LengthOf"/>, valid up to <see cref="MaxBytes"/>.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public (int Start, int Length) RangeOf(int chunk) => (checked((int)StartOf(chunk)), LengthOf(chunk));
 
-    /// <summary>Whether these bytes are the piece.</summary>
+    /// <summary>Whether the bytes match the chunk.</summary>
     public bool IsChunk(int chunk, ReadOnlySpan<byte> bytes) =>
         (uint)chunk < (uint)Chunks.Length && bytes.Length == LengthOf(chunk) && Digest.Of(bytes) == Chunks[chunk];
 
-    /// <summary>The most bytes that <see cref="Encode"/> makes under these limits: those of a snapshot of <see cref="MaxSize"/>.</summary>
+    /// <summary>Maximum manifest bytes under these limits.</summary>
     public static int MaxEncodedBytes(ProtocolLimits limits)
     {
         ArgumentNullException.ThrowIfNull(limits);
         return MaxEncodedBytes(limits.SnapshotChunkBytes);
     }
 
-    /// <summary>The canonical bytes: tag "hotstuff/snapshot/1", height (8), block (32), length (8), chunk bytes (4), the digests in order.</summary>
+    /// <summary>Encodes tag "hotstuff/snapshot/1", height (8), block (32), length (8), chunk bytes (4), digests.</summary>
     public byte[] Encode()
     {
         var buffer = new byte[Header + (Chunks.Length * Digest.Size)];
@@ -119,14 +113,14 @@ public sealed class SnapshotManifest
         return buffer;
     }
 
-    /// <summary>Reads what <see cref="Encode"/> wrote, from bytes that may be anything; null unless they are the one encoding of a manifest under these limits.</summary>
+    /// <summary>Decodes untrusted bytes; null unless canonical under these limits.</summary>
     public static SnapshotManifest? TryDecode(ReadOnlySpan<byte> encoded, ProtocolLimits limits)
     {
         ArgumentNullException.ThrowIfNull(limits);
         return TryDecode(encoded) is { } manifest && manifest.ChunkBytes == limits.SnapshotChunkBytes ? manifest : null;
     }
 
-    /// <summary>As the other one, for a manifest of whatever epoch.</summary>
+    /// <summary>Decodes a manifest of any epoch.</summary>
     internal static SnapshotManifest? TryDecode(ReadOnlySpan<byte> encoded)
     {
         var reader = new CanonicalReader(encoded);
@@ -141,7 +135,7 @@ public sealed class SnapshotManifest
             return null;
         }
 
-        // The digests that are here decide how many there are, not what the manifest says.
+        // Check the claimed count before allocating.
         var count = (length + chunkBytes - 1) / chunkBytes;
         if (reader.Remaining != count * Digest.Size)
             return null;

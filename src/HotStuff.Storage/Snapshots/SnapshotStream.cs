@@ -1,6 +1,6 @@
 namespace HotStuff.Storage;
 
-/// <summary>The bytes of a snapshot, one piece in memory at a time: see <see cref="ISnapshotStore.Open(Consensus.Digest)"/>.</summary>
+/// <summary>Streams a snapshot, buffering one chunk.</summary>
 public sealed class SnapshotStream : Stream
 {
     private readonly ISnapshotStore _store;
@@ -8,7 +8,7 @@ public sealed class SnapshotStream : Stream
     private ReadOnlyMemory<byte> _piece;
     private int _next;
 
-    // What of the next piece comes before the position where reading begins.
+    // Bytes to skip in the next chunk.
     private int _skipped;
 
     internal SnapshotStream(ISnapshotStore store, SnapshotManifest manifest, long start)
@@ -19,7 +19,7 @@ public sealed class SnapshotStream : Stream
         _skipped = (int)(start % manifest.ChunkBytes);
     }
 
-    /// <summary>Whether a piece was damaged, or could not be read.</summary>
+    /// <summary>Whether a chunk was corrupt or unreadable.</summary>
     public bool IsBroken { get; private set; }
 
     /// <inheritdoc/>
@@ -42,7 +42,7 @@ public sealed class SnapshotStream : Stream
     }
 
     /// <inheritdoc/>
-    /// <exception cref="InvalidDataException">The next piece is damaged, or cannot be read.</exception>
+    /// <exception cref="InvalidDataException">The next chunk is corrupt or unreadable.</exception>
     public override int Read(Span<byte> buffer)
     {
         if (_piece.IsEmpty)
