@@ -3,7 +3,7 @@ using Google.Protobuf;
 
 namespace HotStuff.Cluster;
 
-/// <summary>A connection with another member of the operators' cluster, or with anybody.</summary>
+/// <summary>A filtered connection of the management cluster.</summary>
 internal sealed class OpsConnection : AssociationHandle, IHandleEventListener
 {
     private readonly AssociationHandle _connection;
@@ -13,7 +13,7 @@ internal sealed class OpsConnection : AssociationHandle, IHandleEventListener
     private volatile bool _isMet;
     private volatile bool _isOver;
 
-    /// <summary>Over a connection that is not read yet.</summary>
+    /// <summary>Wraps a connection before reading starts.</summary>
     public OpsConnection(AssociationHandle connection, OpsGate gate)
         : base(connection.LocalAddress, connection.RemoteAddress)
     {
@@ -22,10 +22,9 @@ internal sealed class OpsConnection : AssociationHandle, IHandleEventListener
         _ = ListenAsync();
     }
 
-    /// <summary>Whether the other side has said who it is.</summary>
+    /// <summary>Whether the handshake has arrived.</summary>
     public bool IsMet => _isMet;
 
-    /// <summary>When it was made, as a timestamp.</summary>
     public long Since { get; } = TimeProvider.System.GetTimestamp();
 
     /// <inheritdoc/>
@@ -57,13 +56,13 @@ internal sealed class OpsConnection : AssociationHandle, IHandleEventListener
         }
         else if (!_isOver)
         {
-            // Nothing else passes before a handshake: Akka ends the connection.
+            // This is the handshake, or Akka ends the connection.
             _isMet = true;
             _above!.Notify(payload);
         }
     }
 
-    /// <summary>Counts something that no member sends; the connection ends at once or after a few of them.</summary>
+    /// <summary>Counts a violation. Severe or repeated violations close the connection.</summary>
     public void Refuse(TransportRefusal reason)
     {
         _gate.Refuse(reason, RemoteAddress);

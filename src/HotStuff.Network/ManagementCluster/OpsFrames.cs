@@ -6,23 +6,21 @@ using Google.Protobuf;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Knows what members of the operators' cluster send to each other. Everything else is refused without being decoded: system messages,
-/// which can freeze and end actors; messages inside messages inside messages, whose decoding ends the process by stack overflow; types of
-/// the sender's choice.
+/// Allowlist of management cluster messages. All others are refused undecoded: system messages can suspend and stop actors, deep nesting
+/// overflows the stack, and senders must not choose types.
 /// </summary>
 internal static class OpsFrames
 {
-    /// <summary>The number of the serializer that the nodes' own messages have.</summary>
     public const int OpsMessagesIdentifier = 4201;
 
-    // Serializers of Akka, and ours.
+    // Serializer identifiers.
     private const int Membership = 5;
     private const int Selection = 6;
     private const int PublishSubscribe = 9;
     private const int Miscellaneous = 16;
     private const int Ours = OpsMessagesIdentifier;
 
-    // The fields of a message for a selection.
+    // Fields of an actor selection envelope.
     private const uint MessageTag = (1 << 3) | (uint)WireFormat.WireType.LengthDelimited;
     private const uint PatternTag = (2 << 3) | (uint)WireFormat.WireType.LengthDelimited;
 
@@ -40,11 +38,11 @@ internal static class OpsFrames
             }.Select(type => $"Akka.Cluster.{type}, Akka.Cluster"),
         ]);
 
-    /// <summary>Why a frame goes no further; null when a member may have sent it.</summary>
+    /// <summary>Returns null for an allowed frame.</summary>
     public static TransportRefusal? Judge(ReadOnlyMemory<byte> bytes) => AkkaFrame.TryParse(bytes) switch
     {
         null => TransportRefusal.Malformed,
-        // With it a stranger could make this member shun another one until one of them starts anew.
+        // An attacker could otherwise separate two members until one restarts.
         { Kind: AkkaFrameKind.Quarantined } => TransportRefusal.OutOfPlace,
         { IsSystem: true } => TransportRefusal.SystemMessage,
         { Kind: AkkaFrameKind.Message } message when !IsExpected(message.SerializerId, message.Manifest, message.Payload) =>
@@ -56,7 +54,7 @@ internal static class OpsFrames
         ? TrySelected(payload) is { } selected && IsPlain(selected.SerializerId, selected.Manifest)
         : IsPlain(serializer, manifest);
 
-    /// <summary>Whether it is a message that holds no other.</summary>
+    /// <summary>Whether the message is allowed and nests no other.</summary>
     private static bool IsPlain(int serializer, ReadOnlyMemory<byte> manifest)
     {
         if (manifest.Length > 128)
@@ -65,7 +63,7 @@ internal static class OpsFrames
         return serializer switch
         {
             Membership => MembershipManifests.Contains(name),
-            // What is known of subscribers, and what is new.
+            // Subscription status and delta.
             PublishSubscribe => name is "A" or "B",
             Miscellaneous => name is "RWHB" or "RWHR",
             Ours => true,
@@ -73,7 +71,7 @@ internal static class OpsFrames
         };
     }
 
-    /// <summary>The message in one that is for a selection of actors.</summary>
+    /// <summary>Unwraps an actor selection envelope.</summary>
     private static AkkaFrame? TrySelected(ReadOnlyMemory<byte> envelope)
     {
         if (!MemoryMarshal.TryGetArray(envelope, out var bytes))

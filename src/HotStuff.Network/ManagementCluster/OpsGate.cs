@@ -5,7 +5,7 @@ using Akka.Remote.Transport;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Puts an <see cref="OpsGate"/> above the transport of the operators' cluster; <c>akka.remote.adapters</c> names it.</summary>
+/// <summary>Provides the <see cref="OpsGate"/> for <c>akka.remote.adapters</c>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class OpsGateProvider : ITransportAdapterProvider
 {
@@ -14,13 +14,12 @@ public sealed class OpsGateProvider : ITransportAdapterProvider
 }
 
 /// <summary>
-/// Stands between the transport of the operators' cluster and Akka.Remote, which decodes whatever it is given before it checks anything.
-/// What members of a cluster do not send to each other is dropped as bytes (<see cref="OpsFrames"/>), and who sends it is soon
-/// disconnected.
+/// Inbound filter of the management cluster, needed because Akka.Remote decodes before it checks. It drops frames that
+/// <see cref="OpsFrames"/> refuses and disconnects their senders.
 /// </summary>
 internal sealed class OpsGate : Transport, IAssociationEventListener
 {
-    /// <summary>The most connections that others may have made.</summary>
+    /// <summary>Limit of inbound connections.</summary>
     public const int MaxConnections = 512;
 
     private readonly ConcurrentDictionary<OpsConnection, bool> _inbound = new();
@@ -28,7 +27,6 @@ internal sealed class OpsGate : Transport, IAssociationEventListener
     private readonly RefusalLog _log;
     private volatile IAssociationEventListener? _above;
 
-    /// <summary>Above <paramref name="below"/>.</summary>
     public OpsGate(Transport below, ExtendedActorSystem system)
     {
         _below = below;
@@ -72,7 +70,7 @@ internal sealed class OpsGate : Transport, IAssociationEventListener
 
         var link = new OpsConnection(inbound.Association, this);
         _inbound[link] = true;
-        // The oldest that has not even said who it is; when all have, the newest.
+        // Evict the oldest connection without a handshake, or else the new one.
         if (_inbound.Count > MaxConnections)
             (_inbound.Keys.Where(one => !one.IsMet).MinBy(one => one.Since) ?? link).Refuse(TransportRefusal.TooManyConnections);
         _above!.Notify(new InboundAssociation(link));

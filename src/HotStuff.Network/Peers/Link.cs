@@ -4,7 +4,7 @@ using Akka.Actor;
 
 namespace HotStuff.Cluster;
 
-/// <summary>What the <see cref="PeersActor"/> keeps of one peer, with what it may still cause in the current interval.</summary>
+/// <summary>Handshake state and rate limits of one peer.</summary>
 internal sealed class Link(PeerAddress address, IActorRef target)
 {
     private int _answers = PeersActor.AnswersPerInterval;
@@ -18,24 +18,21 @@ internal sealed class Link(PeerAddress address, IActorRef target)
 
     public UInt128 OwnToken { get; } = RandomValue();
 
-    /// <summary>
-    /// Our number towards the peer. A link that was dropped and made again has another one, and another token: so the peer, which may have
-    /// kept its side, asks for a new proof.
-    /// </summary>
+    /// <summary>Our instance number. A recreated link has a new number and token, so the peer repeats the handshake.</summary>
     public UInt128 OwnInstance { get; } = RandomValue();
 
     public UInt128? Nonce { get; set; }
 
     public bool Proven { get; private set; }
 
-    /// <summary>Whether it is not here: the connection has ended since the last proof, or there was none in more than an interval.</summary>
+    /// <summary>Whether the peer disconnected since its last proof, or sent none for over an interval.</summary>
     public bool IsLost { get; private set; }
 
     public UInt128 Expected { get; private set; }
 
     public UInt128 Instance { get; private set; }
 
-    /// <summary>Another process that has said hello with the peer's key since the last proof; null when none has.</summary>
+    /// <summary>Another instance that has used the peer's key since the last proof.</summary>
     public UInt128? Rival { get; private set; }
 
     public bool MayAnswer() => _answers > 0 && _answers-- > 0;
@@ -49,20 +46,15 @@ internal sealed class Link(PeerAddress address, IActorRef target)
     public void Prove(LinkProof proof) =>
         (Proven, IsLost, Expected, Instance, Nonce, Rival) = (true, false, proof.Token, proof.Instance, null, null);
 
-    /// <summary>
-    /// The connection has ended: perhaps the peer's process died. Until there is a new proof it is asked for one with each tick.
-    /// </summary>
-    /// <returns>Whether it had proved itself, so that this is news.</returns>
+    /// <summary>Notes a disconnect, after which every tick challenges the peer. True if it is newly lost.</summary>
     public bool Lose() => Proven && !IsLost && (IsLost = true);
 
-    /// <summary>An interval is over.</summary>
-    /// <returns>Whether it has not come in more than one, which is news.</returns>
+    /// <summary>Counts an interval without a proof. True if the peer is newly lost.</summary>
     public bool Miss() => !Proven && !IsLost && ++_missed > 1 && (IsLost = true);
 
-    /// <summary>What others need to know of it.</summary>
     public PeerLink Describe() => new(Address, Target, Proven, Expected, OwnToken) { IsLost = IsLost };
 
-    /// <summary>Another process speaks with the peer's key: the next proof must answer a challenge that is newer than that, so that it says which of them lives.</summary>
+    /// <summary>Notes a rival instance and discards the nonce: only a fresh challenge shows which instance is alive.</summary>
     public void Doubt(UInt128 rival)
     {
         if (Rival is null)
@@ -70,7 +62,6 @@ internal sealed class Link(PeerAddress address, IActorRef target)
         Rival = rival;
     }
 
-    /// <summary>What nobody can guess: a nonce, a token, the number of an instance.</summary>
     public static UInt128 RandomValue()
     {
         Span<byte> bytes = stackalloc byte[16];

@@ -8,26 +8,24 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Holds the links to the other replicas. A peer proves which replica it is by signing our nonce with its identity key; until then its messages do not count
-/// (<see cref="PeersSnapshot.Accepts"/>). Takes <see cref="Subscribe"/>, and <see cref="Hello"/> and <see cref="LinkProof"/> as they were decoded.
+/// Authenticates peers. A peer's messages count only after it signs our nonce with its identity key (<see cref="PeersSnapshot.Accepts"/>).
+/// Handles <see cref="Subscribe"/>, <see cref="Hello"/> and <see cref="LinkProof"/>.
 /// </summary>
 /// <remarks>
-/// A <see cref="Hello"/> may be one of long ago that somebody sends again, so it takes nothing away: it is answered at the address of the
-/// replica that it names, and when it names a new instance (a restart) that replica is challenged anew, while the old proof stands until
-/// there is a new one. When the new proof is the old instance's, two processes use one key (<see cref="DoubleProcess"/>). Nonces and tokens
-/// are sent to the genesis file's addresses only. What one peer can make this actor do in one interval is bounded; what others do in its
-/// name does not count against that bound, but ends their connections (<see cref="IFrameSource"/>).
+/// A <see cref="Hello"/> may be a replay, so it revokes nothing. If it names a new instance (a restart), the peer is challenged again while
+/// its old proof stays valid. If the old instance answers, two processes share a key (<see cref="DoubleProcess"/>). Nonces and tokens go
+/// only to the genesis file's addresses. Work per peer and interval is bounded. Forged challenges do not use that budget, and forgers are
+/// disconnected (<see cref="IFrameSource"/>).
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeersActor : UntypedActor, IWithTimers
 {
-    /// <summary>How often a challenge that brought no proof is repeated.</summary>
+    /// <summary>Retry interval of unanswered challenges.</summary>
     public static readonly TimeSpan HelloInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How often one of the peers, in turn, gets this replica's certificates.</summary>
     internal static readonly TimeSpan ReminderInterval = TicksInReminder * HelloInterval;
 
-    /// <summary>How many challenges are answered, and how many proofs are checked, for each peer and interval.</summary>
+    /// <summary>Limit of answered challenges, and of checked proofs, per peer and interval.</summary>
     public const int AnswersPerInterval = 8;
 
     private const int TicksInReminder = 4;
@@ -99,11 +97,13 @@ public sealed class PeersActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>Other replicas, or other keys of them. Links to those that stay as they were go on.</summary>
     private void OnKnow(Know known)
     {
         _setup = _setup with { Signer = known.Signer, Verify = known.Verify };
-        foreach (var gone in _links.Where(link => !known.Peers.Contains(link.Value.Address) || known.Renewed.Contains(link.Key)).Select(link => link.Key).ToList())
+        foreach (var gone in _links
+            .Where(link => !known.Peers.Contains(link.Value.Address) || known.Renewed.Contains(link.Key))
+            .Select(link => link.Key)
+            .ToList())
             _links.Remove(gone);
         foreach (var peer in known.Peers.Where(peer => !_links.ContainsKey(peer.Replica)))
         {
@@ -121,7 +121,7 @@ public sealed class PeersActor : UntypedActor, IWithTimers
         {
             link.Renew();
             isNews |= link.Miss();
-            // A connection that ended is made again at once: after a pause of the machine nobody may have anything else to say.
+            // Reconnect at once: after a machine pause there may be no other traffic.
             if (!link.Proven || link.IsLost || link.Nonce is not null || !_setup.IsConnected(link.Target) || _setup.HasOldKey(peer))
                 Challenge(link);
         }
@@ -133,8 +133,7 @@ public sealed class PeersActor : UntypedActor, IWithTimers
     }
 
     /// <summary>
-    /// Has this replica's certificates sent to one peer after another. Once the views are idle nobody else repeats what was lost with a
-    /// connection, and a replica that knows of nothing to commit asks nobody.
+    /// Has our certificates resent to each peer in turn. An idle protocol neither resends nor requests lost certificates.
     /// </summary>
     private void RemindNext()
     {
@@ -172,7 +171,6 @@ public sealed class PeersActor : UntypedActor, IWithTimers
         : !link.MayAnswer() ? LinkRefusal.TooMany
         : null;
 
-    /// <summary>Who signs in another's name loses his connection soon, and takes nothing of what the other may cause here.</summary>
     private void Refuse(LinkRefusal refusal, IFrameSource? source)
     {
         _setup.Counters.Count(refusal);
@@ -205,10 +203,11 @@ public sealed class PeersActor : UntypedActor, IWithTimers
         : proof.To != Me ? LinkRefusal.WrongRecipient
         : link.Nonce != proof.Nonce ? LinkRefusal.UnknownNonce
         : !link.MayCheck() ? LinkRefusal.TooMany
-        : _setup.Verify(proof.From, SignedBytes.LinkProof(Chain, proof.From, Me, proof.Nonce, proof.Token, proof.Instance), proof.Signature) ? null
+        : _setup.Verify(proof.From, SignedBytes.LinkProof(Chain, proof.From, Me, proof.Nonce, proof.Token, proof.Instance), proof.Signature)
+            ? null
         : LinkRefusal.BadSignature;
 
-    /// <summary>Sends a challenge, at most one for each peer and interval, with one nonce until there is a proof.</summary>
+    /// <summary>Sends at most one challenge per interval, reusing the nonce until a proof arrives.</summary>
     private void Challenge(Link link)
     {
         var nonce = link.Nonce ??= Link.RandomValue();
@@ -218,7 +217,8 @@ public sealed class PeersActor : UntypedActor, IWithTimers
         var signature = _setup.Signer.Sign(SignedBytes.Hello(Chain, Me, peer, nonce, link.OwnInstance));
         if (signature == Signature.None)
             return;
-        link.Target.Tell(WireEncoder.Encode(new Hello(Me, peer, link.OwnInstance, nonce, Hello.CurrentVersion, signature)), ActorRefs.NoSender);
+        link.Target.Tell(
+            WireEncoder.Encode(new Hello(Me, peer, link.OwnInstance, nonce, Hello.CurrentVersion, signature)), ActorRefs.NoSender);
     }
 
     private void Publish(ReplicaId? inTurn = null)
@@ -230,14 +230,14 @@ public sealed class PeersActor : UntypedActor, IWithTimers
 
     private PeersSnapshot Snapshot() => new(_links.Values.Select(link => link.Describe()));
 
-    /// <summary>What the actor needs.</summary>
+    /// <summary>The actor's dependencies.</summary>
     /// <param name="Committee">The validators.</param>
     /// <param name="Signer">This replica's keys.</param>
-    /// <param name="Verify">Whether a signature over bytes was made with a replica's identity key. Must not throw, whatever the signature is.</param>
+    /// <param name="Verify">Verifies an identity signature. Must never throw.</param>
     /// <param name="Peers">All other replicas.</param>
-    /// <param name="Resolve">Where to tell a peer something.</param>
-    /// <param name="Evidence">Where it is kept that two processes use one key.</param>
-    /// <param name="Counters">Where refusals are counted.</param>
+    /// <param name="Resolve">Resolves a peer's entry actor.</param>
+    /// <param name="Evidence">Stores evidence of shared keys.</param>
+    /// <param name="Counters">Counts refusals.</param>
     public sealed record Setup(
         Committee Committee,
         IReplicaSigner Signer,
@@ -247,29 +247,25 @@ public sealed class PeersActor : UntypedActor, IWithTimers
         IEvidenceStore Evidence,
         LinkCounters Counters)
     {
-        /// <summary>Whether there is a connection to a peer.</summary>
+        /// <summary>Whether a peer is connected.</summary>
         public Func<IActorRef, bool> IsConnected { get; init; } = _ => true;
 
-        /// <summary>Whether a peer has a new key in this epoch, and has not used it yet: it is asked until it does.</summary>
+        /// <summary>Whether a peer has yet to use its new key; it is challenged until then.</summary>
         internal Func<ReplicaId, bool> HasOldKey { get; init; } = _ => false;
     }
 
-    /// <summary>Asks for <see cref="PeersChanged"/> from now on, the first one at once.</summary>
-    /// <param name="Subscriber">Whom to tell.</param>
+    /// <summary>Subscribes to <see cref="PeersChanged"/>, starting with the current state.</summary>
+    /// <param name="Subscriber">The recipient.</param>
     public sealed record Subscribe(IActorRef Subscriber);
 
-    /// <summary>Says who the other replicas are from now on.</summary>
-    /// <param name="Peers">Who and where.</param>
-    /// <param name="Renewed">Those that have another key than before.</param>
-    /// <param name="Signer">This replica's keys.</param>
-    /// <param name="Verify">As in <see cref="Setup"/>.</param>
+    /// <summary>Replaces the peer set, keeping unchanged links. Renewed peers have new keys.</summary>
     internal sealed record Know(
         IReadOnlyList<PeerAddress> Peers,
         IReadOnlyCollection<ReplicaId> Renewed,
         IReplicaSigner Signer,
         Func<ReplicaId, ReadOnlyMemory<byte>, Signature, bool> Verify);
 
-    /// <summary>Says that the connection to a peer is no more.</summary>
+    /// <summary>Reports a disconnect.</summary>
     internal sealed record ConnectionEnded(ReplicaId Peer);
 
     private sealed class Tick

@@ -5,64 +5,63 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Another replica as the genesis file describes it.</summary>
-/// <param name="Replica">Who.</param>
-/// <param name="Host">The name or address of its consensus port.</param>
+/// <summary>Address of another replica.</summary>
+/// <param name="Replica">Its id.</param>
+/// <param name="Host">Its host name or IP address.</param>
 /// <param name="Port">Its consensus port.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerAddress(ReplicaId Replica, string Host, int Port);
 
-/// <summary>What is known about the link to one other replica.</summary>
-/// <param name="Address">Who and where.</param>
-/// <param name="Target">Where to tell it something; needs no answer to exist.</param>
-/// <param name="Proven">Whether it has proved to be who it is.</param>
-/// <param name="Expected">The token that it puts on its <see cref="TokenMessage"/>s to us; means nothing until proven.</param>
-/// <param name="Own">The token that we put on ours to it.</param>
+/// <summary>State of the link to a peer.</summary>
+/// <param name="Address">The peer's address.</param>
+/// <param name="Target">Its entry actor, valid even without a connection.</param>
+/// <param name="Proven">Whether it is authenticated.</param>
+/// <param name="Expected">Its token, valid once it is authenticated.</param>
+/// <param name="Own">Our token for this peer.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerLink(PeerAddress Address, IActorRef Target, bool Proven, UInt128 Expected, UInt128 Own)
 {
-    /// <summary>Whether it is not here: it never came, or the connection to it has ended.</summary>
+    /// <summary>Whether the peer never connected or has disconnected.</summary>
     internal bool IsLost { get; init; }
 }
 
-/// <summary>All links at one moment. Immutable; safe to use from several threads.</summary>
+/// <summary>Immutable, thread-safe snapshot of all links.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeersSnapshot
 {
     private readonly ImmutableDictionary<ReplicaId, PeerLink> _links;
 
-    /// <summary>With the links to all other replicas.</summary>
+    /// <summary>Creates a snapshot.</summary>
     public PeersSnapshot(IEnumerable<PeerLink> links) => _links = links.ToImmutableDictionary(link => link.Address.Replica);
 
-    /// <summary>Links to nobody, for the time before the first <see cref="PeersChanged"/>.</summary>
+    /// <summary>The state before the first <see cref="PeersChanged"/>.</summary>
     public static PeersSnapshot Empty { get; } = new([]);
 
     /// <summary>The links, by replica.</summary>
     public IEnumerable<PeerLink> Links => _links.Values.OrderBy(link => link.Address.Replica);
 
-    /// <summary>The link to a replica; null for ourselves and for strangers.</summary>
+    /// <summary>Finds a link; null for non-peers.</summary>
     public PeerLink? Find(ReplicaId replica) => _links.GetValueOrDefault(replica);
 
-    /// <summary>The peers that are not here.</summary>
     internal IEnumerable<ReplicaId> Lost => _links.Values.Where(link => link.IsLost).Select(link => link.Address.Replica).Order();
 
     /// <summary>
-    /// Whether a message counts: its sender has proved who it is and, if the message bears no signature of its own, the token is the sender's.
-    /// Whether signatures are right is checked elsewhere. <see cref="Hello"/> and <see cref="LinkProof"/> go to the <see cref="PeersActor"/> unasked.
+    /// Whether the sender is authenticated and its token, if required, matches. Signatures are verified elsewhere. <see cref="Hello"/> and
+    /// <see cref="LinkProof"/> bypass this check.
     /// </summary>
     public bool Accepts(PeerMessage message) =>
         Find(message.From) is { Proven: true } link && (message is not TokenMessage token || token.Token == link.Expected);
 }
 
-/// <summary>Told to subscribers of the <see cref="PeersActor"/> at once, and whenever a link changes.</summary>
-/// <param name="Peers">The links from now on.</param>
+/// <summary>Notification sent on subscription and whenever a link changes.</summary>
+/// <param name="Peers">The current links.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeersChanged(PeersSnapshot Peers)
 {
-    /// <summary>The peer that is to get this replica's certificates now; null when something has changed.</summary>
+    /// <summary>The peer due for our certificates; null on a link change.</summary>
     internal ReplicaId? InTurn { get; init; }
 
-    /// <summary>The authenticated peers that may lack certificates: those with a new handshake or connection, and the one whose turn it is.</summary>
+    /// <summary>Authenticated peers that may lack certificates.</summary>
     internal IEnumerable<ReplicaId> ToCatchUp(PeersSnapshot before) => Peers.Links
         .Where(link => link is { Proven: true, IsLost: false })
         .Where(link => link.Address.Replica == InTurn

@@ -8,14 +8,10 @@ using Akka.Dispatch.MessageQueues;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// The mailbox of actors that peers and clients can fill: what clients caused (<see cref="IClientTraffic"/>) waits behind everything else, and each of the two
-/// kinds of traffic has a bound, above which messages are dropped and counted (<see cref="MailboxDrops"/>). Within a class it is first in, first out.
-/// Enqueuing never blocks.
+/// Non-blocking mailbox of two FIFO queues, with <see cref="IClientTraffic"/> served last. Peer and client traffic have separate bounds;
+/// excess messages are dropped (<see cref="MailboxDrops"/>).
 /// </summary>
-/// <remarks>
-/// Messages of neither kind come from this process itself (timers, answers of its own actors). Losing one would leave the protocol waiting for ever, and
-/// there are only as many as the process has asked for, so they have no bound.
-/// </remarks>
+/// <remarks>Local messages (timers, replies) are unbounded: losing one would stall the protocol, and they arrive only on request.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ConsensusMailbox : MailboxType, IProducesMessageQueue<ConsensusMailbox.Queue>
 {
@@ -23,7 +19,7 @@ public sealed class ConsensusMailbox : MailboxType, IProducesMessageQueue<Consen
     private readonly long _maxPeerBytes;
     private readonly int _maxClient;
 
-    /// <summary>With the bounds <c>max-peer-messages</c>, <c>max-peer-bytes</c> and <c>max-client-messages</c> of the mailbox's configuration.</summary>
+    /// <summary>Reads <c>max-peer-messages</c>, <c>max-peer-bytes</c> and <c>max-client-messages</c>.</summary>
     public ConsensusMailbox(Settings settings, Config config)
         : base(settings, config)
     {
@@ -33,13 +29,10 @@ public sealed class ConsensusMailbox : MailboxType, IProducesMessageQueue<Consen
     }
 
     /// <inheritdoc/>
-    public override IMessageQueue Create(IActorRef owner, ActorSystem system) => new Queue(_maxPeer, _maxPeerBytes, _maxClient, MailboxDrops.Of(system));
+    public override IMessageQueue Create(IActorRef owner, ActorSystem system) =>
+        new Queue(_maxPeer, _maxPeerBytes, _maxClient, MailboxDrops.Of(system));
 
-    /// <summary>The queue itself: many threads enqueue, the actor's dequeues.</summary>
-    /// <param name="maxPeer">The most messages of peers.</param>
-    /// <param name="maxPeerBytes">The most bytes of peers, as <see cref="IPeerTraffic.Size"/> says.</param>
-    /// <param name="maxClient">The most messages of clients.</param>
-    /// <param name="drops">Where drops are counted.</param>
+    /// <summary>Multi-producer, single-consumer queue, bounded by message counts and <see cref="IPeerTraffic.Size"/>.</summary>
     public sealed class Queue(int maxPeer, long maxPeerBytes, int maxClient, MailboxDrops drops) : IMessageQueue
     {
         private readonly ConcurrentQueue<Envelope> _first = new();

@@ -9,11 +9,9 @@ using Akka.Serialization;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Akka's serializer for its own small messages, of which only the listed manifests are read. Among the others are whole HOCON documents (one nested frame ends
-/// the process by stack overflow) and payloads inside payloads.
+/// Akka's miscellaneous serializer, restricted to the configured <c>inbound-manifests</c>. Other manifests carry nested payloads or HOCON,
+/// which can overflow the stack.
 /// </summary>
-/// <param name="system">The system.</param>
-/// <param name="config"><c>serialization-settings</c> of the alias, with the <c>inbound-manifests</c> to read.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GuardedMiscSerializer(ExtendedActorSystem system, Config config) : SerializerWithStringManifest(system)
 {

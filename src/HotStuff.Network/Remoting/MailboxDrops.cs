@@ -3,7 +3,7 @@ using Akka.Actor;
 
 namespace HotStuff.Cluster;
 
-/// <summary>How many messages the <see cref="ConsensusMailbox"/>es of a system have dropped since its start.</summary>
+/// <summary>Counts the messages dropped by a system's mailboxes.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MailboxDrops : IExtension
 {

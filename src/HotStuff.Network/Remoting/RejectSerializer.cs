@@ -7,11 +7,9 @@ using Akka.Serialization;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Takes the place, and the identifier, of a serializer that decodes types of the sender's choice, and refuses everything in both directions. Having a string
-/// manifest it also keeps Akka from resolving the manifest to a type. Akka drops what it refuses and lives on.
+/// Takes over the <c>identifier</c> of a serializer that decodes sender-chosen types, and rejects everything. Its string manifest keeps
+/// Akka from resolving types. Akka drops rejected messages and continues.
 /// </summary>
-/// <param name="system">The system.</param>
-/// <param name="config"><c>serialization-settings</c> of the alias, with the <c>identifier</c> to take over.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RejectSerializer(ExtendedActorSystem system, Config config) : SerializerWithStringManifest(system)
 {
@@ -25,5 +23,6 @@ public sealed class RejectSerializer(ExtendedActorSystem system, Config config) 
     public override byte[] ToBinary(object obj) => throw new SerializationException($"{obj.GetType()} is never sent to another replica");
 
     /// <inheritdoc/>
-    public override object FromBinary(byte[] bytes, string manifest) => throw new SerializationException($"serializer {Identifier} is switched off");
+    public override object FromBinary(byte[] bytes, string manifest) =>
+        throw new SerializationException($"serializer {Identifier} is switched off");
 }

@@ -5,35 +5,33 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// What stands around a message to one peer's entry actor on Akka.Remote's wire (AkkaProtocolMessage, AckAndEnvelopeContainer, RemoteEnvelope and SerializedMessage of its WireFormats.proto): a head and a tail, between
-/// which the encoded message stands as it is.
+/// Head and tail around a message to a peer's entry actor: AkkaProtocolMessage, AckAndEnvelopeContainer, RemoteEnvelope and
+/// SerializedMessage of Akka.Remote's WireFormats.proto.
 /// </summary>
 internal sealed class AkkaEnvelope
 {
-    // Tags of protobuf: the field's number and how it is encoded.
+    // Protobuf tags: field number and wire type.
     private const byte Field1Bytes = (1 << 3) | 2;
     private const byte Field2Bytes = (2 << 3) | 2;
     private const byte Field2Number = 2 << 3;
     private const byte Field3Bytes = (3 << 3) | 2;
     private const byte Field5Fixed64 = (5 << 3) | 1;
 
-    // What Akka.Remote writes for a message that belongs to no sequence.
+    // Akka.Remote's marker for unsequenced messages.
     private static readonly byte[] NoSequence = [Field5Fixed64, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff];
 
     private readonly byte[] _recipient;
     private readonly FrozenDictionary<string, byte[]> _tails;
 
-    /// <summary>For messages to the actor at a path.</summary>
     public AkkaEnvelope(string path)
     {
         _recipient = Bytes(Field1Bytes, Bytes(Field1Bytes, Encoding.UTF8.GetBytes(path)));
         _tails = Manifests.All.ToFrozenDictionary(manifest => manifest, Tail, StringComparer.Ordinal);
     }
 
-    /// <summary>The most bytes of a head.</summary>
     public int MaxHeadSize => _recipient.Length + (4 * (1 + Varint.MaxSize));
 
-    /// <summary>What stands before a message of <paramref name="size"/> bytes: how many bytes of <paramref name="destination"/> it takes.</summary>
+    /// <summary>Writes the head for a message of <paramref name="size"/> bytes; returns the head's length.</summary>
     public int WriteHead(Span<byte> destination, string manifest, int size)
     {
         var message = 1 + Varint.SizeOf(size) + size + _tails[manifest].Length - NoSequence.Length;
@@ -47,7 +45,6 @@ internal sealed class AkkaEnvelope
         return WriteTag(destination, position, Field1Bytes, size);
     }
 
-    /// <summary>What stands behind a message.</summary>
     public ReadOnlySpan<byte> TailOf(string manifest) => _tails[manifest];
 
     private static byte[] Tail(string manifest)

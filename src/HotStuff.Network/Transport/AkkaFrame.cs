@@ -3,31 +3,28 @@ using Akka.Actor;
 
 namespace HotStuff.Cluster;
 
-/// <summary>What a frame of Akka.Remote's protocol is.</summary>
+/// <summary>Kinds of Akka.Remote frames.</summary>
 internal enum AkkaFrameKind
 {
     /// <summary>The handshake, the same both ways.</summary>
     Associate,
 
-    /// <summary>The end of an association, for whatever reason.</summary>
     Disassociate,
 
-    /// <summary>The end of an association, and that there shall be no other.</summary>
+    /// <summary>Ends an association and forbids new ones.</summary>
     Quarantined,
 
-    /// <summary>A sign of life.</summary>
     Heartbeat,
 
-    /// <summary>The acknowledgement of system messages, of which there are none.</summary>
+    /// <summary>Acknowledges system messages.</summary>
     Acknowledgement,
 
-    /// <summary>A message to an actor.</summary>
     Message,
 }
 
 /// <summary>
-/// One frame of Akka.Remote's protocol, taken apart without copying: the messages AkkaProtocolMessage, AkkaControlMessage, AkkaHandshakeInfo,
-/// AckAndEnvelopeContainer and RemoteEnvelope of its WireFormats.proto. Nothing but what Akka.Remote writes is accepted.
+/// Zero-copy view of a frame: AkkaProtocolMessage, AkkaControlMessage, AkkaHandshakeInfo, AckAndEnvelopeContainer and RemoteEnvelope of
+/// Akka.Remote's WireFormats.proto.
 /// </summary>
 internal readonly record struct AkkaFrame
 {
@@ -40,31 +37,26 @@ internal readonly record struct AkkaFrame
     private const int CommandShuttingDown = 4;
     private const int CommandQuarantined = 5;
 
-    /// <summary>What it is.</summary>
     public AkkaFrameKind Kind { get; private init; }
 
-    /// <summary>Who speaks, in an <see cref="AkkaFrameKind.Associate"/>.</summary>
+    /// <summary>Claimed sender of a handshake.</summary>
     public Address? Origin { get; private init; }
 
-    /// <summary>Whether a message belongs to a sequence, as system messages do, or an acknowledgement says something.</summary>
+    /// <summary>Whether the frame carries or acknowledges a system message.</summary>
     public bool IsSystem { get; private init; }
 
-    /// <summary>The path of the recipient of a message.</summary>
     public ReadOnlyMemory<byte> Recipient { get; private init; }
 
-    /// <summary>The path of the sender of a message; empty when it has none.</summary>
+    /// <summary>The sender's actor path, or empty.</summary>
     public ReadOnlyMemory<byte> Sender { get; private init; }
 
-    /// <summary>The serializer of a message.</summary>
     public int SerializerId { get; private init; }
 
-    /// <summary>The manifest of a message.</summary>
     public ReadOnlyMemory<byte> Manifest { get; private init; }
 
-    /// <summary>The serialized message.</summary>
     public ReadOnlyMemory<byte> Payload { get; private init; }
 
-    /// <summary>Takes a frame apart; null when Akka.Remote would not have written it.</summary>
+    /// <summary>Returns null unless Akka.Remote could have written the frame.</summary>
     public static AkkaFrame? TryParse(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ProtobufReader(bytes);
@@ -82,7 +74,7 @@ internal readonly record struct AkkaFrame
         return reader.Next() || reader.IsBroken ? null : frame;
     }
 
-    /// <summary>Reads a message that is inside another one: its serializer, manifest and bytes. Null when it is none.</summary>
+    /// <summary>Parses a nested message; null if malformed.</summary>
     public static AkkaFrame? TryParseSerialized(ReadOnlyMemory<byte> bytes) =>
         ParseSerialized(new AkkaFrame { Kind = AkkaFrameKind.Message }, bytes);
 
@@ -196,7 +188,8 @@ internal readonly record struct AkkaFrame
     private static bool IsIdleAcknowledgement(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ProtobufReader(bytes);
-        return reader.Next() && (reader.Field, reader.Kind, reader.Number) == (1, ProtobufKind.Fixed64, NoSequence) && !reader.Next() && !reader.IsBroken;
+        return reader.Next() && (reader.Field, reader.Kind, reader.Number) == (1, ProtobufKind.Fixed64, NoSequence)
+            && !reader.Next() && !reader.IsBroken;
     }
 
     private static AkkaFrame? ParseEnvelope(ReadOnlyMemory<byte> bytes)
@@ -230,7 +223,8 @@ internal readonly record struct AkkaFrame
     private static ReadOnlyMemory<byte>? ParseActor(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ProtobufReader(bytes);
-        return reader.Next() && (reader.Field, reader.Kind) == (1, ProtobufKind.Bytes) && reader.Bytes is var path && !reader.Next() && !reader.IsBroken
+        return reader.Next() && (reader.Field, reader.Kind) == (1, ProtobufKind.Bytes) && reader.Bytes is var path
+            && !reader.Next() && !reader.IsBroken
             ? path
             : null;
     }

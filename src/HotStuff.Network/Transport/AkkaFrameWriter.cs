@@ -4,15 +4,12 @@ using Google.Protobuf;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Encodes the few frames of Akka.Remote's protocol that the gate sends.</summary>
+/// <summary>Encodes the inbound filter's Akka.Remote control frames.</summary>
 internal static class AkkaFrameWriter
 {
-    /// <summary>A sign of life.</summary>
     public static readonly ByteString Heartbeat = Control(AkkaFrame.CommandHeartbeat, null);
 
-    /// <summary>The handshake of a system.</summary>
-    /// <param name="origin">Its address, without "akka." before the protocol.</param>
-    /// <param name="uid">What tells this run of it from others.</param>
+    /// <summary>Encodes a handshake. The origin has no "akka." prefix; the uid identifies this run.</summary>
     public static ByteString Associate(Address origin, int uid) => Control(AkkaFrame.CommandAssociate, Message(handshake =>
     {
         WriteBytes(handshake, 1, Message(address =>
@@ -27,13 +24,14 @@ internal static class AkkaFrameWriter
         handshake.WriteFixed64((ulong)uid);
     }));
 
-    private static ByteString Control(int command, byte[]? handshake) => ByteString.CopyFrom(Message(frame => WriteBytes(frame, 2, Message(control =>
-    {
-        control.WriteTag(1, WireFormat.WireType.Varint);
-        control.WriteEnum(command);
-        if (handshake is not null)
-            WriteBytes(control, 2, handshake);
-    }))));
+    private static ByteString Control(int command, byte[]? handshake) =>
+        ByteString.CopyFrom(Message(frame => WriteBytes(frame, 2, Message(control =>
+        {
+            control.WriteTag(1, WireFormat.WireType.Varint);
+            control.WriteEnum(command);
+            if (handshake is not null)
+                WriteBytes(control, 2, handshake);
+        }))));
 
     private static byte[] Message(Action<CodedOutputStream> write)
     {

@@ -3,11 +3,10 @@ using System.Net.Sockets;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// A connection that a thread of its own reads: what arrives wakes that thread and no other. .NET's asynchronous reads wake the thread that
-/// watches all sockets, and it wakes one of the pool.
+/// Stream for a socket's sole reader thread. Data wakes only that thread, whereas .NET's asynchronous reads wake the socket poller and a
+/// pool thread.
 /// </summary>
-/// <remarks>Asynchronous reads wait as well, so that code which awaits them stays on the thread that began it.</remarks>
-/// <param name="socket">A connected socket that nobody else reads; disposed with the stream.</param>
+/// <remarks>Asynchronous reads block too, so awaiting code stays on its thread.</remarks>
 internal sealed class BlockingStream(Socket socket) : NetworkStream(socket, ownsSocket: true)
 {
     /// <inheritdoc/>
@@ -15,7 +14,7 @@ internal sealed class BlockingStream(Socket socket) : NetworkStream(socket, owns
     {
         try
         {
-            // Only once something has arrived: a read that has to wait is handed to the thread that watches all sockets.
+            // Poll first: a waiting read would go through the socket poller.
             Socket.Poll(Timeout.InfiniteTimeSpan, SelectMode.SelectRead);
             return Socket.Receive(buffer);
         }

@@ -5,17 +5,12 @@ using Akka.Dispatch;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Makes a dispatcher run its actors on the thread that tells them something, after the message is in the mailbox, instead of waking another thread. For actors
-/// with short turns that never block: the chain of actors inside Akka.Remote between our actors and the socket.
+/// Runs actors on the sender's thread to avoid a wake-up. It suits short, non-blocking turns, as in Akka.Remote's outbound actors.
 /// </summary>
-/// <remarks>
-/// What such an actor tells another of the kind runs after its own turn, not inside it, so the stack does not grow. While a thread runs an actor, other
-/// threads only put messages into its mailbox, as with any dispatcher.
-/// </remarks>
-/// <param name="config">The dispatcher's configuration.</param>
-/// <param name="prerequisites">The system's services.</param>
+/// <remarks>Nested turns are queued, so the stack does not grow. An actor still runs on one thread at a time.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CallerRunsExecutor(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
+public sealed class CallerRunsExecutor(Config config, IDispatcherPrerequisites prerequisites)
+    : ExecutorServiceConfigurator(config, prerequisites)
 {
     /// <inheritdoc/>
     public override ExecutorService Produce(string id) => new Executor(id);
@@ -44,7 +39,7 @@ public sealed class CallerRunsExecutor(Config config, IDispatcherPrerequisites p
             finally
             {
                 _isRunning = false;
-                // Something threw that no actor's turn throws. Whose turns still wait must have them all the same.
+                // Queued turns must still run after an unexpected exception.
                 while (waiting.TryDequeue(out var rest))
                     ThreadPool.UnsafeQueueUserWorkItem(rest, preferLocal: false);
             }

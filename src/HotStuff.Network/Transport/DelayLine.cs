@@ -2,14 +2,8 @@ using System.Threading.Channels;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// Holds frames back for a fixed time, in their order, before it hands them on: a network with that latency and any bandwidth, for measurements. Safe to use from
-/// several threads.
-/// </summary>
-/// <param name="delay">How long, to the next whole millisecond.</param>
-/// <param name="maxBytes">What may be held in all. One frame is always taken when nothing is held.</param>
-/// <param name="time">The clock.</param>
-/// <param name="handOn">Takes what was held long enough; false ends the line.</param>
+/// <summary>Simulates latency for measurements, with order kept and unlimited bandwidth. Thread-safe.</summary>
+/// <remarks>Delays round up to milliseconds. An empty line accepts a frame of any size.</remarks>
 internal sealed class DelayLine(TimeSpan delay, int maxBytes, TimeProvider time, Func<byte[], bool> handOn)
 {
     private readonly Channel<(long Added, byte[] Frame)> _held =
@@ -17,7 +11,7 @@ internal sealed class DelayLine(TimeSpan delay, int maxBytes, TimeProvider time,
 
     private long _bytes;
 
-    /// <summary>Takes a frame. Never blocks.</summary>
+    /// <summary>Never blocks.</summary>
     public Sent TryAdd(byte[] frame)
     {
         var size = FrameReader.HeaderSize + frame.Length;
@@ -29,7 +23,6 @@ internal sealed class DelayLine(TimeSpan delay, int maxBytes, TimeProvider time,
         return fits ? Sent.Ended : Sent.QueueFull;
     }
 
-    /// <summary>Hands frames on until <see cref="End"/>.</summary>
     public async Task RunAsync()
     {
         await foreach (var (added, frame) in _held.Reader.ReadAllAsync())
@@ -43,6 +36,6 @@ internal sealed class DelayLine(TimeSpan delay, int maxBytes, TimeProvider time,
         }
     }
 
-    /// <summary>Takes no more frames; those that are held are still handed on.</summary>
+    /// <summary>Stops accepting frames; held frames are still delivered.</summary>
     public void End() => _held.Writer.TryComplete();
 }

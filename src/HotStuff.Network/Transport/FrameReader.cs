@@ -4,17 +4,15 @@ using Google.Protobuf;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Cuts what arrives on a connection into frames: four bytes with the length, little endian as DotNetty writes them, then that many bytes. Never holds more
-/// than <see cref="Ahead"/> bytes, or as much again, beyond what has arrived, whatever length is claimed.
+/// Splits a stream into frames with DotNetty's four-byte little-endian length prefix. Whatever length is claimed, it preallocates at most
+/// <see cref="Ahead"/> bytes, or as many as have arrived.
 /// </summary>
-/// <param name="maxFrameBytes">The longest frame without its header.</param>
-/// <param name="longestNow">The longest one that is wanted now: longer ones are dropped as they arrive. Null: all are wanted.</param>
+/// <param name="maxFrameBytes">Hard limit, excluding the header.</param>
+/// <param name="longestNow">Optional current limit; longer frames are skipped.</param>
 internal sealed class FrameReader(int maxFrameBytes, Func<int>? longestNow = null)
 {
-    /// <summary>The bytes before each frame.</summary>
     public const int HeaderSize = sizeof(int);
 
-    /// <summary>What is allocated for a frame before it has arrived, in bytes.</summary>
     public const int Ahead = 256 * 1024;
 
     private const int SmallBuffer = 16 * 1024;
@@ -26,13 +24,12 @@ internal sealed class FrameReader(int maxFrameBytes, Func<int>? longestNow = nul
     private int _dropping;
     private bool _hasDropped;
 
-    /// <summary>Whether a length was negative, zero or too long: nothing after it can be read.</summary>
+    /// <summary>Whether an invalid length has made the stream unreadable.</summary>
     public bool IsBroken { get; private set; }
 
-    /// <summary>The bytes that are held for what arrives.</summary>
     public int Capacity => _buffer.Length;
 
-    /// <summary>Where to put what arrives next; never empty.</summary>
+    /// <summary>Space for the next read; never empty.</summary>
     public Memory<byte> Free
     {
         get
@@ -42,11 +39,9 @@ internal sealed class FrameReader(int maxFrameBytes, Func<int>? longestNow = nul
         }
     }
 
-    /// <summary>Says that so many bytes were put into <see cref="Free"/>.</summary>
     public void Advance(int count) => _end += count;
 
-    /// <summary>Takes the next frame. False when it has not arrived whole, or <see cref="IsBroken"/>.</summary>
-    /// <param name="frame">The frame without its header; it stays as it is.</param>
+    /// <summary>Takes the next complete frame, without its header. Its bytes are never overwritten.</summary>
     public bool TryRead(out ByteString frame)
     {
         frame = ByteString.Empty;
@@ -65,7 +60,7 @@ internal sealed class FrameReader(int maxFrameBytes, Func<int>? longestNow = nul
         }
         else
         {
-            // A long frame takes the buffer with it instead of being copied; a short one would keep a buffer in memory that is much larger.
+            // A long frame keeps the buffer to avoid a copy; a short one would waste it.
             frame = UnsafeByteOperations.UnsafeWrap(bytes);
             _isTaken = true;
         }
@@ -73,7 +68,7 @@ internal sealed class FrameReader(int maxFrameBytes, Func<int>? longestNow = nul
         return true;
     }
 
-    /// <summary>Whether frames were dropped since this was last asked.</summary>
+    /// <summary>Reads and clears the flag.</summary>
     public bool HasDropped()
     {
         var dropped = _hasDropped;
@@ -81,7 +76,6 @@ internal sealed class FrameReader(int maxFrameBytes, Func<int>? longestNow = nul
         return dropped;
     }
 
-    /// <summary>Drops what has arrived of a frame that is not wanted; false when there is no such frame.</summary>
     private bool Drop()
     {
         if (_dropping == 0 && longestNow is not null && NextLength() is { } length && length > longestNow())

@@ -6,21 +6,16 @@ using Akka.Remote.Transport;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// A connection that somebody made to us: a handshake as one of the peers, then messages for the entry actor. What is out of line is counted; some of it
-/// ends the connection at once, the rest after <see cref="MaxStrikes"/>.
+/// An accepted connection: a handshake, then messages for the entry actor. Violations close it at once or after <see cref="MaxStrikes"/>.
 /// </summary>
 internal sealed class InboundConnection : IHandleEventListener, IFrameSource
 {
-    /// <summary>After how many refused messages the connection ends.</summary>
     public const int MaxStrikes = 8;
 
-    /// <summary>
-    /// How many messages a connection may carry between two signs of life before a replica has shown that it made it: more than it takes
-    /// for that, and too few to crowd out what others say.
-    /// </summary>
+    /// <summary>Messages per heartbeat interval before authentication: enough to authenticate, too few to starve peers.</summary>
     public const int MaxUnproven = 1000;
 
-    // The rest of a message is as long as it must be, so this bounds what a message keeps in memory beside what the mailbox counts.
+    // Bounds the memory that the mailbox does not count; the other envelope fields have fixed lengths.
     private const int MaxSenderBytes = 1024;
 
     private static readonly FrozenDictionary<int, (string Text, byte[] Bytes)[]> KnownManifests = Manifests.All
@@ -38,7 +33,6 @@ internal sealed class InboundConnection : IHandleEventListener, IFrameSource
     private volatile bool _isProven;
     private volatile bool _isOver;
 
-    /// <summary>Over a connection that is not read yet.</summary>
     public InboundConnection(AssociationHandle connection, PeerGate gate)
     {
         _connection = connection;
@@ -46,16 +40,13 @@ internal sealed class InboundConnection : IHandleEventListener, IFrameSource
         _heard = _since;
     }
 
-    /// <summary>Who the other side says it is; null before its handshake.</summary>
+    /// <summary>The claimed address; null before the handshake.</summary>
     public Address? Origin { get; private set; }
 
-    /// <summary>Whether the replica in whose name it was made has shown that it is the one.</summary>
     public bool IsProven => _isProven;
 
-    /// <summary>When it was made, as a timestamp.</summary>
     public long Since => _since;
 
-    /// <summary>Begins to listen.</summary>
     public void Begin() => _connection.ReadHandlerSource.SetResult(this);
 
     /// <inheritdoc/>
@@ -80,9 +71,7 @@ internal sealed class InboundConnection : IHandleEventListener, IFrameSource
         }
     }
 
-    /// <summary>Shows that we are here, and ends the connection of somebody who does not.</summary>
-    /// <param name="handshake">How long the handshake may take.</param>
-    /// <param name="patience">How long nothing may be heard.</param>
+    /// <summary>Sends a heartbeat, or closes the connection after a handshake or idle timeout.</summary>
     public void Tick(TimeSpan handshake, TimeSpan patience)
     {
         if (_isOver)

@@ -6,8 +6,7 @@ using Google.Protobuf;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// A connection that Akka.Remote made to a peer, over which only we send messages: what comes back is the answer to the handshake, under the name that we
-/// called, and signs of life. Anything else ends the connection.
+/// A connection that Akka.Remote opened. The peer may return only a handshake with the dialled address, and control frames.
 /// </summary>
 internal sealed class OutboundConnection : AssociationHandle, IHandleEventListener
 {
@@ -18,7 +17,6 @@ internal sealed class OutboundConnection : AssociationHandle, IHandleEventListen
     private bool _isMet;
     private volatile bool _isOver;
 
-    /// <summary>Over a connection to a peer.</summary>
     public OutboundConnection(AssociationHandle connection, PeerGate gate, Address peer)
         : base(connection.LocalAddress, connection.RemoteAddress)
     {
@@ -39,7 +37,7 @@ internal sealed class OutboundConnection : AssociationHandle, IHandleEventListen
         return true;
     }
 
-    /// <summary>Sends a message to the peer's entry actor. When the connection has ended meanwhile it is lost, as on a network.</summary>
+    /// <summary>Sends to the peer's entry actor. A closed connection silently loses the message.</summary>
     public void Write(AkkaEnvelope envelope, OutboundFrame frame)
     {
         if (!MaySay(frame.Manifest))
@@ -79,7 +77,7 @@ internal sealed class OutboundConnection : AssociationHandle, IHandleEventListen
             Handle(payload);
     }
 
-    /// <summary>Ends a connection with somebody whose key was not known: it may be by now.</summary>
+    /// <summary>Disconnects if the remote key was unknown, since it may be known now.</summary>
     public void Reconsider()
     {
         if (IsStranger)

@@ -12,16 +12,14 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Who may connect, for the <see cref="PeerGate"/> of a system.</summary>
-/// <param name="peers">All other replicas.</param>
+/// <summary>The peers that a <see cref="PeerGate"/> admits.</summary>
 internal sealed class PeerGateSetup(IReadOnlyList<PeerAddress> peers) : Setup
 {
-    /// <summary>The name of the actor under <c>/user</c> that peers talk to.</summary>
+    /// <summary>Recipient of peer messages, under <c>/user</c>.</summary>
     public const string EntryActor = "replica";
 
     private volatile IReadOnlyList<PeerAddress> _peers = peers;
 
-    /// <summary>All other replicas; may change.</summary>
     public IReadOnlyList<PeerAddress> Peers
     {
         get => _peers;
@@ -32,18 +30,16 @@ internal sealed class PeerGateSetup(IReadOnlyList<PeerAddress> peers) : Setup
         }
     }
 
-    /// <summary>Which of them is at an address; null when none is.</summary>
     public ReplicaId? ReplicaAt(Address address) =>
         _peers.FirstOrDefault(peer => peer.Port == address.Port && HostNames.InAddress(peer.Host) == address.Host)?.Replica;
 
-    /// <summary>The longest frame that peers send in the present epoch; longer ones are dropped.</summary>
+    /// <summary>Frame limit of the current epoch.</summary>
     public Func<int> MaxFrameBytes { get; init; } = () => int.MaxValue;
 
-    /// <summary>Called when they have changed.</summary>
     public Action Changed { get; set; } = () => { };
 }
 
-/// <summary>Puts a <see cref="PeerGate"/> above a transport; <c>akka.remote.adapters</c> names it.</summary>
+/// <summary>Provides the <see cref="PeerGate"/> for <c>akka.remote.adapters</c>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerGateProvider : ITransportAdapterProvider
 {
@@ -52,17 +48,16 @@ public sealed class PeerGateProvider : ITransportAdapterProvider
 }
 
 /// <summary>
-/// Stands between a transport and Akka.Remote and lets nothing through that a replica does not send. Akka.Remote sees only the connections that it made
-/// itself, and on those only handshakes and signs of life. What peers send to us it never sees: the gate answers their handshake, takes their frames apart, and
-/// hands what is for the entry actor to it as <see cref="InboundFrame"/>.
+/// Inbound filter between the transport and Akka.Remote. It answers handshakes, parses frames and delivers each <see cref="InboundFrame"/>
+/// to the entry actor. Akka.Remote sees only control frames on its own outbound connections.
 /// </summary>
 /// <remarks>
-/// Whoever connects only says which replica it is; its signature over our challenge comes later (<see cref="PeersActor"/>). So a handshake takes
-/// nothing away from others: connections of the same name live side by side. Akka.Remote would end the earlier one.
+/// Akka's handshake only claims an identity; <see cref="PeersActor"/> authenticates later. So connections with the same name coexist,
+/// whereas Akka.Remote would close the older one.
 /// </remarks>
 internal sealed class PeerGate : Transport, IAssociationEventListener
 {
-    /// <summary>How many connections in a replica's name may be open over which nobody has shown that he is this replica.</summary>
+    /// <summary>Limit of unauthenticated connections per claimed replica.</summary>
     public const int MaxUnproven = 8;
 
     private readonly Transport _below;
@@ -78,7 +73,6 @@ internal sealed class PeerGate : Transport, IAssociationEventListener
     private ICancelable? _ticking;
     private IActorRef? _entry;
 
-    /// <summary>Above <paramref name="below"/>.</summary>
     public PeerGate(Transport below, ExtendedActorSystem system)
     {
         _below = below;
@@ -96,13 +90,10 @@ internal sealed class PeerGate : Transport, IAssociationEventListener
         _handshake = remote.GetTimeSpan("handshake-timeout");
     }
 
-    /// <summary>The connections that Akka.Remote has made.</summary>
     public OutboundConnections Links { get; }
 
-    /// <summary>Our answer to a handshake.</summary>
     public ByteString Handshake { get; private set; } = ByteString.Empty;
 
-    /// <summary>The path that messages of peers are addressed to.</summary>
     public ReadOnlyMemory<byte> EntryPath { get; private set; }
 
     /// <inheritdoc/>
@@ -119,7 +110,7 @@ internal sealed class PeerGate : Transport, IAssociationEventListener
         Handshake = AkkaFrameWriter.Associate(local, AddressUidExtension.Uid(_system));
         _ticking = _system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(_heartbeat, _heartbeat, Tick);
         var above = new TaskCompletionSource<IAssociationEventListener>();
-        // Nobody is let in before Akka.Remote says that it has started. It is told of none of them.
+        // Accept connections only after Akka.Remote has started.
         _ = above.Task.ContinueWith(_ => below.TrySetResult(this), TaskScheduler.Default);
         return (local, above);
     }
@@ -149,25 +140,20 @@ internal sealed class PeerGate : Transport, IAssociationEventListener
         link.Begin();
     }
 
-    /// <summary>The path of a system as actors' paths begin with it.</summary>
     public static string PathOf(Address address) => $"akka.{address.Protocol}://{address.System}@{address.Host}:{address.Port}";
 
-    /// <summary>Whether a frame is longer than any of the present epoch, as one of a replica that is in another.</summary>
+    /// <summary>Whether a frame exceeds this epoch's limit, as another epoch's may.</summary>
     public bool IsTooLong(int length) => length > _setup.MaxFrameBytes();
 
     public bool IsPeer(Address address) => _peers.Contains(address);
 
-    /// <summary>Whether an address is that of a replica.</summary>
     public bool IsAt(ReplicaId replica, Address address) => _setup.ReplicaAt(address) == replica;
 
     public void Refuse(TransportRefusal reason, Address remote) => _log.Refuse(reason, remote);
 
     public void Forget(InboundConnection link) => _inbound.TryRemove(link, out _);
 
-    /// <summary>
-    /// Ends the oldest unproven connection in a replica's name when there are too many: whoever makes them keeps the replica itself out for
-    /// a moment at most.
-    /// </summary>
+    /// <summary>Evicts the oldest excess unauthenticated connection, so impostors cannot lock a replica out.</summary>
     public void MakeRoom(Address origin)
     {
         var unproven = _inbound.Keys.Where(link => !link.IsProven && origin.Equals(link.Origin)).ToList();
@@ -177,8 +163,7 @@ internal sealed class PeerGate : Transport, IAssociationEventListener
 
     public void Deliver(InboundFrame frame)
     {
-        // It may not have started yet. Once it is there it stays, or the node ends. By its path in this system: Akka.Remote may not know
-        // its own address yet.
+        // The actor may start later, then lives as long as the node. Use its local path: Akka.Remote may not know its address yet.
         if (_entry is null or EmptyLocalActorRef)
             _entry = _system.Provider.ResolveActorRef($"akka://{_system.Name}/user/{PeerGateSetup.EntryActor}");
         _entry.Tell(frame, ActorRefs.NoSender);

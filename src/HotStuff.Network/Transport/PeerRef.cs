@@ -3,19 +3,15 @@ using Akka.Actor;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// The entry actor of a peer, as our actors tell it things. What is told goes straight to the connection, as Akka.Remote would write it, on the thread of whoever tells it. While there is no connection it is
-/// left to Akka.Remote, which makes one, and which keeps what it is told in a list without a bound for as long as connecting and the handshake may take; so in that time this hands it only so
-/// much, and drops and counts the rest.
-/// </summary>
-/// <param name="remote">Akka.Remote's reference.</param>
-/// <param name="links">The connections of the system.</param>
-/// <param name="time">The clock.</param>
-/// <param name="window">How long Akka.Remote may keep what it cannot send yet.</param>
-/// <param name="maxBytes">The most it is handed in that time. One frame is always handed on: without any it would not connect.</param>
-internal sealed class PeerRef(IInternalActorRef remote, OutboundConnections links, TimeProvider time, TimeSpan window, long maxBytes) : MinimalActorRef
+/// <summary>Reference to a peer's entry actor that writes directly to the connection, on the sender's thread.</summary>
+/// <remarks>
+/// Without a connection, messages go to Akka.Remote, which buffers without bound while connecting. It therefore gets at most
+/// <paramref name="maxBytes"/> per <paramref name="window"/>, but always one frame to make it connect. The rest is dropped.
+/// </remarks>
+internal sealed class PeerRef(IInternalActorRef remote, OutboundConnections links, TimeProvider time, TimeSpan window, long maxBytes)
+    : MinimalActorRef
 {
-    // What Akka.Remote puts around each message in memory.
+    // Akka.Remote's bytes of memory per message.
     private const int Overhead = 256;
 
     private readonly Address _peer = remote.Path.Address;
@@ -58,7 +54,7 @@ internal sealed class PeerRef(IInternalActorRef remote, OutboundConnections link
     }
 }
 
-/// <summary>To which peers a system's connections are up.</summary>
+/// <summary>Outbound connections with a completed handshake.</summary>
 internal sealed class OutboundConnections : IExtension
 {
     private readonly ConcurrentDictionary<(string Host, int? Port), OutboundConnection> _connected = new();
@@ -66,29 +62,24 @@ internal sealed class OutboundConnections : IExtension
 
     private OutboundConnections(TransportCounters counters) => _counters = counters;
 
-    /// <summary>Called when a connection that was up has ended, on the thread that noticed.</summary>
+    /// <summary>Called on the thread that notices a disconnect.</summary>
     public Action<Address> Ended { get; set; } = _ => { };
 
-    /// <summary>Those of a system.</summary>
     public static OutboundConnections Of(ActorSystem system) => system.WithExtension<OutboundConnections, ExtensionProvider>();
 
-    /// <summary>The connection to a peer when the handshake is done; otherwise null.</summary>
     public OutboundConnection? Find(Address peer) => _connected.GetValueOrDefault((peer.Host, peer.Port));
 
-    /// <summary>Counts a frame that was dropped.</summary>
     public void CountUnsent() => _counters.CountUnsent();
 
-    /// <summary>The handshake is done.</summary>
     public void Add(Address peer, OutboundConnection link) => _connected[(peer.Host, peer.Port)] = link;
 
-    /// <summary>Other keys are known.</summary>
+    /// <summary>Called when the known keys change.</summary>
     public void Reconsider()
     {
         foreach (var link in _connected.Values)
             link.Reconsider();
     }
 
-    /// <summary>The connection has ended.</summary>
     public void Remove(Address peer, OutboundConnection link)
     {
         if (_connected.TryRemove(new((peer.Host, peer.Port), link)))

@@ -2,44 +2,35 @@ using System.Buffers.Binary;
 
 namespace HotStuff.Cluster;
 
-/// <summary>How the value of a protobuf field is written.</summary>
+/// <summary>Protobuf wire types.</summary>
 internal enum ProtobufKind
 {
-    /// <summary>A number of as many bytes as it needs.</summary>
     Varint = 0,
 
-    /// <summary>A number of eight bytes.</summary>
     Fixed64 = 1,
 
-    /// <summary>Bytes: text or a message.</summary>
     Bytes = 2,
 }
 
 /// <summary>
-/// Reads the fields of one protobuf message without copying or allocating. Stricter than protobuf: fields come in ascending order and once each, which is
-/// how they are always written where nothing is repeated, so that no two readers can understand a message differently.
+/// Allocation-free reader of untrusted protobuf. Fields must be unique and ascending, as encoders write them, so no two parsers can
+/// disagree.
 /// </summary>
-/// <param name="message">The message's bytes, which may be anything.</param>
 internal ref struct ProtobufReader(ReadOnlyMemory<byte> message)
 {
     private ReadOnlyMemory<byte> _rest = message;
 
-    /// <summary>The number of the field that <see cref="Next"/> has read.</summary>
     public int Field { get; private set; }
 
-    /// <summary>How its value is written.</summary>
     public ProtobufKind Kind { get; private set; }
 
-    /// <summary>The value, when it is a number.</summary>
     public ulong Number { get; private set; }
 
-    /// <summary>The value, when it is bytes.</summary>
     public ReadOnlyMemory<byte> Bytes { get; private set; }
 
-    /// <summary>Whether the message is not protobuf, or its fields are out of order.</summary>
     public bool IsBroken { get; private set; }
 
-    /// <summary>Reads the next field. False at the end, and when <see cref="IsBroken"/>.</summary>
+    /// <summary>Reads a field; false at the end or when <see cref="IsBroken"/>.</summary>
     public bool Next()
     {
         if (_rest.IsEmpty || IsBroken)

@@ -4,12 +4,7 @@ using Akka.Dispatch;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// Makes a dispatcher run its actors on the thread that has read from a connection what they are told, and all others on the pool. For
-/// actors that never block.
-/// </summary>
-/// <param name="config">The dispatcher's configuration.</param>
-/// <param name="prerequisites">The system's services.</param>
+/// <summary>Runs non-blocking actors on the reader thread that received their message, or else on the pool.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReaderRunsExecutor(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)

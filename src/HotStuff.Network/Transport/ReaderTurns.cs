@@ -2,16 +2,10 @@ using Akka.Dispatch;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// The turns of actors that a thread takes which has read something from a connection: it does itself what follows from that, instead of
-/// waking another thread for each actor on the way. Dispatchers take part with a <see cref="ReaderRunsExecutor"/>.
-/// </summary>
+/// <summary>Actor turns that a reader thread runs itself to avoid wake-ups; see <see cref="ReaderRunsExecutor"/>.</summary>
 internal static class ReaderTurns
 {
-    /// <summary>
-    /// How many turns a thread takes before it reads on: as many as actors stand between a message and the answer. The pool takes the rest,
-    /// so that no connection waits because an actor has much to do.
-    /// </summary>
+    /// <summary>Enough turns to answer a message. The pool runs the rest, so a busy actor cannot stall a connection.</summary>
     private const int Most = 8;
 
     [ThreadStatic]
@@ -20,7 +14,6 @@ internal static class ReaderTurns
     [ThreadStatic]
     private static bool _isReading;
 
-    /// <summary>Hands on what was read, and takes the turns that follow.</summary>
     public static void Run(Action handOn)
     {
         _isReading = true;
@@ -38,7 +31,6 @@ internal static class ReaderTurns
         }
     }
 
-    /// <summary>Takes a turn over, if this thread is one that has read something.</summary>
     public static bool TryTake(IRunnable turn)
     {
         if (!_isReading)

@@ -2,19 +2,17 @@ using System.Net.Sockets;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Threads of their own for the connections that peers make, as long as these are not too many for one process.</summary>
+/// <summary>Dedicated reader threads for inbound peer connections.</summary>
 internal static class ReadingThreads
 {
-    /// <summary>The most threads in a process. Connections beyond them are read by the pool.</summary>
+    /// <summary>Limit per process. The pool reads further connections.</summary>
     public const int Most = 128;
 
     private const int StackBytes = 512 * 1024;
 
     private static int _count;
 
-    /// <summary>Serves a connection from its first byte until it ends, on a thread of its own if there is one.</summary>
-    /// <param name="socket">The connection.</param>
-    /// <param name="serve">Gets the stream to read. When it has a thread its task completes before it returns.</param>
+    /// <summary>Serves a connection. On a dedicated thread, <paramref name="serve"/> completes synchronously.</summary>
     public static void Serve(Socket socket, Func<NetworkStream, Task> serve)
     {
         if (Interlocked.Increment(ref _count) <= Most && TryStart(Run))
@@ -35,7 +33,7 @@ internal static class ReadingThreads
         }
     }
 
-    /// <summary>Starts a thread; false where the system allows no more of them.</summary>
+    /// <summary>False at the system's thread limit.</summary>
     private static bool TryStart(ThreadStart run)
     {
         try

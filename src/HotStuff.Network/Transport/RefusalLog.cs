@@ -3,31 +3,23 @@ using Akka.Event;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// Counts what is refused, and writes a line for the first of each kind and then at most one in each <see cref="Interval"/>: whoever can be refused can
-/// be refused very often. Safe to use from several threads.
-/// </summary>
-/// <param name="system">The system, whose <see cref="TransportCounters"/> count.</param>
-/// <param name="time">The clock of the interval.</param>
+/// <summary>Counts refusals and logs each reason at most once per <see cref="Interval"/>, against log flooding. Thread-safe.</summary>
 internal sealed class RefusalLog(ActorSystem system, TimeProvider time)
 {
-    /// <summary>The least time between two lines about the same reason.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
     private readonly ILoggingAdapter _log = Logging.GetLogger(system, "transport");
     private readonly TransportCounters _counters = TransportCounters.Of(system);
     private readonly long[] _written = new long[Enum.GetValues<TransportRefusal>().Length];
 
-    /// <summary>Counts one, and perhaps writes it.</summary>
-    /// <param name="reason">What it is.</param>
-    /// <param name="remote">The other side.</param>
-    /// <param name="problem">More about it, as a sentence about the other side without its subject; null when the reason says all.</param>
+    /// <summary>Counts a refusal. In the log, <paramref name="problem"/> follows the remote address.</summary>
     public void Refuse(TransportRefusal reason, Address remote, string? problem = null)
     {
         _counters.Count(reason);
         ref var written = ref _written[(int)reason];
         var (before, now) = (Interlocked.Read(ref written), time.GetTimestamp());
-        if ((before == 0 || time.GetElapsedTime(before, now) >= Interval) && Interlocked.CompareExchange(ref written, now, before) == before)
+        if ((before == 0 || time.GetElapsedTime(before, now) >= Interval)
+            && Interlocked.CompareExchange(ref written, now, before) == before)
         {
             _log.Warning(
                 problem is null

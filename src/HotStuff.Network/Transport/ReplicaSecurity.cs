@@ -8,35 +8,28 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// TLS between replicas, and between the members of the management cluster. Each side has a certificate that its identity key signed, so a
-/// forged connection ends before anything that it carries is looked at.
+/// TLS for replicas and the management cluster. Identity keys sign the certificates, so a forged connection ends before its data is read.
 /// </summary>
 /// <remarks>
-/// Between replicas only who makes a connection sends messages over it, so each decides for itself whether its messages are encrypted. In
-/// the management cluster both sides send, and each must know that the other is a member (<see cref="AdmitsMembersOnly"/>).
+/// Between replicas only the connecting side sends, so it decides on encryption. In the management cluster both sides send and must prove
+/// membership (<see cref="AdmitsMembersOnly"/>). A null <paramref name="replicaAt"/> allows any replica at any address.
 /// </remarks>
-/// <param name="mode">Which connections are encrypted.</param>
-/// <param name="chain">The chain.</param>
-/// <param name="own">This replica's certificate.</param>
-/// <param name="verify">Knows the replicas' identity keys.</param>
-/// <param name="replicaAt">Which replica is at an address; null where it may be any.</param>
-/// <param name="time">The clock.</param>
 internal sealed class ReplicaSecurity(
     TlsMode mode, ChainId chain, OwnCertificate own, IdentityCheck verify, Func<Address, ReplicaId?>? replicaAt, TimeProvider time)
     : IConnectionSecurity
 {
     private readonly ConcurrentDictionary<Address, long> _plain = new();
 
-    /// <summary>Whether the chain may have programs that know no TLS: those of the first release.</summary>
+    /// <summary>Whether the chain may have first-release programs, which lack TLS.</summary>
     public bool MayKnowNoTls { get; init; }
 
-    /// <summary>Whether whoever is on another machine must show that he is a member: a replica, or one who knows the secret.</summary>
+    /// <summary>Whether other machines need a replica's key or the secret.</summary>
     public bool AdmitsMembersOnly { get; init; }
 
-    /// <summary>The secret that members without a replica know; null: there is none.</summary>
+    /// <summary>Optional secret for members without a replica.</summary>
     public MemberSecret? Secret { get; init; }
 
-    /// <summary>Whether nobody can listen on a connection, because it does not leave this machine.</summary>
+    /// <summary>Whether a connection is local, and thus safe from eavesdropping.</summary>
     public Func<Socket, bool> IsOnThisMachine { get; init; } = ReplicaTls.IsOnThisMachine;
 
     /// <inheritdoc/>

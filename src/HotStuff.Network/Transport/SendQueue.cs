@@ -3,27 +3,22 @@ using System.Buffers.Binary;
 
 namespace HotStuff.Cluster;
 
-/// <summary>What became of a frame that was to be sent.</summary>
+/// <summary>Outcome of sending a frame.</summary>
 internal enum Sent
 {
-    /// <summary>It is sent, or will be when the socket takes it.</summary>
     Taken,
 
-    /// <summary>It is not sent: the peer does not read, and what waits for it has reached its bound.</summary>
     QueueFull,
 
-    /// <summary>It is not sent: nothing is any more.</summary>
     Ended,
 }
 
 /// <summary>
-/// The sending side of a connection. A frame is handed to the socket on the thread of whoever sends it: no other thread is woken as long as the socket
-/// takes everything. While it does not, frames gather in one buffer, bounded in bytes, which is sent at once when the socket is ready. Safe to use from several
-/// threads.
+/// Thread-safe sender that writes on the caller's thread to avoid a wake-up. Frames gather in one buffer while the socket is busy.
 /// </summary>
-/// <param name="stream">A connection, encrypted or not; whoever made it disposes it.</param>
-/// <param name="maxBytes">What may wait in all. One frame is always taken when nothing waits.</param>
-/// <param name="failed">Called once when sending fails, on any thread.</param>
+/// <param name="stream">Owned by the caller.</param>
+/// <param name="maxBytes">Buffer limit. An empty queue accepts any frame.</param>
+/// <param name="failed">Called once, on any thread.</param>
 internal sealed class SendQueue(Stream stream, int maxBytes, Action failed)
 {
     private readonly Lock _gate = new();
@@ -35,7 +30,7 @@ internal sealed class SendQueue(Stream stream, int maxBytes, Action failed)
     private bool _isBusy;
     private bool _isCompleted;
 
-    /// <summary>Bytes that the socket has not taken, with their headers.</summary>
+    /// <summary>Unsent bytes, including headers.</summary>
     public int WaitingBytes
     {
         get
@@ -45,10 +40,7 @@ internal sealed class SendQueue(Stream stream, int maxBytes, Action failed)
         }
     }
 
-    /// <summary>Sends a frame, or puts it behind those that wait. Never blocks.</summary>
-    /// <param name="head">The frame's first bytes.</param>
-    /// <param name="body">The bytes after them.</param>
-    /// <param name="tail">The frame's last bytes.</param>
+    /// <summary>Sends or queues a frame. Never blocks.</summary>
     public Sent TrySend(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body, ReadOnlySpan<byte> tail)
     {
         var length = head.Length + body.Length + tail.Length;
@@ -73,7 +65,7 @@ internal sealed class SendQueue(Stream stream, int maxBytes, Action failed)
         return Sent.Taken;
     }
 
-    /// <summary>Takes no more frames. The task completes when those that wait are sent or cannot be.</summary>
+    /// <summary>Stops accepting frames; completes when the queue drains or fails.</summary>
     public Task CompleteAsync()
     {
         lock (_gate)
@@ -86,7 +78,7 @@ internal sealed class SendQueue(Stream stream, int maxBytes, Action failed)
         return _idle.Task;
     }
 
-    // One thread at a time: whoever set _isBusy, then the one that completes the sending.
+    // One thread at a time: the one that set _isBusy, then the write's continuation.
     private void Pump()
     {
         while (TakeBuffered() is { IsEmpty: false } bytes)

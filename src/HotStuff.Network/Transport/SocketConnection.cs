@@ -5,7 +5,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <summary>One connection to another replica, or from anybody.</summary>
+/// <summary>A framed TCP connection that owns its stream.</summary>
 internal sealed class SocketConnection : AssociationHandle
 {
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(200);
@@ -20,7 +20,6 @@ internal sealed class SocketConnection : AssociationHandle
 
     private volatile bool _isTrusted;
 
-    /// <summary>Over a stream that is ready for frames, which the connection owns.</summary>
     public SocketConnection(SecuredConnection secured, Address local, Address remote, SocketTransport transport)
         : base(local, remote)
     {
@@ -31,37 +30,33 @@ internal sealed class SocketConnection : AssociationHandle
         _reader = new FrameReader(transport.MaxFrameBytes, transport.LongestNow);
         _sender = new SendQueue(_stream, transport.MaxQueuedBytes, Close);
         if (transport.Delay > TimeSpan.Zero)
-            _line = new DelayLine(transport.Delay, transport.MaxQueuedBytes, TimeProvider.System, frame => Count(_sender.TrySend([], frame, []), frame.Length));
-        // Reading begins on a thread of its own, not on that of the actor that registers.
+            _line = new DelayLine(
+                transport.Delay,
+                transport.MaxQueuedBytes,
+                TimeProvider.System,
+                frame => Count(_sender.TrySend([], frame, []), frame.Length));
+        // Reading must not start on the registering actor's thread.
         ReadHandlerSource = new TaskCompletionSource<IHandleEventListener>(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
-    /// <summary>The replica that has shown by its certificate that it is at the other end; null when none has.</summary>
+    /// <summary>The replica authenticated by certificate, if any.</summary>
     public ReplicaId? Peer { get; }
 
-    /// <summary>As <see cref="SecuredConnection.IsStranger"/>.</summary>
     public bool IsStranger { get; }
 
-    /// <summary>When it was opened, as a timestamp.</summary>
     public long Since { get; } = TimeProvider.System.GetTimestamp();
 
-    /// <summary>Whether it makes no room for others: we made it, or a replica has shown that it did.</summary>
+    /// <summary>Whether it is exempt from eviction: outbound or authenticated.</summary>
     public bool IsTrusted => _isTrusted;
 
-    /// <summary>Whether it has ended, or is about to.</summary>
     public bool IsClosing => Volatile.Read(ref _isClosing) != 0;
 
-    /// <summary>Bytes that the peer has not taken.</summary>
     public int WaitingBytes => _sender.WaitingBytes;
 
-    /// <summary>Sends a frame, never blocks. False when the connection has ended.</summary>
-    /// <remarks>
-    /// A frame for which there is no room is dropped and counted, and reported as sent: what is reported as not sent Akka's EndpointWriter keeps, in a list
-    /// without a bound.
-    /// </remarks>
+    /// <summary>Sends without blocking; false once closed.</summary>
+    /// <remarks>Dropped frames are reported as sent, because Akka's EndpointWriter would buffer them without bound.</remarks>
     public override bool Write(ByteString payload) => Write([], payload.Span, []);
 
-    /// <summary>As <see cref="Write(ByteString)"/>, a frame in three parts.</summary>
     public bool Write(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body, ReadOnlySpan<byte> tail)
     {
         if (_line is null)
@@ -72,10 +67,9 @@ internal sealed class SocketConnection : AssociationHandle
         return held != Sent.Ended;
     }
 
-    /// <summary>From now on it makes no room for others.</summary>
     public void Trust() => _isTrusted = true;
 
-    /// <summary>Ends the connection when what waits is sent, but soon.</summary>
+    /// <summary>Closes after lingering briefly for queued frames.</summary>
 #pragma warning disable CS0672 // Akka wants callers to give a reason, not implementations.
     public override void Disassociate() => Close();
 #pragma warning restore CS0672
@@ -86,17 +80,15 @@ internal sealed class SocketConnection : AssociationHandle
     /// <inheritdoc/>
     public override int GetHashCode() => System.Runtime.CompilerServices.RuntimeHelpers.GetHashCode(this);
 
-    /// <summary>As <see cref="Disassociate"/>; the task completes when the socket is closed.</summary>
     public Task CloseAsync()
     {
         Close();
         return _closed.Task;
     }
 
-    /// <summary>Hands on what arrives, once somebody listens, until the connection ends.</summary>
     public async Task RunAsync()
     {
-        // It ends when the sender does, which Close sees to.
+        // Close ends this task.
         _ = _line?.RunAsync();
         var listener = await ReadHandlerSource.Task;
         Action handOn = () => HandOn(listener);
@@ -116,7 +108,7 @@ internal sealed class SocketConnection : AssociationHandle
         }
         catch (Exception exception) when (exception is IOException or ObjectDisposedException or OperationCanceledException)
         {
-            // The peer has gone or we close: nothing else is to be done about it.
+            // Either side closed the connection.
         }
         finally
         {
@@ -142,7 +134,7 @@ internal sealed class SocketConnection : AssociationHandle
 
     private void Close()
     {
-        // Not awaited: who wants to know awaits _closed.
+        // Callers await _closed instead.
         if (Interlocked.Exchange(ref _isClosing, 1) == 0)
             _ = EndAsync();
     }
@@ -156,7 +148,7 @@ internal sealed class SocketConnection : AssociationHandle
         }
         catch (TimeoutException)
         {
-            // The peer does not take them.
+            // The peer is not reading.
         }
 
         await _stream.DisposeAsync();

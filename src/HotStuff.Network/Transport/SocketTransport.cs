@@ -11,10 +11,9 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// A transport of Akka.Remote straight on sockets. What it puts on the wire DotNetty understands, and the other way round. Against DotNetty it spares the
-/// threads and queues between an actor and the socket, and it bounds what waits for a peer that does not read.
+/// Socket transport for <c>akka.remote.enabled-transports</c>, wire-compatible with DotNetty. It avoids DotNetty's threads and queues, and
+/// bounds each peer's send buffer.
 /// </summary>
-/// <remarks>Made by Akka.Remote from the section of the configuration that <c>akka.remote.enabled-transports</c> names.</remarks>
 #pragma warning disable CA1001 // The cancellation source holds nothing to free; Shutdown frees the rest.
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SocketTransport : Akka.Remote.Transport.Transport
@@ -38,7 +37,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     private Task _accepting = Task.CompletedTask;
     private Address _local = Address.AllSystems;
 
-    /// <summary>With the keys of <c>akka.remote.sockets</c> in consensus.conf.</summary>
+    /// <summary>Reads <c>akka.remote.sockets</c> of consensus.conf.</summary>
     public SocketTransport(ActorSystem system, Config config)
     {
         System = system;
@@ -62,17 +61,16 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
 
     internal int MaxFrameBytes { get; }
 
-    /// <summary>The longest frame that is wanted now (<see cref="FrameReader"/>); null: up to <see cref="MaxFrameBytes"/>.</summary>
+    /// <summary>Current frame limit; null means <see cref="MaxFrameBytes"/>.</summary>
     internal Func<int>? LongestNow { get; }
 
     internal int MaxQueuedBytes { get; }
 
-    /// <summary>How long everything that is sent is held back.</summary>
+    /// <summary>Simulated send latency.</summary>
     internal TimeSpan Delay { get; }
 
     internal TransportCounters Counters { get; }
 
-    /// <summary>Connections open now, ours to others and others' to us.</summary>
     internal int Connections => _connections.Count;
 
     /// <inheritdoc/>
@@ -109,7 +107,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
             timeout.CancelAfter(_connectionTimeout);
             await socket.ConnectAsync(remoteAddress.Host, remoteAddress.Port!.Value, timeout.Token);
-            // Linux connects a port of its own range with itself when nobody listens there, and then nobody can.
+            // Linux can connect an unused ephemeral port to itself, which blocks later listeners.
             if (Equals(socket.LocalEndPoint, socket.RemoteEndPoint))
                 throw new SocketException((int)SocketError.ConnectionRefused);
             Prepare(socket);
@@ -130,7 +128,8 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
             is SocketException or IOException or OperationCanceledException or ObjectDisposedException)
         {
             socket.Dispose();
-            throw new InvalidAssociationException($"{remoteAddress.Host}:{remoteAddress.Port} cannot be reached: {exception.Message}", exception);
+            throw new InvalidAssociationException(
+                $"{remoteAddress.Host}:{remoteAddress.Port} cannot be reached: {exception.Message}", exception);
         }
     }
 
@@ -182,7 +181,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         }
         catch (SocketException)
         {
-            // It has ended already. Others must still be let in.
+            // Already closed; keep accepting others.
             socket.Dispose();
             return;
         }
@@ -203,7 +202,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         }
         catch (Exception exception)
         {
-            // On a thread of its own it would end the process, and perhaps a stranger caused it.
+            // Unhandled on a dedicated thread, this would let an attacker end the process.
             System.Log.Error(exception, "the connection from {0} ended", remote);
         }
         finally
@@ -213,9 +212,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         }
     }
 
-    /// <summary>
-    /// Secures a connection when its other side has said in time how it is secured. The oldest that has not makes room for more.
-    /// </summary>
+    /// <summary>Secures a connection within the timeout. At the limit, evicts the oldest pending one.</summary>
     private async Task<SecuredConnection> SecureAsync(IConnectionSecurity security, Socket socket, NetworkStream stream, Address remote)
     {
         _arriving[socket] = TimeProvider.System.GetTimestamp();
@@ -250,7 +247,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
     }
 
-    /// <summary>Ends the oldest connection over which no replica has shown who it is, so that nobody can fill the port for good.</summary>
+    /// <summary>Evicts the oldest unauthenticated connection, so attackers cannot keep the port full.</summary>
     private bool TryMakeRoom()
     {
         var open = _connections.Keys.Where(connection => !connection.IsClosing).ToList();
@@ -271,7 +268,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         }
         catch (SocketException)
         {
-            // The connection was gone already, or the process has no more descriptors.
+            // The connection is gone, or descriptors ran out.
             await Task.Delay(AcceptPause, _stopping.Token);
             return null;
         }
@@ -296,7 +293,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     {
         var connection = new SocketConnection(secured, _local, remote, this);
         _connections[connection] = true;
-        // Shutdown may have looked before this one was there.
+        // Shutdown may have missed this connection.
         if (_stopping.IsCancellationRequested)
             _ = connection.CloseAsync();
         return connection;

@@ -3,75 +3,65 @@ using Akka.Actor;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Why something that came in from the network went no further.</summary>
+/// <summary>Why network input was refused.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum TransportRefusal
 {
-    /// <summary>A connection above the most there may be. It ends.</summary>
+    /// <summary>The connection limit was exceeded. Disconnects.</summary>
     TooManyConnections,
 
-    /// <summary>
-    /// A length that is negative, zero or above the largest frame. The connection ends; when another epoch of the chain may have such
-    /// frames, only the frame is dropped.
-    /// </summary>
+    /// <summary>An invalid frame length. Disconnects, unless another epoch may allow that length.</summary>
     FrameLength,
 
-    /// <summary>Not what Akka.Remote writes. The connection ends.</summary>
+    /// <summary>An invalid Akka.Remote frame. Disconnects.</summary>
     Malformed,
 
-    /// <summary>A handshake as somebody who is not a validator, or not the one that we connected to. The connection ends.</summary>
+    /// <summary>A handshake from an unknown or unexpected validator. Disconnects.</summary>
     NotAPeer,
 
-    /// <summary>A message before the handshake, a second handshake, a message on a connection that is ours to use, a claim to have quarantined us.
-    /// The connection ends.</summary>
+    /// <summary>
+    /// A second handshake, a quarantine notice, or a message before the handshake or in the wrong direction. Disconnects.
+    /// </summary>
     OutOfPlace,
 
-    /// <summary>No handshake in time, or nothing at all for too long. The connection ends.</summary>
+    /// <summary>A handshake or idle timeout. Disconnects.</summary>
     Silent,
 
-    /// <summary>A message for another actor than the one that peers may talk to.</summary>
+    /// <summary>The recipient is not the entry actor.</summary>
     Recipient,
 
-    /// <summary>A message in the name of an actor that is not the peer's.</summary>
+    /// <summary>The sender path is not the peer's.</summary>
     Sender,
 
-    /// <summary>A message that is not one of our frames: of another serializer, or of a kind that does not exist.</summary>
+    /// <summary>An unexpected serializer or manifest.</summary>
     Payload,
 
-    /// <summary>A message of Akka's own between actors, or the acknowledgement of one; replicas exchange none.</summary>
+    /// <summary>An Akka system message or its acknowledgement; replicas exchange none.</summary>
     SystemMessage,
 
-    /// <summary>A message of ours that cannot be decoded.</summary>
+    /// <summary>An undecodable payload.</summary>
     Undecodable,
 
-    /// <summary>A message whose signature is not that of the replica that it names.</summary>
+    /// <summary>An invalid signature.</summary>
     Forged,
 
-    /// <summary>
-    /// The oldest of several connections in one replica's name over which nobody has shown that he is this replica. It ends, because
-    /// another one came.
-    /// </summary>
+    /// <summary>A newer connection evicted a replica's oldest unauthenticated one.</summary>
     Displaced,
 
-    /// <summary>
-    /// A message above those that a connection may carry before a replica has shown that it made it. It is dropped, and the connection
-    /// stays.
-    /// </summary>
+    /// <summary>An unauthenticated connection exceeded its rate limit. Only the message is dropped.</summary>
     Unproven,
 
-    /// <summary>A connection whose certificate is not that of the replica that is expected. It ends.</summary>
+    /// <summary>An unexpected certificate. Disconnects.</summary>
     Certificate,
 
-    /// <summary>
-    /// A TLS handshake that failed for another reason: also when the other side refuses our certificate. The connection ends.
-    /// </summary>
+    /// <summary>Any other TLS failure, including rejection of our certificate. Disconnects.</summary>
     Handshake,
 
-    /// <summary>A connection that is not encrypted, where that is required. It ends.</summary>
+    /// <summary>Required encryption is missing. Disconnects.</summary>
     Plain,
 }
 
-/// <summary>What the transport of a system has refused and dropped since its start. Safe to use from several threads.</summary>
+/// <summary>Cumulative transport counters. Thread-safe.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TransportCounters : IExtension
 {
@@ -80,10 +70,10 @@ public sealed class TransportCounters : IExtension
     private long _bytesSent;
     private long _bytesReceived;
 
-    /// <summary>Frames that were not sent because what waited for their peer had reached its bound.</summary>
+    /// <summary>Outbound frames dropped, usually at a full queue.</summary>
     public long Unsent => Interlocked.Read(ref _unsent);
 
-    /// <summary>Bytes of frames that were sent, or wait for their socket, with their headers.</summary>
+    /// <summary>Bytes sent or queued, including headers.</summary>
     public long BytesSent => Interlocked.Read(ref _bytesSent);
 
     /// <summary>Bytes that arrived on sockets.</summary>
@@ -92,7 +82,7 @@ public sealed class TransportCounters : IExtension
     /// <summary>The counts of a system.</summary>
     public static TransportCounters Of(ActorSystem system) => system.WithExtension<TransportCounters, Provider>();
 
-    /// <summary>How often something was refused for this reason.</summary>
+    /// <summary>Number of refusals for a reason.</summary>
     public long Refused(TransportRefusal reason) => Interlocked.Read(ref _refused[(int)reason]);
 
     internal void Count(TransportRefusal reason) => Interlocked.Increment(ref _refused[(int)reason]);

@@ -2,9 +2,7 @@ using System.ComponentModel;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// The kinds of frames on the wire: a letter and the version of the encoding. A new version is read by all replicas before any replica writes it.
-/// </summary>
+/// <summary>Frame kinds: a letter and an encoding version. All replicas must read a version before any writes it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Manifests
 {
@@ -17,13 +15,13 @@ public static class Manifests
     /// <summary>A complaint.</summary>
     public const string Complaint = "C1";
 
-    /// <summary>A proposal that another replica than its proposer sends.</summary>
+    /// <summary>A forwarded proposal.</summary>
     public const string ForwardedProposal = "P2";
 
-    /// <summary>What a replica last voted for.</summary>
+    /// <summary>A replica's last vote.</summary>
     public const string Status = "O1";
 
-    /// <summary>The certificates into a later view.</summary>
+    /// <summary>Certificates that justify a later view.</summary>
     public const string NextView = "N1";
 
     /// <summary>Commands for the next leader.</summary>
@@ -32,37 +30,37 @@ public static class Manifests
     /// <summary>A request for blocks.</summary>
     public const string BlockRequest = "Q1";
 
-    /// <summary>Blocks that were asked for.</summary>
+    /// <summary>Requested blocks.</summary>
     public const string BlockResponse = "R1";
 
     /// <summary>A request for committed blocks by height.</summary>
     public const string RangeRequest = "Q2";
 
-    /// <summary>Committed blocks that were asked for by height.</summary>
+    /// <summary>Blocks requested by height.</summary>
     public const string RangeResponse = "R2";
 
-    /// <summary>A replica's part of a checkpoint certificate.</summary>
+    /// <summary>A checkpoint share.</summary>
     public const string CheckpointShare = "K1";
 
     /// <summary>A checkpoint certificate.</summary>
     public const string CheckpointNotice = "T1";
 
-    /// <summary>A request for a piece of a snapshot.</summary>
+    /// <summary>A snapshot piece request.</summary>
     public const string SnapshotRequest = "Q3";
 
-    /// <summary>A piece of a snapshot.</summary>
+    /// <summary>A snapshot piece.</summary>
     public const string SnapshotResponse = "R3";
 
-    /// <summary>What a replica asks after a start.</summary>
+    /// <summary>A recovery request.</summary>
     public const string Inquiry = "I1";
 
-    /// <summary>What it is answered.</summary>
+    /// <summary>A recovery response.</summary>
     public const string Recollection = "A1";
 
-    /// <summary>A replica's part of the certificate that an epoch ended.</summary>
+    /// <summary>An end certificate share.</summary>
     public const string EndShare = "E1";
 
-    /// <summary>How an epoch ended.</summary>
+    /// <summary>An epoch handover.</summary>
     public const string EpochEnd = "E2";
 
     /// <summary>A challenge.</summary>
@@ -71,11 +69,11 @@ public static class Manifests
     /// <summary>The answer to a challenge.</summary>
     public const string LinkProof = "L2";
 
-    /// <summary>Whether such a frame holds clients' commands, or the state that they made.</summary>
+    /// <summary>Whether the frame carries client commands or application state.</summary>
     internal static bool HasCommands(string manifest) =>
         manifest is Proposal or ForwardedProposal or PassOn or BlockResponse or RangeResponse or SnapshotResponse;
 
-    /// <summary>All of them.</summary>
+    /// <summary>All manifests.</summary>
     public static IReadOnlyList<string> All { get; } =
     [
         Proposal, ForwardedProposal, Vote, Complaint, Status, NextView, PassOn, BlockRequest, BlockResponse, RangeRequest, RangeResponse,

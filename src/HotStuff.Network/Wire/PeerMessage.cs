@@ -5,17 +5,16 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// What a peer says. Decoded means: well-formed, every length, count and replica index within bounds. It does not mean true: signatures, certificates and
-/// tokens are still to be checked.
+/// A well-formed peer message, with lengths, counts and indexes in bounds. Signatures, certificates and tokens are unverified.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record PeerMessage : IPeerTraffic
 {
-    /// <summary>Who says it, by its own account; always a member of the committee.</summary>
+    /// <summary>The claimed sender; always a known replica.</summary>
     public abstract ReplicaId From { get; }
 }
 
-/// <summary>A proposal whose signatures are unchecked.</summary>
+/// <summary>An unverified proposal.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundProposal(Unverified<Proposal> Message) : PeerMessage
 {
@@ -24,34 +23,33 @@ public sealed record InboundProposal(Unverified<Proposal> Message) : PeerMessage
 }
 
 /// <summary>
-/// A vote whose share is unchecked. It needs the token of its signer all the same: some schemes check shares only when they are combined, and then nobody else may spoil the
-/// signer's turn.
+/// An unverified vote. It needs a token because some schemes verify shares only when combined: a forgery could displace the real share.
 /// </summary>
 /// <param name="Token">See <see cref="TokenMessage"/>.</param>
 /// <param name="Message">The vote.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundVote(UInt128 Token, Unverified<Vote> Message) : TokenMessage(Token, Message.Value.From);
 
-/// <summary>A complaint whose share and certificates are unchecked. It needs its signer's token, as a vote does.</summary>
+/// <summary>An unverified complaint. It needs a token, like a vote.</summary>
 /// <param name="Token">See <see cref="TokenMessage"/>.</param>
 /// <param name="Message">The complaint.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundComplaint(UInt128 Token, Unverified<Complaint> Message) : TokenMessage(Token, Message.Value.From);
 
-/// <summary>A proposal that another replica than its proposer sends; its signatures are unchecked.</summary>
+/// <summary>An unverified forwarded proposal.</summary>
 /// <param name="Token">See <see cref="TokenMessage"/>.</param>
 /// <param name="Message">The proposal.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundForwardedProposal(UInt128 Token, Unverified<ForwardedProposal> Message)
     : TokenMessage(Token, Message.Value.From);
 
-/// <summary>What a replica last voted for; signatures and certificates are unchecked.</summary>
+/// <summary>An unverified report of a replica's last vote.</summary>
 /// <param name="Token">See <see cref="TokenMessage"/>.</param>
 /// <param name="Message">The status.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundStatus(UInt128 Token, Unverified<ViewStatus> Message) : TokenMessage(Token, Message.Value.From);
 
-/// <summary>Certificates, unchecked.</summary>
+/// <summary>Unverified certificates.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundNextView(Unverified<NextView> Message) : PeerMessage
 {
@@ -59,9 +57,9 @@ public sealed record InboundNextView(Unverified<NextView> Message) : PeerMessage
     public override ReplicaId From => Message.Value.From;
 }
 
-/// <summary>A message that no signature of its own ties to its sender when it comes in: it counts only with the token that its sender proved to be its own (see <see cref="PeersSnapshot"/>).</summary>
-/// <param name="Token">The secret between two replicas, for one direction of one link.</param>
-/// <param name="From">Who says it.</param>
+/// <summary>A message authenticated by the sender's handshake token (see <see cref="PeersSnapshot"/>).</summary>
+/// <param name="Token">The secret for one direction of one link.</param>
+/// <param name="From">The sender.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record TokenMessage(UInt128 Token, ReplicaId From) : PeerMessage
 {
@@ -69,28 +67,25 @@ public abstract record TokenMessage(UInt128 Token, ReplicaId From) : PeerMessage
     public override ReplicaId From { get; } = From;
 }
 
-/// <summary>What a replica asks after a start.</summary>
+/// <summary>A recovery request.</summary>
 /// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="Message">The question, of a member of the committee.</param>
+/// <param name="Message">The request.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundInquiry(UInt128 Token, Unverified<Inquiry> Message) : TokenMessage(Token, Message.Value.From);
 
-/// <summary>What a replica is answered after a start, the signatures in it unchecked. It needs the token: each of the others is counted once.</summary>
+/// <summary>An unverified recovery response. The token ensures that each peer counts once.</summary>
 /// <param name="Token">See <see cref="TokenMessage"/>.</param>
 /// <param name="Message">The answer.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundRecollection(UInt128 Token, Unverified<Recollection> Message) : TokenMessage(Token, Message.Value.From);
 
-/// <summary>
-/// What a replica says when it has executed the closing block of an epoch; its share is unchecked, and so it needs its signer's token, as a
-/// vote does.
-/// </summary>
+/// <summary>An unverified share, sent after executing an epoch's closing block. It needs a token, like a vote.</summary>
 /// <param name="Token">See <see cref="TokenMessage"/>.</param>
 /// <param name="Message">The share.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundEndShare(UInt128 Token, Unverified<EndShare> Message) : TokenMessage(Token, Message.Value.From);
 
-/// <summary>How an epoch ended, unchecked.</summary>
+/// <summary>An unverified epoch handover.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundEpochEnd(Unverified<EpochEnd> Message) : PeerMessage
 {
@@ -98,86 +93,98 @@ public sealed record InboundEpochEnd(Unverified<EpochEnd> Message) : PeerMessage
     public override ReplicaId From => Message.Value.From;
 }
 
-/// <summary>Commands passed on to a replica whose turn to propose comes sooner.</summary>
+/// <summary>Commands forwarded to an upcoming leader.</summary>
 /// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="From">Who passes them on.</param>
-/// <param name="Segments">Well-formed, within the limits of a block.</param>
+/// <param name="From">The sender.</param>
+/// <param name="Segments">Well-formed client batches, within block limits.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PassOn(UInt128 Token, ReplicaId From, ImmutableArray<CommandSegment> Segments) : TokenMessage(Token, From);
 
 /// <summary>Asks for a block and its ancestors.</summary>
 /// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="From">Who asks.</param>
-/// <param name="Request">The asker's number for the request, repeated in the response.</param>
+/// <param name="From">The sender.</param>
+/// <param name="Request">The request id.</param>
 /// <param name="Head">The newest block wanted.</param>
-/// <param name="Above">Blocks at this height and below are not wanted.</param>
-/// <param name="MaxBytes">The most bytes of blocks to send at once, 1 or more; one block is sent whatever its size.</param>
+/// <param name="Above">Exclusive lower height bound.</param>
+/// <param name="MaxBytes">Positive size limit; the first block may exceed it.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BlockRequest(UInt128 Token, ReplicaId From, long Request, BlockId Head, Height Above, int MaxBytes) : TokenMessage(Token, From);
+public sealed record BlockRequest(UInt128 Token, ReplicaId From, long Request, BlockId Head, Height Above, int MaxBytes)
+    : TokenMessage(Token, From);
 
 /// <summary>Answers a <see cref="BlockRequest"/>.</summary>
 /// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="From">Who answers.</param>
-/// <param name="Request">The asker's number for the request.</param>
-/// <param name="Blocks">Newest first, each by itself well-formed; whether they hang together is unchecked. None: the sender does not have the head.</param>
-/// <param name="More">Whether the sender has wanted blocks below the last one.</param>
-/// <param name="Checkpoint">The sender's newest checkpoint, unchecked, when it has pruned wanted blocks below the last one.</param>
+/// <param name="From">The sender.</param>
+/// <param name="Request">The request id.</param>
+/// <param name="Blocks">Newest first, parent links unchecked. Empty if the sender lacks the head.</param>
+/// <param name="More">Whether older requested blocks are available.</param>
+/// <param name="Checkpoint">The sender's newest checkpoint, if it pruned requested blocks.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BlockResponse(
-    UInt128 Token, ReplicaId From, long Request, ImmutableArray<Unverified<Block>> Blocks, bool More, Unverified<CheckpointCertificate>? Checkpoint = null)
+    UInt128 Token,
+    ReplicaId From,
+    long Request,
+    ImmutableArray<Unverified<Block>> Blocks,
+    bool More,
+    Unverified<CheckpointCertificate>? Checkpoint = null)
     : TokenMessage(Token, From);
 
 /// <summary>Asks for committed blocks by height.</summary>
 /// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="From">Who asks.</param>
-/// <param name="Request">The asker's number for the request, repeated in the response.</param>
+/// <param name="From">The sender.</param>
+/// <param name="Request">The request id.</param>
 /// <param name="First">The lowest height wanted.</param>
-/// <param name="Count">How many blocks are wanted at most, 1 or more.</param>
-/// <param name="MaxBytes">The most bytes of blocks to send at once, 1 or more; one block is sent whatever its size.</param>
+/// <param name="Count">Positive limit of blocks.</param>
+/// <param name="MaxBytes">Positive size limit; the first block may exceed it.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RangeRequest(UInt128 Token, ReplicaId From, long Request, Height First, int Count, int MaxBytes) : TokenMessage(Token, From);
+public sealed record RangeRequest(UInt128 Token, ReplicaId From, long Request, Height First, int Count, int MaxBytes)
+    : TokenMessage(Token, From);
 
 /// <summary>Answers a <see cref="RangeRequest"/>.</summary>
 /// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="From">Who answers.</param>
-/// <param name="Request">The asker's number for the request.</param>
-/// <param name="Blocks">Oldest first; whether they hang together is unchecked. None: the sender has none of them, or no certificate for any.</param>
-/// <param name="Certificate">Of the last block, unchecked; null without blocks.</param>
+/// <param name="From">The sender.</param>
+/// <param name="Request">The request id.</param>
+/// <param name="Blocks">Oldest first, parent links unchecked. Empty if the sender has none with a certificate.</param>
+/// <param name="Certificate">The last block's QC; null without blocks.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RangeResponse(
-    UInt128 Token, ReplicaId From, long Request, ImmutableArray<Unverified<Block>> Blocks, Unverified<QuorumCertificate>? Certificate) : TokenMessage(Token, From);
+    UInt128 Token, ReplicaId From, long Request, ImmutableArray<Unverified<Block>> Blocks, Unverified<QuorumCertificate>? Certificate)
+    : TokenMessage(Token, From);
 
-/// <summary>A replica's part of a checkpoint certificate, unchecked.</summary>
+/// <summary>An unverified checkpoint share.</summary>
 /// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="Message">The share, of <see cref="PeerMessage.From"/>.</param>
+/// <param name="Message">The share.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InboundCheckpointShare(UInt128 Token, Unverified<CheckpointShare> Message) : TokenMessage(Token, Message.Value.Share.Signer);
+public sealed record InboundCheckpointShare(UInt128 Token, Unverified<CheckpointShare> Message)
+    : TokenMessage(Token, Message.Value.Share.Signer);
 
-/// <summary>A checkpoint certificate, unchecked, for a replica that still collects its parts.</summary>
+/// <summary>A checkpoint certificate for a replica still collecting shares.</summary>
 /// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="From">Who has it.</param>
+/// <param name="From">The sender.</param>
 /// <param name="Certificate">The certificate.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CheckpointNotice(UInt128 Token, ReplicaId From, Unverified<CheckpointCertificate> Certificate) : TokenMessage(Token, From);
+public sealed record CheckpointNotice(UInt128 Token, ReplicaId From, Unverified<CheckpointCertificate> Certificate)
+    : TokenMessage(Token, From);
 
-/// <summary>Asks for a piece of a snapshot.</summary>
+/// <summary>Requests a snapshot piece.</summary>
 /// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="From">Who asks.</param>
-/// <param name="Request">The asker's number for the request, repeated in the response.</param>
-/// <param name="Snapshot">The digest of its manifest.</param>
-/// <param name="OfManifest">Whether a piece of the manifest is wanted and not one of the contents.</param>
-/// <param name="Piece">Which, from 0; each is of <see cref="ProtocolLimits.SnapshotChunkBytes"/> but the last.</param>
+/// <param name="From">The sender.</param>
+/// <param name="Request">The request id.</param>
+/// <param name="Snapshot">The manifest's digest.</param>
+/// <param name="OfManifest">Selects the manifest instead of the contents.</param>
+/// <param name="Piece">Zero-based index, in units of <see cref="ProtocolLimits.SnapshotChunkBytes"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotRequest(UInt128 Token, ReplicaId From, long Request, Digest Snapshot, bool OfManifest, int Piece) : TokenMessage(Token, From);
+public sealed record SnapshotRequest(UInt128 Token, ReplicaId From, long Request, Digest Snapshot, bool OfManifest, int Piece)
+    : TokenMessage(Token, From);
 
 /// <summary>Answers a <see cref="SnapshotRequest"/>.</summary>
 /// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="From">Who answers.</param>
-/// <param name="Request">The asker's number for the request.</param>
-/// <param name="Piece">The piece, anything; empty when the sender does not have it.</param>
-/// <param name="Total">How long the manifest is, by the sender's account, in answer to a request for a piece of it; otherwise 0.</param>
+/// <param name="From">The sender.</param>
+/// <param name="Request">The request id.</param>
+/// <param name="Piece">Untrusted bytes; empty if unavailable.</param>
+/// <param name="Total">The claimed manifest length; 0 for content pieces.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotResponse(UInt128 Token, ReplicaId From, long Request, ReadOnlyMemory<byte> Piece, int Total) : TokenMessage(Token, From)
+public sealed record SnapshotResponse(UInt128 Token, ReplicaId From, long Request, ReadOnlyMemory<byte> Piece, int Total)
+    : TokenMessage(Token, From)
 {
     /// <inheritdoc/>
     public bool Equals(SnapshotResponse? other) =>
@@ -187,39 +194,38 @@ public sealed record SnapshotResponse(UInt128 Token, ReplicaId From, long Reques
     public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Request, Total, Piece.Length);
 }
 
-/// <summary>A challenge: "prove to me who you are".</summary>
-/// <param name="From">Who challenges.</param>
-/// <param name="To">Whom.</param>
-/// <param name="Instance">Chosen at random when the challenger's process started: another one means a restart.</param>
-/// <param name="Nonce">What the proof must cover.</param>
-/// <param name="Version">The challenger's version of the wire protocol, see <see cref="CurrentVersion"/>.</param>
-/// <param name="Signature">The challenger's identity signature over <see cref="SignedBytes.Hello"/>.</param>
+/// <summary>A handshake challenge.</summary>
+/// <param name="From">The challenger.</param>
+/// <param name="To">The recipient.</param>
+/// <param name="Instance">Random number that changes with a restart or a recreated link.</param>
+/// <param name="Nonce">The value to sign.</param>
+/// <param name="Version">The wire protocol version.</param>
+/// <param name="Signature">Identity signature over <see cref="SignedBytes.Hello"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Hello(ReplicaId From, ReplicaId To, UInt128 Instance, UInt128 Nonce, int Version, Signature Signature) : PeerMessage
 {
-    /// <summary>The version that this code speaks.</summary>
+    /// <summary>The current wire protocol version.</summary>
     public const int CurrentVersion = 2;
 
     /// <inheritdoc/>
     public override ReplicaId From { get; } = From;
 
-    /// <summary>The connection that it came over; null: none.</summary>
     internal IFrameSource? Source { get; init; }
 }
 
 /// <summary>Answers a <see cref="Hello"/>.</summary>
-/// <param name="From">Who proves itself.</param>
-/// <param name="To">To whom.</param>
-/// <param name="Nonce">The challenge's.</param>
-/// <param name="Token">What the prover will put on its <see cref="TokenMessage"/>s to the challenger.</param>
+/// <param name="From">The prover.</param>
+/// <param name="To">The challenger.</param>
+/// <param name="Nonce">The challenge's nonce.</param>
+/// <param name="Token">The prover's token for this link.</param>
 /// <param name="Instance">The prover's instance.</param>
-/// <param name="Signature">The prover's identity signature over <see cref="SignedBytes.LinkProof"/>.</param>
+/// <param name="Signature">Identity signature over <see cref="SignedBytes.LinkProof"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LinkProof(ReplicaId From, ReplicaId To, UInt128 Nonce, UInt128 Token, UInt128 Instance, Signature Signature) : PeerMessage
+public sealed record LinkProof(ReplicaId From, ReplicaId To, UInt128 Nonce, UInt128 Token, UInt128 Instance, Signature Signature)
+    : PeerMessage
 {
     /// <inheritdoc/>
     public override ReplicaId From { get; } = From;
 
-    /// <summary>The connection that it came over; null: none.</summary>
     internal IFrameSource? Source { get; init; }
 }

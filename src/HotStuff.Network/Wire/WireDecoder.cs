@@ -7,13 +7,13 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Decodes frames, which may hold anything. Nothing here throws, indexes by, or allocates by what a peer claims. Costs the hashing of a block's payload, so it
-/// belongs to the actor that checks signatures, not to the remoting threads. Immutable; safe to use from several threads.
+/// Decodes untrusted frames. It never throws, and never indexes or allocates by a claimed value. It hashes block payloads, so it belongs in
+/// the crypto actor. Immutable and thread-safe.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WireDecoder
 {
-    // The buffer of a long frame is up to twice as long as the frame (FrameReader).
+    // FrameReader's buffer can be twice as long as its frame.
     private const int MostKept = 3;
 
     private const int BlockTag = (Wire.Proposal.BlockFieldNumber << 3) | (int)WireFormat.WireType.LengthDelimited;
@@ -23,19 +23,15 @@ public sealed class WireDecoder
     private readonly Func<Epoch, ProtocolLimits> _limitsIn;
     private readonly ProtocolLimits _largest;
 
-    /// <summary>Decodes what a committee says.</summary>
-    /// <param name="committee">Who may speak.</param>
-    /// <param name="limits">How large a block may be.</param>
+    /// <summary>Creates a decoder for one committee.</summary>
     public WireDecoder(Committee committee, ProtocolLimits limits)
         : this(committee.Chain, committee.Contains, _ => limits, limits)
     {
     }
 
-    /// <summary>Decodes what replicas of several epochs say.</summary>
-    /// <param name="chain">The chain.</param>
-    /// <param name="isKnown">Who may speak.</param>
-    /// <param name="limitsIn">How large a block of an epoch may be.</param>
-    /// <param name="largest">How much may be forwarded: the sender may be in another epoch.</param>
+    /// <summary>
+    /// Creates a multi-epoch decoder. <paramref name="largest"/> bounds forwarded commands, which may come from another epoch.
+    /// </summary>
     internal WireDecoder(ChainId chain, Func<ReplicaId, bool> isKnown, Func<Epoch, ProtocolLimits> limitsIn, ProtocolLimits largest)
     {
         _chain = chain;
@@ -44,9 +40,7 @@ public sealed class WireDecoder
         _largest = largest;
     }
 
-    /// <summary>
-    /// Decodes a frame. False, with the reason to count, when it is not one well-formed message of a known kind within all bounds.
-    /// </summary>
+    /// <summary>Decodes a frame; false if it is malformed, unknown or out of bounds.</summary>
     public bool TryDecode(InboundFrame frame, [NotNullWhen(true)] out PeerMessage? message, out Refusal refusal)
     {
         var reader = new WireReader(_chain, _isKnown, _limitsIn, _largest);
@@ -56,7 +50,7 @@ public sealed class WireDecoder
         }
         catch (InvalidProtocolBufferException)
         {
-            // The parser's only way to say that bytes are no message.
+            // The parser reports malformed input only by throwing.
             message = null;
         }
 
@@ -67,8 +61,8 @@ public sealed class WireDecoder
     }
 
     /// <summary>
-    /// A proposal is little more than its block. The parser would copy that; the block, which comes first, keeps the bytes that it came in instead, unless those are
-    /// mostly something else: a peer's padding, which nobody counts, would stay in memory for as long as the block.
+    /// Slices the block, the first field, from the frame to avoid a copy. It copies from a much larger buffer, or a peer's uncounted
+    /// padding would stay in memory.
     /// </summary>
     private static InboundProposal? Proposal(ReadOnlyMemory<byte> frame, ref WireReader reader)
     {
@@ -112,7 +106,7 @@ public sealed class WireDecoder
         };
     }
 
-    /// <summary>Parsers that forget fields which this version does not know, instead of keeping a peer's bytes alive.</summary>
+    /// <summary>Parsers that discard unknown fields, to retain no extra peer bytes.</summary>
     private static class Parsers
     {
         public static readonly MessageParser<Wire.Proposal> Proposal = Wire.Proposal.Parser.WithDiscardUnknownFields(true);
@@ -127,10 +121,14 @@ public sealed class WireDecoder
         public static readonly MessageParser<Wire.BlockResponse> BlockResponse = Wire.BlockResponse.Parser.WithDiscardUnknownFields(true);
         public static readonly MessageParser<Wire.RangeRequest> RangeRequest = Wire.RangeRequest.Parser.WithDiscardUnknownFields(true);
         public static readonly MessageParser<Wire.RangeResponse> RangeResponse = Wire.RangeResponse.Parser.WithDiscardUnknownFields(true);
-        public static readonly MessageParser<Wire.CheckpointShare> CheckpointShare = Wire.CheckpointShare.Parser.WithDiscardUnknownFields(true);
-        public static readonly MessageParser<Wire.CheckpointNotice> CheckpointNotice = Wire.CheckpointNotice.Parser.WithDiscardUnknownFields(true);
-        public static readonly MessageParser<Wire.SnapshotRequest> SnapshotRequest = Wire.SnapshotRequest.Parser.WithDiscardUnknownFields(true);
-        public static readonly MessageParser<Wire.SnapshotResponse> SnapshotResponse = Wire.SnapshotResponse.Parser.WithDiscardUnknownFields(true);
+        public static readonly MessageParser<Wire.CheckpointShare> CheckpointShare =
+            Wire.CheckpointShare.Parser.WithDiscardUnknownFields(true);
+        public static readonly MessageParser<Wire.CheckpointNotice> CheckpointNotice =
+            Wire.CheckpointNotice.Parser.WithDiscardUnknownFields(true);
+        public static readonly MessageParser<Wire.SnapshotRequest> SnapshotRequest =
+            Wire.SnapshotRequest.Parser.WithDiscardUnknownFields(true);
+        public static readonly MessageParser<Wire.SnapshotResponse> SnapshotResponse =
+            Wire.SnapshotResponse.Parser.WithDiscardUnknownFields(true);
         public static readonly MessageParser<Wire.Inquiry> Inquiry = Wire.Inquiry.Parser.WithDiscardUnknownFields(true);
         public static readonly MessageParser<Wire.Recollection> Recollection = Wire.Recollection.Parser.WithDiscardUnknownFields(true);
         public static readonly MessageParser<Wire.EndShare> EndShare = Wire.EndShare.Parser.WithDiscardUnknownFields(true);

@@ -2,10 +2,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <content>What brings a replica up to date: committed blocks, checkpoints and snapshots.</content>
+/// <content>Catch-up messages.</content>
 public static partial class WireEncoder
 {
-    /// <summary>A request for committed blocks by height.</summary>
+    /// <summary>Encodes a range request.</summary>
     public static OutboundFrame Encode(RangeRequest request) => Frame(Manifests.RangeRequest, new Wire.RangeRequest
     {
         Token = ToWire(request.Token),
@@ -16,9 +16,7 @@ public static partial class WireEncoder
         MaxBytes = (uint)request.MaxBytes,
     });
 
-    /// <summary>
-    /// Committed blocks that were asked for. Together they are not larger than <see cref="WireLimits.MaxBlocksBytes"/>, or the transport drops the frame.
-    /// </summary>
+    /// <summary>Encodes blocks. They must fit <see cref="WireLimits.MaxBlocksBytes"/>, or the transport drops the frame.</summary>
     public static OutboundFrame Encode(RangeResponse response)
     {
         var wire = new Wire.RangeResponse
@@ -32,9 +30,7 @@ public static partial class WireEncoder
         return Frame(Manifests.RangeResponse, wire);
     }
 
-    /// <summary>This replica's part of a checkpoint certificate.</summary>
-    /// <param name="share">The share.</param>
-    /// <param name="token">The token that we put on ours to the receiver.</param>
+    /// <summary>Encodes a checkpoint share with our token for the recipient.</summary>
     public static OutboundFrame Encode(CheckpointShare share, UInt128 token) => Frame(Manifests.CheckpointShare, new Wire.CheckpointShare
     {
         Token = ToWire(token),
@@ -43,7 +39,7 @@ public static partial class WireEncoder
         Share = ToWire(share.Share.Signature.Bytes),
     });
 
-    /// <summary>A checkpoint certificate.</summary>
+    /// <summary>Encodes a checkpoint certificate.</summary>
     public static OutboundFrame Encode(CheckpointNotice notice) => Frame(Manifests.CheckpointNotice, new Wire.CheckpointNotice
     {
         Token = ToWire(notice.Token),
@@ -51,7 +47,7 @@ public static partial class WireEncoder
         Certificate = ToWire(notice.Certificate.Value),
     });
 
-    /// <summary>A request for a piece of a snapshot.</summary>
+    /// <summary>Encodes a snapshot request.</summary>
     public static OutboundFrame Encode(SnapshotRequest request) => Frame(Manifests.SnapshotRequest, new Wire.SnapshotRequest
     {
         Token = ToWire(request.Token),
@@ -62,7 +58,7 @@ public static partial class WireEncoder
         Piece = (uint)request.Piece,
     });
 
-    /// <summary>A piece of a snapshot.</summary>
+    /// <summary>Encodes a snapshot piece.</summary>
     public static OutboundFrame Encode(SnapshotResponse response) => Frame(Manifests.SnapshotResponse, new Wire.SnapshotResponse
     {
         Token = ToWire(response.Token),

@@ -5,13 +5,11 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Encodes what this replica sends: once for each message, however many replicas it goes to.</summary>
+/// <summary>Encodes outbound messages. A broadcast is encoded once.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static partial class WireEncoder
 {
-    /// <summary>A message of the protocol that goes to one replica.</summary>
-    /// <param name="message">What is said.</param>
-    /// <param name="token">The token that we put on ours to it (<see cref="PeerLink.Own"/>).</param>
+    /// <summary>Encodes a message for one peer, with the token <see cref="PeerLink.Own"/>.</summary>
     public static OutboundFrame Encode(ConsensusMessage message, UInt128 token)
     {
         switch (message)
@@ -57,7 +55,7 @@ public static partial class WireEncoder
         }
     }
 
-    /// <summary>A message of the protocol that may go to several replicas: a proposal, or certificates.</summary>
+    /// <summary>Encodes a proposal or certificates for broadcast.</summary>
     public static OutboundFrame Encode(ConsensusMessage message) => message switch
     {
         Proposal proposal => Frame(Manifests.Proposal, ToWire(proposal)),
@@ -70,7 +68,7 @@ public static partial class WireEncoder
         _ => throw new ArgumentException($"{message.GetType().Name} has no encoding", nameof(message)),
     };
 
-    /// <summary>A challenge.</summary>
+    /// <summary>Encodes a challenge.</summary>
     public static OutboundFrame Encode(Hello hello) => Frame(Manifests.Hello, new Wire.Hello
     {
         From = (uint)hello.From.Index,
@@ -81,7 +79,7 @@ public static partial class WireEncoder
         Signature = ToWire(hello.Signature.Bytes),
     });
 
-    /// <summary>The answer to a challenge.</summary>
+    /// <summary>Encodes a handshake proof.</summary>
     public static OutboundFrame Encode(LinkProof proof) => Frame(Manifests.LinkProof, new Wire.LinkProof
     {
         From = (uint)proof.From.Index,
@@ -92,7 +90,7 @@ public static partial class WireEncoder
         Signature = ToWire(proof.Signature.Bytes),
     });
 
-    /// <summary>A request for blocks.</summary>
+    /// <summary>Encodes a block request.</summary>
     public static OutboundFrame Encode(BlockRequest request) => Frame(Manifests.BlockRequest, new Wire.BlockRequest
     {
         Token = ToWire(request.Token),
@@ -103,9 +101,7 @@ public static partial class WireEncoder
         MaxBytes = (uint)request.MaxBytes,
     });
 
-    /// <summary>
-    /// Blocks that were asked for. The blocks together are not larger than <see cref="WireLimits.MaxBlocksBytes"/>, or the transport drops the frame.
-    /// </summary>
+    /// <summary>Encodes blocks. They must fit <see cref="WireLimits.MaxBlocksBytes"/>, or the transport drops the frame.</summary>
     public static OutboundFrame Encode(BlockResponse response)
     {
         var wire = new Wire.BlockResponse
@@ -120,7 +116,7 @@ public static partial class WireEncoder
         return Frame(Manifests.BlockResponse, wire);
     }
 
-    /// <summary>Commands to pass on, in as many frames as their size and number need: each holds what a block could hold.</summary>
+    /// <summary>Encodes forwarded commands, split into frames within the block limits.</summary>
     public static IReadOnlyList<OutboundFrame> Encode(PassOn passOn, ProtocolLimits limits)
     {
         var frames = new List<OutboundFrame>(1);

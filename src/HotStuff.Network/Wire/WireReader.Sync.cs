@@ -4,7 +4,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <content>What brings a replica up to date: committed blocks, checkpoints and snapshots.</content>
+/// <content>Catch-up messages.</content>
 internal ref partial struct WireReader
 {
     public RangeRequest RangeRequest(Wire.RangeRequest wire)
@@ -12,7 +12,12 @@ internal ref partial struct WireReader
         if (wire.MaxBytes is 0 or > int.MaxValue || wire.Count is 0 or > int.MaxValue)
             Fail(Refusal.Malformed);
         return new RangeRequest(
-            Token(wire.Token), Replica(wire.From), Number(wire.Request), new Height(Number(wire.First)), (int)wire.Count, (int)wire.MaxBytes);
+            Token(wire.Token),
+            Replica(wire.From),
+            Number(wire.Request),
+            new Height(Number(wire.First)),
+            (int)wire.Count,
+            (int)wire.MaxBytes);
     }
 
     public RangeResponse? RangeResponse(Wire.RangeResponse wire)
@@ -27,7 +32,8 @@ internal ref partial struct WireReader
 
     public InboundCheckpointShare InboundCheckpointShare(Wire.CheckpointShare wire) => new(
         Token(wire.Token),
-        new Unverified<CheckpointShare>(new CheckpointShare(CheckpointStatement(wire.Statement), new SignatureShare(Replica(wire.From), Signature(wire.Share)))));
+        new Unverified<CheckpointShare>(
+            new CheckpointShare(CheckpointStatement(wire.Statement), new SignatureShare(Replica(wire.From), Signature(wire.Share)))));
 
     public CheckpointNotice CheckpointNotice(Wire.CheckpointNotice wire)
     {

@@ -4,20 +4,15 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// Turns parsed protobuf into the values of the protocol and checks every bound on the way. After the first value that is out of bounds <see cref="Failure"/>
-/// says why, and what is returned is to be thrown away.
-/// </summary>
+/// <summary>Converts protobuf to protocol values and checks all bounds. Discard the result if <see cref="Failure"/> is set.</summary>
 internal ref partial struct WireReader(
     ChainId chain, Func<ReplicaId, bool> isKnown, Func<Epoch, ProtocolLimits> limitsIn, ProtocolLimits largest)
 {
     private const int TokenSize = 16;
 
-    /// <summary>Why the message is refused; null while it is fine.</summary>
     public Refusal? Failure { get; private set; }
 
-    /// <param name="block">The block's encoding, which the proposal keeps.</param>
-    /// <param name="wire">What else the message says.</param>
+    /// <summary>Reads a proposal, which retains <paramref name="block"/>.</summary>
     public Proposal? Proposal(ReadOnlyMemory<byte> block, Wire.Proposal wire)
     {
         var entry = OptionalTimeoutCertificate(wire.EntryCertificate);
@@ -29,7 +24,8 @@ internal ref partial struct WireReader(
 
     public InboundComplaint InboundComplaint(Wire.Complaint wire) => new(Token(wire.Token), new Unverified<Complaint>(Complaint(wire)));
 
-    private Vote Vote(Wire.Vote wire) => new(VoteStatement(wire.Statement), new SignatureShare(Replica(wire.Signer), Signature(wire.Share)));
+    private Vote Vote(Wire.Vote wire) =>
+        new(VoteStatement(wire.Statement), new SignatureShare(Replica(wire.Signer), Signature(wire.Share)));
 
     private Complaint Complaint(Wire.Complaint wire) => new(
         ComplaintStatement(wire.Statement),
@@ -48,11 +44,16 @@ internal ref partial struct WireReader(
             InEpoch = new Epoch(Number(wire.Epoch)),
         }));
 
-    public InboundRecollection InboundRecollection(Wire.Recollection wire) => new(Token(wire.Token), new Unverified<Recollection>(new Recollection(
-        Replica(wire.From), Token(wire.Number), HeldSignatures(wire), QuorumCertificate(wire.HighQc), OptionalTimeoutCertificate(wire.HighTc))
-    {
-        KnowsItsVotes = wire.KnowsItsVotes,
-    }));
+    public InboundRecollection InboundRecollection(Wire.Recollection wire) =>
+        new(Token(wire.Token), new Unverified<Recollection>(new Recollection(
+            Replica(wire.From),
+            Token(wire.Number),
+            HeldSignatures(wire),
+            QuorumCertificate(wire.HighQc),
+            OptionalTimeoutCertificate(wire.HighTc))
+        {
+            KnowsItsVotes = wire.KnowsItsVotes,
+        }));
 
     public InboundEndShare InboundEndShare(Wire.EndShare wire)
     {
@@ -62,7 +63,9 @@ internal ref partial struct WireReader(
             new BlockId(Digest(wire.Closing)),
             new BlockId(Digest(wire.Opening)),
             Digest(wire.Change));
-        return new InboundEndShare(Token(wire.Token), new Unverified<EndShare>(new EndShare(statement, new SignatureShare(Replica(wire.Signer), Signature(wire.Share)))));
+        return new InboundEndShare(
+            Token(wire.Token),
+            new Unverified<EndShare>(new EndShare(statement, new SignatureShare(Replica(wire.Signer), Signature(wire.Share)))));
     }
 
     public EpochEnd? EpochEnd(Wire.EpochEnd wire)

@@ -5,8 +5,8 @@ using Akka.Serialization;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// The only serializer of the consensus system that accepts anything from the network. It decodes nothing: bytes go out as they were encoded
-/// (<see cref="WireEncoder"/>) and come in as an <see cref="InboundFrame"/>, whatever they are.
+/// The consensus system's only serializer for peer messages. It passes bytes unchanged, from <see cref="WireEncoder"/> and into
+/// <see cref="InboundFrame"/>.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
