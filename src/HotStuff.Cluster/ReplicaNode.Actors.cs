@@ -8,7 +8,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <content>Its actors, and what they tell it.</content>
+/// <content>Actor wiring and callbacks.</content>
 public sealed partial class ReplicaNode
 {
     private IActorRef StartActors(
@@ -60,7 +60,8 @@ public sealed partial class ReplicaNode
         {
             LimitsIn = _epochs.Known.LimitsIn,
         }).WithDispatcher(ConsensusSystem.WriterDispatcher));
-        var executor = Start("executor", ExecutorActor.Props(new ExecutorActor.Setup(state, genesis.ChainId, _store, gateway, snapshots, traces)
+        var executor = Start("executor", ExecutorActor.Props(new ExecutorActor.Setup(
+            state, genesis.ChainId, _store, gateway, snapshots, traces)
         {
             Counters = _counters,
             HasPeers = committee.Size > 1,
@@ -96,7 +97,8 @@ public sealed partial class ReplicaNode
             : null;
         _recorder?.Log = _system.Log;
         var consensus = Start("consensus", ConsensusActor.Props(new ConsensusActor.Setup(
-            replica, _store, peers, crypto, verifier, pacemaker, executor, sync, gateway, _counters, writer, misbehave?.Invoke(replica), traces)
+            replica, _store, peers, crypto, verifier, pacemaker, executor, sync, gateway, _counters, writer,
+            misbehave?.Invoke(replica), traces)
         {
             Epochs = new ReplicaEpochs(
                 _epochs.Factory,
@@ -124,12 +126,13 @@ public sealed partial class ReplicaNode
         }
     }
 
-    /// <summary>Another epoch has begun, perhaps with other replicas.</summary>
     private void OnEpoch(PresentEpoch present, IActorRef peers)
     {
         var renewed = _epochs.Enter(present);
         _system.Log.Info(
-            present.Configuration.Find(_self) is null ? "epoch {0} begins with {1}, and this replica only follows it" : "epoch {0} begins with {1}",
+            present.Configuration.Find(_self) is null
+                ? "epoch {0} begins with {1}, and this replica only follows it"
+                : "epoch {0} begins with {1}",
             present.Configuration.Epoch.Number,
             string.Join(", ", present.Configuration.Committee.Members));
         Link(peers, renewed, present.Signer);
@@ -150,7 +153,7 @@ public sealed partial class ReplicaNode
         peers.Tell(new PeersActor.Know(_epochs.Peers, renewed, signer, _epochs.Verify));
     }
 
-    /// <summary>Another replica is somewhere else, or this one learns where it is.</summary>
+    /// <summary>Handles a new address of a peer or of this replica.</summary>
     private void OnMoved(AddressNotice notice)
     {
         _system.Log.Info("{0} is at {1} now", notice.Replica, notice.Address.At(notice.Address.Ports.Consensus));

@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
-/// <content>What operators do through the node to change the epoch.</content>
+/// <content>Operator actions for an epoch change.</content>
 public sealed partial class ReplicaNode : IEpochNode
 {
     private const string InventedSalvage = "its salvage holds no certificate of this chain: write it again with hotstuff epoch salvage";
@@ -55,7 +55,7 @@ public sealed partial class ReplicaNode : IEpochNode
                 + $"run 'hotstuff epoch approve {Path.GetFileName(file)} --key FILE' where the key file is");
         }
 
-        // Nobody approves an epoch that begins without its share: too many of them would end the chain.
+        // A validator approves only if it has its new key share. Too many missing shares would halt the chain.
         var renewed = described is not null && _epochs.Signer is IEpochSigner own && !own.HasKeysOf(described)
             ? RenewedKeyFile.Complete(_settings.KeyFile, next.Configuration, RenewedKeyFile.ShareFileOf(file, Self))
             : null;

@@ -7,7 +7,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <content>What people see of the node and do to it.</content>
+/// <content>The operator interface.</content>
 public sealed partial class ReplicaNode : IOperatedNode
 {
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
@@ -74,10 +74,16 @@ public sealed partial class ReplicaNode : IOperatedNode
         most = Math.Clamp(most, 1, IOperatedNode.MaxBlocks);
         var record = _store.LoadRecord();
         var committed = _store.CommittedHeight;
-        var uncommitted = _store.Uncommitted().Where(block => block.Height > committed).OrderByDescending(block => block.Height).ThenByDescending(block => block.View).ToList();
+        var uncommitted = _store.Uncommitted()
+            .Where(block => block.Height > committed)
+            .OrderByDescending(block => block.Height)
+            .ThenByDescending(block => block.View)
+            .ToList();
         var certified = uncommitted.Select(block => block.Parent).ToHashSet();
         var described = uncommitted.Take(most).Select(block => Describe(block, StateOf(block.Id))).ToList();
-        for (var height = committed; described.Count < most && height > Height.Genesis && _store.FindCommitted(height) is { } block; height = new Height(height.Number - 1))
+        for (var height = committed;
+            described.Count < most && height > Height.Genesis && _store.FindCommitted(height) is { } block;
+            height = new Height(height.Number - 1))
             described.Add(Describe(block, BlockState.Committed));
         return described;
 
@@ -134,12 +140,15 @@ public sealed partial class ReplicaNode : IOperatedNode
 
         if (next.Problem(present) is not { } problem)
         {
-            // An epoch whose new validators are not there might have no quorum.
-            var absent = next.Configuration.Validators.Where(validator => present.Find(validator.Replica) is null && !IsHere(validator)).ToList();
+            // Without its new validators connected, the epoch might have no quorum.
+            var absent = next.Configuration.Validators
+                .Where(validator => present.Find(validator.Replica) is null && !IsHere(validator))
+                .ToList();
             if (absent.Count > 0)
             {
                 _consensus.Tell(new Invite(next.Configuration));
-                return $"{string.Join(", ", absent.Select(validator => validator.Replica))} must follow the chain first: start with this file, and wait until it is connected";
+                return $"{string.Join(", ", absent.Select(validator => validator.Replica))} must follow the chain first: "
+                    + "start with this file, and wait until it is connected";
             }
 
             var change = next.ToChange(present.Limits);

@@ -7,7 +7,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
-/// <content>Its ports.</content>
+/// <content>Listening ports.</content>
 public sealed partial class ReplicaNode
 {
     private async Task OpenPortsAsync(
@@ -55,7 +55,7 @@ public sealed partial class ReplicaNode
         JoinOps();
     }
 
-    /// <summary>The other replicas take messages only from where the genesis file says that this one is.</summary>
+    /// <summary>Rejects a conflicting consensus address, because peers accept only the one they know.</summary>
     private static void RequireKnownAddress(ConsensusSettings settings, PeerAddress self)
     {
         if (settings.Host is { } host && !host.Equals(self.Host, StringComparison.OrdinalIgnoreCase))
@@ -64,5 +64,6 @@ public sealed partial class ReplicaNode
             throw SettingsReader.Refused("consensus.port", $"{settings.Port}", $"{self.Port}, as in the genesis file, or 0");
     }
 
-    private static PeerAddress AddressOf(Validator validator) => new(validator.Replica, validator.Address.Host, validator.Address.Ports.Consensus);
+    private static PeerAddress AddressOf(Validator validator) =>
+        new(validator.Replica, validator.Address.Host, validator.Address.Ports.Consensus);
 }

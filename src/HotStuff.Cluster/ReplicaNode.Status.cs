@@ -6,7 +6,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
-/// <content>What it says about itself.</content>
+/// <content>Status reports.</content>
 public sealed partial class ReplicaNode
 {
     private NodeStatus DescribeNode(StatusInquiry inquiry)
@@ -47,12 +47,13 @@ public sealed partial class ReplicaNode
             EvidenceCount = evidence.Count,
             Resources = Resources(process),
             Evidence = inquiry.WithEvidence
-                ? [.. evidence.Take(NodeStatus.MaxEvidence).Select(piece => (ReadOnlyMemory<byte>)EvidenceCodec.Encode(Genesis.ChainId, piece))]
+                ? [.. evidence.Take(NodeStatus.MaxEvidence)
+                    .Select(piece => (ReadOnlyMemory<byte>)EvidenceCodec.Encode(Genesis.ChainId, piece))]
                 : [],
         };
     }
 
-    // A proof stays until the next one; a connection ends with its peer's process.
+    // Authentication outlives the peer's process; the connection does not.
     private bool IsReached(PeerLink link) => link.Proven && IsConnected(link.Target);
 
     private bool IsConnected(IActorRef peer) => OutboundConnections.Of(_system).Find(peer.Path.Address) is not null;

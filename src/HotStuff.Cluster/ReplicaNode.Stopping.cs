@@ -1,22 +1,22 @@
 namespace HotStuff.Cluster;
 
-/// <content>How it ends.</content>
+/// <content>Shutdown.</content>
 public sealed partial class ReplicaNode
 {
-    /// <summary>From now on its status says that it is about to stop: whoever serves people with it ends first.</summary>
+    /// <summary>Marks the status as stopping, while the services above the node shut down first.</summary>
     internal void SayItStops() => _saysItStops = true;
 
-    /// <summary>Ends the node, once; <paramref name="failure"/> says why when it was not asked to.</summary>
+    /// <summary>Stops the node, once. <paramref name="failure"/> is null for a requested stop.</summary>
     private void End(string? failure)
     {
         if (Interlocked.Exchange(ref _stopping, 1) != 0)
             return;
-        // Actors that wait for a signer which is away could not end.
+        // Actors blocked on an unavailable signer could not stop.
         _signer?.StopWaiting();
-        // Not awaited: whoever waits for WhenStopped learns the reason when everything has ended.
+        // Callers await WhenStopped instead.
         _ = Task.Run(async () =>
         {
-            // What is still being opened could not be closed.
+            // Start-up must finish before its resources can be closed.
             await _begun.Task;
             Func<ValueTask>[] closing = [EndBackgroundAsync, CloseListenerAsync, LeaveOpsAsync, EndActorsAsync, CloseStoreAsync];
             foreach (var close in closing)
@@ -27,7 +27,7 @@ public sealed partial class ReplicaNode
                 }
                 catch (Exception exception)
                 {
-                    // The rest must be closed all the same, and what ended the node first is what people want to know.
+                    // Keep closing the rest, and report the first failure.
                     failure ??= $"not everything could be closed: {exception.Message}";
                 }
             }

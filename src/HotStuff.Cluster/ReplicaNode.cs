@@ -8,11 +8,11 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>How a node ended.</summary>
-/// <param name="Failure">Why, in one line, when it was not asked to; null after a clean stop.</param>
+/// <param name="Failure">The one-line reason for a failure; null after a clean stop.</param>
 public sealed record NodeExit(string? Failure);
 
 /// <summary>
-/// One replica, whole: store, protocol, actors, the port for peers, the port for clients, and a membership of the ops cluster. A process may hold several.
+/// A complete replica: store, protocol, actors, peer and client ports, and management cluster membership. A process may host several.
 /// </summary>
 public sealed partial class ReplicaNode : IAsyncDisposable
 {
@@ -61,19 +61,19 @@ public sealed partial class ReplicaNode : IAsyncDisposable
     /// <summary>Completes when the node has ended, whether asked to or not.</summary>
     public Task<NodeExit> WhenStopped => _stopped.Task;
 
-    /// <summary>What the node has counted.</summary>
+    /// <summary>The node's counters.</summary>
     public NodeCounters Counters => _counters;
 
     /// <summary>Starts a node; it serves clients when this returns.</summary>
     /// <param name="settings">The node's settings.</param>
     /// <param name="genesis">The chain and its validators.</param>
     /// <param name="signer">This replica's keys.</param>
-    /// <param name="stateMachine">What is replicated; has executed nothing and belongs to the node from now on.</param>
-    /// <param name="loggers">Class names of Akka loggers; null for one that writes to the console.</param>
+    /// <param name="stateMachine">A state machine in its initial state. The node takes ownership.</param>
+    /// <param name="loggers">Class names of Akka loggers; null for the console.</param>
     /// <param name="misbehave">Makes the replica Byzantine, for demonstrations; null for an honest one.</param>
-    /// <param name="wrap">What the node uses in place of the store that it opened, and disposes with it; null: the store itself. For tests of what a store may do.</param>
-    /// <param name="cancellation">Gives up starting.</param>
-    /// <exception cref="SettingsException">A setting is wrong, also for this chain, or a port is in use.</exception>
+    /// <param name="wrap">Optionally wraps the opened store, for tests. The node disposes the wrapper.</param>
+    /// <param name="cancellation">Cancels the start.</param>
+    /// <exception cref="SettingsException">A setting is invalid or does not fit the chain, or a port is in use.</exception>
     /// <exception cref="StoreException">The data directory cannot be used.</exception>
     public static async Task<ReplicaNode> StartAsync(
         NodeSettings settings,
@@ -142,7 +142,7 @@ public sealed partial class ReplicaNode : IAsyncDisposable
         return node;
     }
 
-    /// <summary>Stops serving clients, leaves the ops cluster, ends all actors and closes the store.</summary>
+    /// <summary>Stops serving clients, leaves the management cluster, stops all actors and closes the store.</summary>
     public Task StopAsync()
     {
         End(null);

@@ -4,20 +4,20 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Tells the crypto actor that the certificate of a step was formed elsewhere: votes for it need no checking any more.</summary>
+/// <summary>Tells the crypto actor that a step is certified, so its votes need no more verification.</summary>
 internal sealed record StepCertified(Step Step);
 
-/// <summary>An event that a peer caused: the consensus mailbox bounds it.</summary>
-/// <param name="Event">What happened.</param>
+/// <summary>An event caused by a peer. The consensus mailbox bounds these.</summary>
+/// <param name="Event">The event.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerEvent(ReplicaEvent Event) : IPeerTraffic;
 
-/// <summary>Commands: the consensus mailbox puts them behind the protocol, and bounds them.</summary>
-/// <param name="Event">What arrived.</param>
+/// <summary>Arrived commands. The consensus mailbox bounds them and serves them after protocol messages.</summary>
+/// <param name="Event">The event.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientEvent(ReplicaEvent.CommandsArrived Event) : IClientTraffic;
 
-/// <summary>Tells an actor that was made before the consensus actor where it is. Until then its input is dropped, as a network may.</summary>
+/// <summary>Introduces the consensus actor to an earlier actor, which drops its input until then, as a network may.</summary>
 /// <param name="Consensus">The consensus actor.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConsensusReady(IActorRef Consensus);

@@ -4,38 +4,29 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// Executes committed blocks in order, on the executor's thread, and tells the gateway the results. While the gateway has many results to
-/// send, blocks wait.
-/// </summary>
-/// <param name="setup">The executor's.</param>
-/// <param name="untaken">The results that the gateway has not taken.</param>
-/// <param name="takeSnapshot">Takes the snapshot that is due after a block.</param>
+/// <summary>Executes committed blocks in order on the executor's thread. It pauses while the gateway has a backlog of results.</summary>
 internal sealed class BlockDesk(ExecutorActor.Setup setup, UntakenResults untaken, Action<Block> takeSnapshot)
 {
-    // So many bytes of results go to the gateway without those of further blocks.
+    // Bytes of results after which a batch goes to the gateway.
     private const long LongResults = 1024 * 1024;
 
     private readonly Queue<Block> _blocks = new();
 
-    /// <summary>Adds blocks that were committed.</summary>
     public void Add(IEnumerable<Block> committed)
     {
         foreach (var block in committed)
             _blocks.Enqueue(block);
     }
 
-    /// <summary>Forgets the blocks that wait: a snapshot has them.</summary>
+    /// <summary>Drops the queued blocks when a snapshot covers them.</summary>
     public void Clear() => _blocks.Clear();
 
-    /// <summary>Executes waiting blocks while the gateway has room for results.</summary>
     public void Execute()
     {
         while (_blocks.Count > 0 && !untaken.IsFull)
             ExecuteBatch();
     }
 
-    /// <summary>Executes all blocks that wait, or some when their results are long, and tells the gateway the results at once.</summary>
     private void ExecuteBatch()
     {
         var (results, took, bytes) = (new List<SegmentResults>(), new List<TimeSpan>(), 0L);

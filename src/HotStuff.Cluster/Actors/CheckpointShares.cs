@@ -4,18 +4,16 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Collects replicas' parts of checkpoint certificates: of each replica those about its latest heights, of which those of high rank stay
-/// longer, so that nobody can make it grow or push out another's.
+/// Collects checkpoint shares. Each replica has its own few slots, so it can neither exhaust memory nor evict another's shares. Shares of
+/// high rank stay longer.
 /// </summary>
-/// <param name="quorum">How many distinct signers make a certificate.</param>
 internal sealed class CheckpointShares(int quorum)
 {
-    /// <summary>Of how many heights shares are kept of each replica.</summary>
     public const int HeightsPerSigner = 4;
 
     private readonly Dictionary<ReplicaId, SortedList<Height, CheckpointShare>> _bySigner = [];
 
-    /// <summary>Keeps a verified share, unless this replica said something about that height before.</summary>
+    /// <summary>Keeps a signer's first verified share for each height.</summary>
     public void Add(CheckpointShare share)
     {
         if (!_bySigner.TryGetValue(share.Share.Signer, out var said))
@@ -25,10 +23,10 @@ internal sealed class CheckpointShares(int quorum)
         said.Remove(SnapshotRank.LeastOf(said.Values, kept => kept.Statement.Block).Statement.Height);
     }
 
-    /// <summary>What a quorum says about a height, and its shares; null while there is no such quorum.</summary>
     public (CheckpointStatement Statement, ImmutableArray<SignatureShare> Shares)? QuorumAt(Height height)
     {
-        foreach (var alike in _bySigner.Values.Select(said => said.GetValueOrDefault(height)).OfType<CheckpointShare>().GroupBy(share => share.Statement))
+        foreach (var alike in _bySigner.Values.Select(said => said.GetValueOrDefault(height)).OfType<CheckpointShare>()
+            .GroupBy(share => share.Statement))
         {
             ImmutableArray<SignatureShare> shares = [.. alike.Select(share => share.Share)];
             if (shares.Length >= quorum)
@@ -38,14 +36,14 @@ internal sealed class CheckpointShares(int quorum)
         return null;
     }
 
-    /// <summary>Which replicas say something else about a height than <paramref name="own"/>.</summary>
+    /// <summary>The replicas that signed another statement for the same height.</summary>
     public IReadOnlyList<ReplicaId> Differing(CheckpointStatement own) =>
     [
         .. _bySigner.Where(said => said.Value.TryGetValue(own.Height, out var share) && share.Statement != own)
             .Select(said => said.Key).Order(),
     ];
 
-    /// <summary>Whether a quorum of so many replicas may still say the same about a height.</summary>
+    /// <summary>Whether a quorum can still agree at this height.</summary>
     public bool MayAgree(Height height, int replicas)
     {
         var groups = _bySigner.Values.Select(said => said.GetValueOrDefault(height)).OfType<CheckpointShare>()
@@ -53,14 +51,14 @@ internal sealed class CheckpointShares(int quorum)
         return groups.Count == 0 || groups.Max() + replicas - groups.Sum() >= quorum;
     }
 
-    /// <summary>Forgets what bad shares said about a height.</summary>
+    /// <summary>Removes invalid shares.</summary>
     public void Refuse(Height height, IEnumerable<ReplicaId> signers)
     {
         foreach (var signer in signers)
             _bySigner[signer].Remove(height);
     }
 
-    /// <summary>Forgets everything about a height and those below.</summary>
+    /// <summary>Removes all shares up to and including a height.</summary>
     public void Prune(Height height)
     {
         foreach (var said in _bySigner.Values)

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <content>Which other replicas are here.</content>
+/// <content>Peer connectivity.</content>
 public sealed partial class ConsensusActor
 {
     private void OnPeersChanged(PeersChanged changed)
@@ -16,7 +16,7 @@ public sealed partial class ConsensusActor
         TakeFollowing();
     }
 
-    /// <summary>Each replica of an epoch has to hear it anew, and one that was paused when it is not any more.</summary>
+    /// <summary>Reports lost peers to the replica. This must be repeated in each new epoch and after a pause.</summary>
     private void TellWhoIsLost(PeersSnapshot except)
     {
         if (_operated.Paused)

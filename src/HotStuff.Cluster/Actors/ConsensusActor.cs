@@ -7,16 +7,17 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <summary>For demonstrations: what a Byzantine replica does instead of <paramref name="effects"/>, which the protocol wants done.</summary>
+/// <summary>Replaces the protocol's <paramref name="effects"/> with Byzantine behaviour, for demonstrations.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public delegate IEnumerable<Effect> EffectFilter(ReplicaEvent happened, ImmutableArray<Effect> effects);
 
 /// <summary>
-/// Owns the protocol's state: feeds events to <see cref="Replica.Advance(ReplicaEvent, DateTimeOffset)"/> and has done what its effects
-/// say, in their order. A Persist is durable when the next effect starts, so nothing signed leaves before its record; where that takes
-/// long, effects wait in a <see cref="GroupCommit"/> and the protocol goes on. An exception here stops the node: a state that surprised its
-/// author must not go on.
+/// Owns the protocol state. It feeds events to <see cref="Replica.Advance(ReplicaEvent, DateTimeOffset)"/> and runs the effects in order.
 /// </summary>
+/// <remarks>
+/// A Persist is durable before the next effect starts, so no signature leaves before its record. During a slow flush, effects wait in a
+/// <see cref="GroupCommit"/> while the protocol continues. An exception stops the node, because its state cannot be trusted.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ConsensusActor : UntypedActor
 {
@@ -51,7 +52,7 @@ public sealed partial class ConsensusActor : UntypedActor
     /// <inheritdoc/>
     protected override void PostStop()
     {
-        // What an exception has ended may have proposed without a record of it, and a vote that waits to be written needs its block.
+        // A step that threw may have proposed without recording it, and an unwritten vote must be stored with its block.
         if (_isInStep || _group is { IsEmpty: false } || _setup.Replica.RecordAtStop is not { } record)
             return;
         try
@@ -60,7 +61,7 @@ public sealed partial class ConsensusActor : UntypedActor
         }
         catch (StoreException)
         {
-            // A disk that is full, for example: then the view stays reserved, and this replica proposes nothing in it.
+            // The disk may be full. The view then stays reserved, and this replica does not propose in it.
         }
     }
 
@@ -81,7 +82,7 @@ public sealed partial class ConsensusActor : UntypedActor
             case var _ when _operated.Withholds(message, Sender):
                 break;
             case PeerEvent or ClientEvent when _group is { IsFull: true }:
-                // A disk that does not keep up; the protocol bears that messages are lost.
+                // The disk is falling behind. The protocol tolerates message loss.
                 _setup.Counters.Refused(Refusal.OverBound);
                 break;
             case PeerEvent { Event.InEpoch: { } epoch } when epoch != _setup.Replica.Epoch:
@@ -126,10 +127,11 @@ public sealed partial class ConsensusActor : UntypedActor
         }
     }
 
-    /// <summary>What the node itself began has an end.</summary>
+    /// <summary>Handles a local event. Fetched blocks are always acknowledged, even if their epoch is over.</summary>
     private void OnOwn(ReplicaEvent happened, IActorRef? sender)
     {
-        if (happened is ReplicaEvent.CheckpointFetched { Root.Value: var root } && root.Epoch > _setup.Replica.Epoch && _setup.Epochs is { } epochs)
+        if (happened is ReplicaEvent.CheckpointFetched { Root.Value: var root } && root.Epoch > _setup.Replica.Epoch
+            && _setup.Epochs is { } epochs)
             Enter(epochs.GoOnFrom(root), []);
         else if (happened.InEpoch is not { } epoch || epoch == _setup.Replica.Epoch)
             Advance(happened);
@@ -177,7 +179,7 @@ public sealed partial class ConsensusActor : UntypedActor
             _setup.Writer.Tell(write);
     }
 
-    /// <summary>When the epoch is over: goes on with the replica of the next one.</summary>
+    /// <summary>Switches to the next epoch's replica if this epoch has ended.</summary>
     private void BeginNext()
     {
         if (_interpreter.Next is not { } begin)
@@ -189,7 +191,12 @@ public sealed partial class ConsensusActor : UntypedActor
     private void Enter((Replica Replica, Effect Executed) next, ImmutableArray<CommandSegment> waiting)
     {
         _setup.Executor.Tell(next.Executed);
-        _setup = _setup with { Replica = next.Replica, Verifier = _setup.Epochs!.Verifier, Filter = _setup.Misbehave?.Invoke(next.Replica) };
+        _setup = _setup with
+        {
+            Replica = next.Replica,
+            Verifier = _setup.Epochs!.Verifier,
+            Filter = _setup.Misbehave?.Invoke(next.Replica)
+        };
         _interpreter = new EffectInterpreter(_setup, Context.GetLogger()) { Peers = _interpreter.Peers };
         _operated.Enter(_setup);
         Take(new ReplicaEvent.Started());
@@ -213,7 +220,7 @@ public sealed partial class ConsensusActor : UntypedActor
         BeginNext();
     }
 
-    /// <summary>A write is durable: what waited for it is done, and the next write begins.</summary>
+    /// <summary>Runs the effects that waited for the completed write, and starts the next write.</summary>
     private void Written()
     {
         _setup.Counters.Flushed();

@@ -7,8 +7,8 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// The door for everything that peers say: decodes frames, drops what comes from peers that have not proven themselves, checks signatures and certificates, and
-/// hands on only what holds. Also combines shares, off the consensus actor's thread. Frames that wait together are checked together, on all cores.
+/// Entry actor for peer messages. It decodes frames, drops unauthenticated messages, and verifies signatures and certificates. Queued
+/// frames are verified in parallel. It also combines shares for the consensus actor.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CryptoActor : UntypedActor
@@ -24,17 +24,17 @@ public sealed class CryptoActor : UntypedActor
     /// <summary>Made by <see cref="Props"/>.</summary>
     public CryptoActor(Setup setup) => _setup = setup;
 
-    /// <summary>What the actor needs.</summary>
-    /// <param name="Decoder">Makes messages of frames.</param>
-    /// <param name="Verifier">Makes verified ones of messages.</param>
-    /// <param name="Peers">The peers actor: takes challenges and proofs.</param>
-    /// <param name="Sync">The sync actor: takes requests for blocks and answers to its own.</param>
-    /// <param name="Snapshots">The snapshot actor: takes shares of checkpoint certificates, and certificates.</param>
-    /// <param name="Counters">Where refusals are counted.</param>
+    /// <summary>The actor's dependencies.</summary>
+    /// <param name="Decoder">Decodes frames.</param>
+    /// <param name="Verifier">Verifies messages.</param>
+    /// <param name="Peers">Receives handshake messages.</param>
+    /// <param name="Sync">Receives catch-up requests and responses.</param>
+    /// <param name="Snapshots">Receives checkpoint shares and certificates.</param>
+    /// <param name="Counters">Counts refusals.</param>
     public sealed record Setup(
         WireDecoder Decoder, MessageVerifier Verifier, IActorRef Peers, IActorRef Sync, IActorRef Snapshots, NodeCounters Counters)
     {
-        /// <summary>The epoch in which the verifier verifies.</summary>
+        /// <summary>The verifier's epoch.</summary>
         public Epoch Epoch { get; init; }
     }
 
@@ -102,7 +102,7 @@ public sealed class CryptoActor : UntypedActor
         _waiting.Clear();
     }
 
-    /// <summary>Decodes and verifies one frame. Touches nothing that changes, so that several run at once.</summary>
+    /// <summary>Decodes and verifies one frame. Calls run in parallel and must not change the actor's state.</summary>
     private Outcome Checked(InboundFrame frame)
     {
         if (!_setup.Decoder.TryDecode(frame, out var message, out var refusal))
@@ -147,7 +147,7 @@ public sealed class CryptoActor : UntypedActor
     {
         if (message.Epoch != _setup.Epoch)
             return new Outcome(_consensus, new OtherEpoch(from, message));
-        // Of n votes n-f make the certificate; checking those that come after it would be for nothing.
+        // n-f votes form the certificate; verifying later ones would be wasted work.
         if (message is Vote late && late.Statement.Step <= _certified)
             return default;
         return _setup.Verifier.Open(message, out var refusal) is { } happened
@@ -170,7 +170,7 @@ public sealed class CryptoActor : UntypedActor
         _ => null,
     };
 
-    /// <summary>The commands that clients gave; others are dropped, and the peer that forwarded them cannot have verified them.</summary>
+    /// <summary>Drops forwarded batches that fail verification, which their forwarder must have skipped.</summary>
     private ImmutableArray<CommandSegment> Given(ImmutableArray<CommandSegment> segments) => segments.RemoveAll(segment =>
     {
         if (_setup.Verifier.Verify(new Unverified<CommandSegment>(segment)).Reason is not { } refusal)
@@ -181,7 +181,9 @@ public sealed class CryptoActor : UntypedActor
 
     private Outcome Told<T>(Verification<T> verification)
         where T : class =>
-        verification.Value is { } verified ? new Outcome(_setup.Snapshots, verified) : Outcome.Refused(verification.Reason ?? Refusal.Malformed);
+        verification.Value is { } verified
+            ? new Outcome(_setup.Snapshots, verified)
+            : Outcome.Refused(verification.Reason ?? Refusal.Malformed);
 
     private void HandOn(Outcome outcome)
     {

@@ -5,22 +5,19 @@ using HotStuff.StateMachine;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Tells those who ask the digest of the state, on the executor's thread. It costs a pass over the whole state, and anybody may ask: so
-/// passes take at most a quarter of the time, and one answers all who have asked meanwhile.
+/// Computes state digests on the executor's thread. Any client can request this pass over the whole state, so passes get at most a quarter
+/// of the time. One pass answers all waiting requests.
 /// </summary>
-/// <param name="state">What is asked.</param>
-/// <param name="time">Measures what a pass costs.</param>
-/// <param name="callLater">Asks for a call of <see cref="Answer"/> after a while.</param>
 internal sealed class DigestDesk(ReplicatedState state, TimeProvider time, Action<TimeSpan> callLater)
 {
-    // How much longer than a pass the time after it is.
+    // The pause after a pass, as a multiple of its duration.
     private const int Rest = 3;
 
     private readonly List<(StatusInquiry Inquiry, IActorRef Asker)> _waiting = [];
     private TimeSpan _cost;
     private long _ended;
 
-    /// <summary>Answers now, or when the executor has done enough else.</summary>
+    /// <summary>Answers now, or schedules <see cref="Answer"/> for the end of the pause.</summary>
     public void Ask(StatusInquiry inquiry, IActorRef asker)
     {
         _waiting.Add((inquiry, asker));
@@ -33,7 +30,6 @@ internal sealed class DigestDesk(ReplicatedState state, TimeProvider time, Actio
             callLater(left);
     }
 
-    /// <summary>Answers all who have asked.</summary>
     public void Answer()
     {
         var started = time.GetTimestamp();
@@ -45,7 +41,6 @@ internal sealed class DigestDesk(ReplicatedState state, TimeProvider time, Actio
         _waiting.Clear();
     }
 
-    /// <summary>The inquiry with what the state says.</summary>
     public StatusInquiry Described(StatusInquiry inquiry, Digest? digest) => inquiry with
     {
         Executed = state.Height,

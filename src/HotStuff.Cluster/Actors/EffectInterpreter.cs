@@ -4,21 +4,20 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Does what the protocol's effects say: the hands of the <see cref="ConsensusActor"/>, on its thread.</summary>
+/// <summary>Runs the protocol's effects on the thread of the <see cref="ConsensusActor"/>.</summary>
 internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdapter log)
 {
     private readonly KeyValuePair<string, object?> _tag = NodeInstruments.Tag(setup.Replica.Self);
 
-    /// <summary>The links to the other replicas.</summary>
     public PeersSnapshot Peers { get; set; } = PeersSnapshot.Empty;
 
-    /// <summary>The epoch that is to begin; null while the present one goes on.</summary>
+    /// <summary>The epoch to begin; null while the current one continues.</summary>
     public Effect.BeginEpoch? Next { get; private set; }
 
-    /// <summary>What the protocol is to be told next: its own messages, and what came of shares that were combined at once.</summary>
+    /// <summary>Follow-up events: the replica's own messages, and the results of combining shares inline.</summary>
     public Queue<ReplicaEvent> Following { get; } = [];
 
-    /// <summary>Here when it costs next to nothing: on the way to the crypto actor and back the threads that do it wait longer than they work.</summary>
+    /// <summary>Combines shares in the crypto actor, or inline if that is cheaper than switching threads.</summary>
     private void Combine(Effect shares)
     {
         if (!setup.Verifier.CombinesAtOnce)
@@ -33,10 +32,10 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
             setup.Crypto.Tell(new StepCertified(formed.Certificate.Value.Step));
     }
 
-    /// <summary>Does one effect. All before it are done.</summary>
+    /// <summary>Runs one effect, after all earlier ones have completed.</summary>
     public void Do(Effect effect)
     {
-        // A record counts once it is written, all else before it has an effect.
+        // A Persist is recorded once it is written; other effects are recorded before they run.
         if (effect is not Effect.Persist)
             Record(effect);
         Interpret(effect);
@@ -44,7 +43,6 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
             Record(effect);
     }
 
-    /// <summary>Writes down what the replica does, where somebody wants it.</summary>
     public void Record(Effect effect) => setup.Recorder?.Do(setup.Replica, effect);
 
     private void Interpret(Effect effect)
@@ -87,7 +85,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
             case Effect.Commit commit:
                 setup.Store.Commit(commit.Blocks, commit.Certificate);
                 setup.Counters.Committed(commit.Blocks.Length, commit.Blocks.Sum(block => block.CommandCount));
-                // Before the results: clients are told with them.
+                // Sent before the results, because replies name the next proposer.
                 setup.Gateway.Tell(new GatewayActor.Proposes(setup.Replica.NextProposer));
                 setup.Executor.Tell(commit);
                 Measure(commit);
@@ -110,8 +108,11 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
                 break;
             case Effect.RecordWasOld old:
                 log.Error(
-                    "others hold later signatures of this replica than its safety record knows: the store was restored from an old copy, or lost writes. Nothing is signed up to view {0}; "
-                    + "the replica comes back by itself when the others have made progress above it. If you know of no restored copy, check the disk", old.Floor.Number);
+                    "others hold later signatures of this replica than its safety record knows: the store was restored from an old copy, "
+                    + "or lost writes. Nothing is signed up to view {0}; "
+                    + "the replica comes back by itself when the others have made progress above it. "
+                    + "If you know of no restored copy, check the disk",
+                    old.Floor.Number);
                 break;
             case Effect.TrustRecord trust:
                 setup.Store.TrustRecord(trust.IsLatest);
@@ -128,7 +129,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
         }
     }
 
-    /// <summary>From here, so that commands are on the link before the vote that lets their proposer go on.</summary>
+    /// <summary>Forwards commands on this thread, so they precede the vote that lets the next leader propose.</summary>
     private void PassOn(Effect.PassOn passOn)
     {
         if (Peers.Find(passOn.To) is not { } peer)
@@ -139,7 +140,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
 
     private void Keep(Evidence evidence)
     {
-        // A forged share, which only its combination would have shown, accuses nobody.
+        // Some schemes verify shares only when combined, and a forged share is no evidence.
         if (!setup.Verifier.Proves(evidence) || !setup.Store.Keep(evidence))
             return;
         log.Warning("{0} contradicted itself in {1}: the evidence is kept (hotstuff evidence)", evidence.Culprit, evidence.View);
@@ -157,7 +158,8 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
     {
         setup.Counters.Entered(entered.Reason);
         if (entered.Reason == EntryReason.TimeoutCertificate)
-            log.Info("view change: a quorum gave up view {0}, {1} leads view {2}", entered.View.Number - 1, entered.Leader, entered.View.Number);
+            log.Info(
+                "view change: a quorum gave up view {0}, {1} leads view {2}", entered.View.Number - 1, entered.Leader, entered.View.Number);
         else if (entered.Reason == EntryReason.Decision)
             log.Info("operators decided that the chain goes on: all views up to {0} are given up", entered.View.Number);
         else if (entered.Reason == EntryReason.Start)

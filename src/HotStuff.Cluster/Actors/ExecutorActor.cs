@@ -9,9 +9,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// Applies committed blocks to the replicated state, in order, and tells the gateway the results. At start it applies what the store has committed before.
-/// </summary>
+/// <summary>Executes committed blocks in order and sends the results to the gateway. At start it replays stored blocks.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ExecutorActor : UntypedActor, IWithTimers
 {
@@ -42,56 +40,53 @@ public sealed class ExecutorActor : UntypedActor, IWithTimers
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>What the actor needs.</summary>
-    /// <param name="State">Has executed nothing.</param>
+    /// <summary>The actor's dependencies.</summary>
+    /// <param name="State">The initial state.</param>
     /// <param name="Chain">The chain.</param>
-    /// <param name="Store">Where blocks and snapshots are kept.</param>
-    /// <param name="Gateway">Who is told results.</param>
-    /// <param name="Snapshots">Who is given snapshots.</param>
-    /// <param name="Traces">Makes spans of commands; null: nobody does.</param>
-    public sealed record Setup(ReplicatedState State, ChainId Chain, IReplicaStore Store, IActorRef Gateway, IActorRef Snapshots, CommandTraces? Traces = null)
+    /// <param name="Store">Holds blocks and snapshots.</param>
+    /// <param name="Gateway">Receives results.</param>
+    /// <param name="Snapshots">Receives snapshots.</param>
+    /// <param name="Traces">Optional command tracing.</param>
+    public sealed record Setup(
+        ReplicatedState State, ChainId Chain, IReplicaStore Store, IActorRef Gateway, IActorRef Snapshots, CommandTraces? Traces = null)
     {
-        /// <summary>Where failed queries are counted; null: nowhere.</summary>
+        /// <summary>Optional counter of failed queries.</summary>
         public NodeCounters? Counters { get; init; }
 
-        /// <summary>Whether the state can be fetched from other replicas. Then <see cref="SyncReady"/> must come.</summary>
+        /// <summary>Whether peers can supply the state. If so, <see cref="SyncReady"/> must be sent.</summary>
         internal bool HasPeers { get; init; }
 
-        /// <summary>Is told how far execution is; null: nobody wants to know.</summary>
         internal ExecutedHeight? Height { get; init; }
 
-        /// <summary>Measures how long things take.</summary>
         internal TimeProvider Time { get; init; } = TimeProvider.System;
     }
 
     private ReplicatedState State => _setup.State;
 
-    /// <summary>Says who fetches snapshots.</summary>
+    /// <summary>Introduces the sync actor, which fetches snapshots.</summary>
     internal sealed record SyncReady(IActorRef Sync);
 
     /// <summary>Results of the commands of committed blocks, in order.</summary>
     public sealed record Executed(IReadOnlyList<SegmentResults> Results)
     {
-        /// <summary>How long each took; empty when nothing was executed.</summary>
+        /// <summary>Execution time of each batch; empty for cached results.</summary>
         internal IReadOnlyList<TimeSpan> Took { get; init; } = [];
     }
 
-    /// <summary>
-    /// Commands that came again: answers the gateway with <see cref="Executed"/> when all of them ran before, with the same message when not.
-    /// </summary>
+    /// <summary>Looks up a possible duplicate. The reply is <see cref="Executed"/> if all its commands ran, or else this message.</summary>
     public sealed record Repeated(CommandSegment Segment) : IClientTraffic;
 
     /// <summary>A query; answers with <see cref="Answered"/>.</summary>
     public sealed record Ask(object Asker, long Id, ReadOnlyMemory<byte> Query) : IClientTraffic
     {
-        /// <summary>The least height of the state that may answer.</summary>
+        /// <summary>The minimum height of the queried state.</summary>
         public Height AtLeast { get; init; }
 
         /// <summary>The session that asks.</summary>
         public ClientId Client { get; init; }
     }
 
-    /// <summary>Passes a question for a key's proof on, if the client may have it; otherwise answers it.</summary>
+    /// <summary>Forwards a key proof request if the client is authorized, and denies it otherwise.</summary>
     internal sealed record MayProve(ClientId Client, ProofActor.Ask Question, IActorRef Proofs) : IClientTraffic;
 
     /// <summary>The answer to a query, from the state at that height.</summary>
@@ -101,14 +96,14 @@ public sealed class ExecutorActor : UntypedActor, IWithTimers
         public QueryOutcome Outcome { get; init; }
     }
 
-    /// <summary>Asks what is the highest sequence number of a client's commands that ran; answers with <see cref="Highest"/>.</summary>
+    /// <summary>Requests a client's <see cref="Highest"/> executed sequence number.</summary>
     public sealed record HighestOf(ClientId Client) : IClientTraffic;
 
-    /// <summary>The highest sequence number of a client's commands that ran, 0 when none did or it is forgotten.</summary>
+    /// <summary>A client's highest executed sequence number; 0 if the client is new or forgotten.</summary>
     public sealed record Highest(ClientId Client, long Sequence);
 
     /// <summary>
-    /// Props of the actor; made before the consensus actor starts: what the store has committed by now is executed again, everything later comes as
+    /// Creates the props. Call it before the consensus actor starts: blocks committed so far are replayed, and later ones arrive as
     /// <see cref="Effect.Commit"/>.
     /// </summary>
     public static Props Props(Setup setup)
@@ -135,7 +130,7 @@ public sealed class ExecutorActor : UntypedActor, IWithTimers
             case Effect.Commit when _recovery.IsMissing:
                 break;
             case Effect.Commit commit:
-                // Some may have been executed from the store, or be in a snapshot of the others.
+                // Skip blocks that were replayed from the store or are covered by a fetched snapshot.
                 _blocks.Add(commit.Blocks.Where(block => block.Height > State.Height));
                 Execute();
                 break;
@@ -228,7 +223,7 @@ public sealed class ExecutorActor : UntypedActor, IWithTimers
         _snapshot = null;
     }
 
-    /// <summary>The protocol goes on from a checkpoint, whose snapshot was fetched.</summary>
+    /// <summary>Continues from a fetched checkpoint.</summary>
     private void Restart(Block root)
     {
         EndSnapshot();

@@ -4,10 +4,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <content>What the gateway remembers of its clients: where they are, and their commands that are not answered.</content>
+/// <content>Each client's connections and unanswered commands.</content>
 public sealed partial class GatewayActor
 {
-    // A client has one connection, or some more while the network has not noticed that the earlier ones are gone.
+    // A client needs one connection, but dead ones may go unnoticed for a while.
     private const int MaxConnections = 8;
 
     private readonly Dictionary<ClientId, Client> _clients = [];
@@ -25,9 +25,8 @@ public sealed partial class GatewayActor
     }
 
     /// <summary>
-    /// From now on the connection gets the client's results, beside those that get them already: whoever only says that it is the client
-    /// takes nothing away. When there are too many, the oldest one makes room where clients have proven
-    /// who they are; elsewhere the new one gets only the results of commands that come over it.
+    /// Subscribes one more connection to the client's results, so an impostor displaces none. At the limit, an authenticated client loses
+    /// its oldest subscription. Without authentication, the new connection gets only the results of its own commands.
     /// </summary>
     private void OnConnected(ClientConnection connection, ClientId id)
     {
@@ -43,7 +42,7 @@ public sealed partial class GatewayActor
         connections.Add(connection);
     }
 
-    /// <summary>Clients that have nothing to ask learn of the epoch, too: when they do, those that they know may be gone.</summary>
+    /// <summary>Notifies idle clients too, because the replicas they know may be gone by their next request.</summary>
     private void OnEpoch(PresentEpoch present)
     {
         _setup = _setup with { Signer = present.Signer, Epoch = present.Configuration.Epoch };
@@ -52,8 +51,8 @@ public sealed partial class GatewayActor
     }
 
     /// <summary>
-    /// Whether commands may wait here. When others have taken all the room, a client still has its share of as much again: nobody is kept
-    /// out by those who send the most.
+    /// Whether a batch may be queued. Above the limit, each client has a fair share of an equally large reserve, so heavy senders cannot
+    /// lock others out.
     /// </summary>
     private bool HasRoom(Client client, CommandSegment segment)
     {
@@ -98,7 +97,7 @@ public sealed partial class GatewayActor
     {
         if (!_clients.TryGetValue(id, out var client))
             return;
-        // Nobody is left to answer, and some of them may never be executed.
+        // These commands cannot be answered any more, and some may never be executed.
         foreach (var waiting in client.Pending.Values.Where(waiting => waiting.Connection == connection).ToList())
         {
             Settle(client, waiting.Segment.Key);
@@ -119,21 +118,18 @@ public sealed partial class GatewayActor
 
     private sealed class Client
     {
-        /// <summary>Who gets all results of the client, the oldest connection first.</summary>
+        /// <summary>Subscribers to the client's results, oldest first.</summary>
         public List<ClientConnection> Connections { get; } = [];
 
         public Dictionary<SegmentKey, Waiting> Pending { get; } = [];
 
-        /// <summary>The execution time of its commands.</summary>
         public ExecutionTurns.Client Costs { get; } = new();
 
-        /// <summary>How many commands are pending.</summary>
         public int Commands { get; set; }
 
-        /// <summary>Their bytes.</summary>
         public long Bytes { get; set; }
 
-        /// <summary>Null until the executor has said it: the commands of an earlier connection may have run.</summary>
+        /// <summary>Null until the executor reports it, since commands from an earlier connection may have run.</summary>
         public long? HighestExecuted { get; set; }
     }
 }

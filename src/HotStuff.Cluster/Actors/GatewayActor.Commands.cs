@@ -5,7 +5,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <content>The way of commands from clients to consensus.</content>
+/// <content>Submission of client commands to consensus.</content>
 public sealed partial class GatewayActor
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(50);
@@ -16,7 +16,7 @@ public sealed partial class GatewayActor
         var client = Of(segment.Client);
         if (client.Pending.ContainsKey(segment.Key))
         {
-            // A full mailbox may have dropped it on its way. If none did, ordering it again changes nothing.
+            // A full mailbox may have dropped the first copy. Ordering it twice is harmless.
             connection.Release(segment);
             Order(segment);
             return;
@@ -30,7 +30,7 @@ public sealed partial class GatewayActor
         }
 
         Await(client, new Waiting(connection, segment, TimeProvider.System.GetTimestamp(), new ExecutionTurns.Turn(client.Costs)));
-        // Up to the client's highest executed command it may be a repetition, which consensus refuses: the client table has the result.
+        // Consensus refuses duplicates, so look up a possible duplicate's result in the client table first.
         if (client.HighestExecuted is not { } highest || segment.FirstSequence <= highest)
             _executor.Tell(new ExecutorActor.Repeated(segment));
         else

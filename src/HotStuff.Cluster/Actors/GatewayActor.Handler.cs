@@ -4,17 +4,18 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <content>The way from the listener's threads to the actor.</content>
+/// <content>The bridge from the listener's threads to the actor.</content>
 public sealed partial class GatewayActor
 {
-    /// <summary>Hands what the listener's threads see to the actor.</summary>
+    /// <summary>Turns listener callbacks into actor messages.</summary>
     public sealed class Handler(IActorRef gateway) : IClientHandler
     {
         /// <inheritdoc/>
         void IClientHandler.Connected(ClientConnection connection) => gateway.Tell(new Connected(connection, connection.ClientId));
 
         /// <inheritdoc/>
-        void IClientHandler.Submitted(ClientConnection connection, CommandSegment segment) => gateway.Tell(new Submitted(connection, segment));
+        void IClientHandler.Submitted(ClientConnection connection, CommandSegment segment) =>
+            gateway.Tell(new Submitted(connection, segment));
 
         /// <inheritdoc/>
         void IClientHandler.Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query) =>
@@ -37,7 +38,7 @@ public sealed partial class GatewayActor
             gateway.Tell(new Disconnected(connection, connection.ClientId));
     }
 
-    // The client is named, because a connection may have another session when the actor comes to it.
+    // Carries the client id, because the connection may change sessions before the actor handles this.
     private sealed record Connected(ClientConnection Connection, ClientId Client);
 
     private sealed record Submitted(ClientConnection Connection, CommandSegment Segment);

@@ -8,13 +8,13 @@ using HotStuff.StateMachine;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Talks to this replica's clients: takes their commands while there is room, says so when there is not, and sends the results of whatever the replica executes
-/// to those whose commands they are, signed, one signature for each client and batch.
+/// Serves this replica's clients. It accepts commands up to a limit and rejects the rest. It sends results with one signature per client
+/// and batch.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class GatewayActor : UntypedActor
 {
-    /// <summary>What a frame needs for each segment beside its results.</summary>
+    /// <summary>Frame bytes per client batch, in addition to its results.</summary>
     private const int ReplyOverhead = 80;
 
     private Setup _setup;
@@ -35,13 +35,13 @@ public sealed partial class GatewayActor : UntypedActor
             TimeProvider.System, segment => _consensus.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([segment], PassedOn: false))));
     }
 
-    /// <summary>What the actor needs.</summary>
+    /// <summary>The actor's dependencies.</summary>
     /// <param name="Chain">The chain, which replies name.</param>
     /// <param name="Signer">Signs replies.</param>
-    /// <param name="MaxPendingCommands">The most commands taken and not answered.</param>
-    /// <param name="MaxPendingBytes">The most bytes of commands taken and not answered.</param>
-    /// <param name="DescribeNode">Completes a status with what the process knows of itself.</param>
-    /// <param name="Traces">Makes spans of commands; null: nobody does.</param>
+    /// <param name="MaxPendingCommands">Limit of unanswered commands.</param>
+    /// <param name="MaxPendingBytes">Limit of their bytes.</param>
+    /// <param name="DescribeNode">Adds process information to a status.</param>
+    /// <param name="Traces">Optional command tracing.</param>
     public sealed record Setup(
         ChainId Chain,
         IReplicaSigner Signer,
@@ -50,24 +50,22 @@ public sealed partial class GatewayActor : UntypedActor
         Func<StatusInquiry, NodeStatus> DescribeNode,
         CommandTraces? Traces = null)
     {
-        /// <summary>Whether clients sign their commands, and so have proven who they are.</summary>
+        /// <summary>Whether clients sign their commands and are thus authenticated.</summary>
         public bool SignedCommands { get; init; }
 
-        /// <summary>How many replicas take commands of clients.</summary>
         internal int Replicas { get; init; } = 1;
 
         /// <summary>The epoch, which replies name where clients sign their commands.</summary>
         public Epoch Epoch { get; init; }
     }
 
-    /// <summary>Tells where the executor is, which was made after the gateway.</summary>
+    /// <summary>Introduces the executor, which is created after the gateway.</summary>
     public sealed record ExecutorReady(IActorRef Executor)
     {
-        /// <summary>Who proves what keys had at checkpoints.</summary>
         internal IActorRef Proofs { get; init; } = ActorRefs.Nobody;
     }
 
-    /// <summary>Tells who proposes next: there commands wait for nobody, so clients are told with their results.</summary>
+    /// <summary>Names the next proposer. Replies pass it to clients, because commands sent there need no forwarding.</summary>
     public sealed record Proposes(ReplicaId Replica);
 
     /// <summary>Props of the actor.</summary>
@@ -114,7 +112,8 @@ public sealed partial class GatewayActor : UntypedActor
                 _executor.Tell(new ExecutorActor.MayProve(asked.Connection.ClientId, question, _proofs));
                 break;
             case StatusAsked asked:
-                (_consensus.IsNobody() ? _executor : _consensus).Tell(new StatusInquiry(asked.Connection, asked.Id, asked.IncludeDigest, asked.IncludeEvidence));
+                (_consensus.IsNobody() ? _executor : _consensus)
+                    .Tell(new StatusInquiry(asked.Connection, asked.Id, asked.IncludeDigest, asked.IncludeEvidence));
                 break;
             case ReportAsked asked:
                 (_consensus.IsNobody() ? _executor : _consensus).Tell(new StatusInquiry(Sender, 0, asked.WithDigest));
@@ -175,13 +174,15 @@ public sealed partial class GatewayActor : UntypedActor
         }
     }
 
-    /// <summary>One signature for all of them, or for as many as one frame holds.</summary>
+    /// <summary>Sends results with one signature per frame.</summary>
     private void Reply(ClientId client, List<ClientConnection> to, List<SegmentResults> replies)
     {
         for (var first = 0; first < replies.Count;)
         {
             var room = ClientConnection.MaxRepliesBytes;
-            var batch = replies.Skip(first).TakeWhile((results, i) => (room -= results.Encoded.Length + ReplyOverhead) >= 0 || i == 0).ToList();
+            var batch = replies.Skip(first)
+                .TakeWhile((results, i) => (room -= results.Encoded.Length + ReplyOverhead) >= 0 || i == 0)
+                .ToList();
             first += batch.Count;
             var statement = _setup.SignedCommands
                 ? SignedBytes.Reply(_setup.Chain, _setup.Epoch, _setup.Signer.Replica, client, SegmentResults.ReceiptsOf(batch))

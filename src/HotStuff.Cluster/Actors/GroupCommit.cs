@@ -3,24 +3,22 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Effects on their way through a disk whose flush takes long. A Persist waits for its write, and everything after it for it; the protocol goes on meanwhile. When a write ends, one
-/// write takes all records and blocks that have come since: a later record says what the earlier ones say and more, so one flush serves everything that waits.
+/// Queues the effects behind a Persist until its flush completes, while the protocol continues. The next write takes all queued blocks and
+/// the latest record. That record subsumes earlier ones, so one flush serves them all.
 /// </summary>
 internal sealed class GroupCommit
 {
-    /// <summary>How many effects wait at most before what peers and clients say is dropped.</summary>
+    /// <summary>Queue length at which peer and client messages are dropped.</summary>
     public const int MaxWaiting = 4_096;
 
     private readonly Queue<Effect> _waiting = [];
     private int _underWrite;
 
-    /// <summary>Whether all that the protocol wanted written is written.</summary>
     public bool IsEmpty => _waiting.Count == 0;
 
-    /// <summary>Whether so much waits that no more should be caused.</summary>
     public bool IsFull => _waiting.Count >= MaxWaiting;
 
-    /// <summary>Whether an effect may be done at once; if not, it is handed out by <see cref="Written"/> later.</summary>
+    /// <summary>Returns true if the effect may run now; otherwise queues it for <see cref="Written"/>.</summary>
     public bool MayDo(Effect effect)
     {
         if ((_waiting.Count == 0 && effect is not Effect.Persist) || PromisesNothing(effect))
@@ -30,13 +28,13 @@ internal sealed class GroupCommit
     }
 
     /// <summary>
-    /// Whether it says nothing that this replica must remember: certificates hold only what is durable with those who signed it, this
-    /// replica among them (<see cref="Effect.Echo"/>).
+    /// Whether the effect may overtake a flush. Certificates contain only shares that their signers have persisted, including this
+    /// replica's (<see cref="Effect.Echo"/>).
     /// </summary>
     private static bool PromisesNothing(Effect effect) =>
         effect is Effect.CombineVotes or Effect.CombineComplaints or Effect.Broadcast { Message: NextView };
 
-    /// <summary>What to write now: everything that waits to be; null when nothing does, or a write is under way.</summary>
+    /// <summary>Starts a write of all queued Persists; null if there are none or a write is in progress.</summary>
     public WriterActor.Write? NextWrite()
     {
         if (_underWrite > 0 || _waiting.Count == 0)
@@ -46,8 +44,7 @@ internal sealed class GroupCommit
         return new WriterActor.Write(persists[^1].Record, [.. persists.Select(persist => persist.Block).OfType<Block>()]);
     }
 
-    /// <summary>The write is durable. What may be done now, in order: up to the first Persist that came after the write began.</summary>
-    /// <param name="persisted">Is told of each Persist that is done with it.</param>
+    /// <summary>Completes the write and returns the released effects in order, up to the next unwritten Persist.</summary>
     public IReadOnlyList<Effect> Written(Action<Effect>? persisted = null)
     {
         var done = new List<Effect>();

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <summary>What is counted for people and dashboards. Any thread may count and read.</summary>
+/// <summary>Monitoring counters since the node started. Thread-safe.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeCounters
 {
@@ -18,10 +18,10 @@ public sealed class NodeCounters
     private long _flushes;
     private long _queriesFailed;
 
-    /// <summary>Counts an input that was not accepted.</summary>
+    /// <summary>Counts a refused input.</summary>
     public void Refused(Refusal reason) => Interlocked.Increment(ref _refusals[(int)reason]);
 
-    /// <summary>Counts a message of a peer that has not proven who it is, or whose token is wrong.</summary>
+    /// <summary>Counts a message with an unauthenticated sender or a wrong token.</summary>
     public void Unproven() => Interlocked.Increment(ref _unproven);
 
     /// <summary>Counts a view that was entered.</summary>
@@ -37,43 +37,43 @@ public sealed class NodeCounters
     /// <summary>Counts a message that came while the replica was paused.</summary>
     public void WhilePaused() => Interlocked.Increment(ref _whilePaused);
 
-    /// <summary>Counts a safety record that the disk was flushed for.</summary>
+    /// <summary>Counts a flush of the safety record.</summary>
     public void Flushed() => Interlocked.Increment(ref _flushes);
 
     /// <summary>Counts a query that the state machine failed to answer.</summary>
     public void QueryFailed() => Interlocked.Increment(ref _queriesFailed);
 
-    /// <summary>Counts blocks that peers handed out.</summary>
+    /// <summary>Counts fetched blocks.</summary>
     public void Fetched(int blocks) => Interlocked.Add(ref _blocksFetched, blocks);
 
-    /// <summary>Counts a snapshot that peers handed out.</summary>
+    /// <summary>Counts a fetched snapshot.</summary>
     public void FetchedSnapshot() => Interlocked.Increment(ref _snapshotsFetched);
 
-    /// <summary>How often something was refused for this reason.</summary>
+    /// <summary>Number of refusals for a reason.</summary>
     public long RefusedFor(Refusal reason) => Volatile.Read(ref _refusals[(int)reason]);
 
-    /// <summary>How many views this opened since the start.</summary>
+    /// <summary>Number of views entered for a reason.</summary>
     public long EnteredBy(EntryReason reason) => Volatile.Read(ref _entries[(int)reason]);
 
-    /// <summary>Messages of peers that had not proven who they are.</summary>
+    /// <summary>Unauthenticated messages.</summary>
     public long UnprovenMessages => Volatile.Read(ref _unproven);
 
     /// <summary>Blocks committed since the start.</summary>
     public long BlocksCommitted => Volatile.Read(ref _blocks);
 
-    /// <summary>Commands in them; one that came twice counts twice.</summary>
+    /// <summary>Committed commands, including duplicates.</summary>
     public long CommandsCommitted => Volatile.Read(ref _commands);
 
     /// <summary>Messages dropped because the replica was paused.</summary>
     public long DroppedWhilePaused => Volatile.Read(ref _whilePaused);
 
-    /// <summary>Safety records that the disk was flushed for.</summary>
+    /// <summary>Flushes of the safety record.</summary>
     public long Flushes => Volatile.Read(ref _flushes);
 
     /// <summary>Queries that the state machine failed to answer since the start.</summary>
     public long QueriesFailed => Volatile.Read(ref _queriesFailed);
 
-    /// <summary>Everything refused so far.</summary>
+    /// <summary>Total refusals.</summary>
     public long AllRefused => Enum.GetValues<Refusal>().Sum(RefusedFor);
 
     /// <summary>Blocks fetched from peers since the start.</summary>
@@ -82,7 +82,7 @@ public sealed class NodeCounters
     /// <summary>Snapshots fetched from peers since the start.</summary>
     public long SnapshotsFetched => Volatile.Read(ref _snapshotsFetched);
 
-    /// <summary>Everything refused so far, by reason, without the zeros.</summary>
+    /// <summary>Nonzero refusal counts by reason.</summary>
     public IReadOnlyDictionary<Refusal, long> Refusals =>
         Enum.GetValues<Refusal>().Where(reason => RefusedFor(reason) > 0).ToDictionary(reason => reason, RefusedFor);
 }

@@ -6,8 +6,8 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Watches the actors of a node. None of them ever stops by itself, so when one does, an exception ended it, and the node must end: an actor that started again
-/// with a fresh state would contradict what it said before. The consensus system's guardian stops actors that throw (consensus-locked.conf).
+/// Ends the node when one of its actors stops. They stop only on an exception (see the guardian in consensus-locked.conf). An actor
+/// restarted with fresh state could contradict its earlier messages.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeWatch : UntypedActor
@@ -19,14 +19,13 @@ public sealed class NodeWatch : UntypedActor
     public NodeWatch(Action<string> failed) => _failed = failed;
 
     /// <summary>
-    /// Props of the actor. Whoever starts it subscribes it to <see cref="Error"/> at once and before starting those to watch: so it knows the reason even of one
-    /// that fails while it starts.
+    /// Creates the props. Subscribe the actor to <see cref="Error"/> before starting the watched actors, so it sees start-up failures.
     /// </summary>
-    /// <param name="failed">Called with the reason, one line, when a watched actor has ended.</param>
+    /// <param name="failed">Called with a one-line reason when a watched actor stops.</param>
     public static Props Props(Action<string> failed) => Akka.Actor.Props.Create(() => new NodeWatch(failed));
 
     /// <summary>Asks to watch one more actor.</summary>
-    /// <param name="Actor">Whom to watch.</param>
+    /// <param name="Actor">The actor to watch.</param>
     public sealed record Guard(IActorRef Actor);
 
     /// <inheritdoc/>
@@ -37,14 +36,16 @@ public sealed class NodeWatch : UntypedActor
             case Guard guard:
                 Context.Watch(guard.Actor);
                 break;
-            // Of a node's own actors, which are few, so that this is bounded.
+            // Only the node's own few actors, so the dictionary stays bounded.
             case Error error when error.LogSource.Contains("/user/", StringComparison.Ordinal):
                 _errors[error.LogSource] = FirstLine(error.Cause is { } cause ? Explain(cause) : error.ToString());
                 break;
             case Error:
                 break;
             case Terminated terminated:
-                _failed($"{terminated.ActorRef.Path.Name} stopped: {_errors.GetValueOrDefault(terminated.ActorRef.Path.ToString(), "no reason known")}");
+                _failed(
+                    $"{terminated.ActorRef.Path.Name} stopped: "
+                    + $"{_errors.GetValueOrDefault(terminated.ActorRef.Path.ToString(), "no reason known")}");
                 break;
             default:
                 Unhandled(message);
@@ -52,7 +53,7 @@ public sealed class NodeWatch : UntypedActor
         }
     }
 
-    /// <summary>What to do is said by the store; for the rest the innermost exception says most.</summary>
+    /// <summary>Prefers the store's message, which names a remedy, to that of the innermost exception.</summary>
     private static string Explain(Exception exception)
     {
         for (var cause = exception; cause is not null; cause = cause.InnerException)

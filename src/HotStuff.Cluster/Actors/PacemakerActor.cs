@@ -5,23 +5,22 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// The protocol's timers. Takes <see cref="Effect.StartTimer"/> and <see cref="Effect.StopTimer"/>, answers with <see cref="ReplicaEvent.TimerFired"/>; a tick carries
-/// epoch and view, so that the protocol ignores one that comes late.
+/// Runs the protocol's timers: handles <see cref="Effect.StartTimer"/> and <see cref="Effect.StopTimer"/>, and replies with
+/// <see cref="ReplicaEvent.TimerFired"/>. A tick carries its epoch and view, so the protocol can ignore late ones.
 /// </summary>
 /// <remarks>
-/// Not with Akka's timers: those may be late by two ticks of its scheduler, 40 ms. With a short timeout that would be a large part of what
-/// a dead leader costs.
+/// Akka's timers can be two scheduler ticks (40 ms) late. With short timeouts, that would add much to the cost of a dead leader.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PacemakerActor : UntypedActor, IWithTimers
 {
-    // What the system's timers can tell from nothing.
+    // Resolution of the system's timers.
     private static readonly TimeSpan Least = TimeSpan.FromMilliseconds(1);
 
     private readonly TimeProvider _time;
     private readonly Slot[] _slots;
 
-    /// <summary>With the time of the system.</summary>
+    /// <summary>Uses the system clock.</summary>
     public PacemakerActor()
         : this(TimeProvider.System)
     {
@@ -36,13 +35,13 @@ public sealed class PacemakerActor : UntypedActor, IWithTimers
         _slots = [.. Enum.GetValues<TimerKind>().Select(_ => new Slot(time, self))];
     }
 
-    /// <summary>Akka's own, which it does not use.</summary>
+    /// <summary>Akka's timers; unused.</summary>
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>Props of the actor.</summary>
     public static Props Props() => Props(TimeProvider.System);
 
-    /// <summary>Props of the actor, for another time.</summary>
+    /// <summary>Props of the actor with a given clock.</summary>
     public static Props Props(TimeProvider time) => Akka.Actor.Props.Create(() => new PacemakerActor(time));
 
     /// <inheritdoc/>
@@ -76,7 +75,7 @@ public sealed class PacemakerActor : UntypedActor, IWithTimers
 
     private sealed record Tick(IActorRef Owner, TimerKey Timer, TimeSpan After, long Since);
 
-    /// <summary>The one timer of a kind, which is set anew again and again.</summary>
+    /// <summary>The reusable timer of one kind.</summary>
     private sealed class Slot : IDisposable
     {
         private readonly TimeProvider _time;
@@ -103,7 +102,7 @@ public sealed class PacemakerActor : UntypedActor, IWithTimers
             _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }
 
-        /// <summary>Whether it was this tick's turn, and not one's that was stopped or started again meanwhile.</summary>
+        /// <summary>False if the timer was stopped or restarted since this tick.</summary>
         public bool TryEnd(Tick tick)
         {
             if (!ReferenceEquals(_running, tick))
@@ -118,7 +117,7 @@ public sealed class PacemakerActor : UntypedActor, IWithTimers
         {
             if (_running is not { } tick)
                 return;
-            // The system's timers may be early by some milliseconds; and it may be started again while this is under way.
+            // System timers can fire a few milliseconds early, and this one may be restarted concurrently.
             var left = tick.After - _time.GetElapsedTime(tick.Since);
             if (left > TimeSpan.Zero)
                 _timer.Change(left < Least ? Least : left, Timeout.InfiniteTimeSpan);

@@ -7,16 +7,11 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// Answers queries from the replicated state, on the executor's thread: one in each turn of the executor, so that committed blocks never
-/// wait for more than one. Clients take turns by the cost of their queries. A query for a later state waits until that is reached. If the
-/// state machine throws, the answer is an error, and nothing else happens.
-/// </summary>
-/// <param name="state">What is asked.</param>
-/// <param name="log">Where failures go.</param>
-/// <param name="counters">Where they are counted; null: nowhere.</param>
-/// <param name="untaken">The answers that the gateway has not taken.</param>
-/// <param name="takeTurn">Asks for a call of <see cref="AnswerNext"/> when what waits in the executor's mailbox is done.</param>
+/// <summary>Answers queries on the executor's thread, one per actor turn, so a committed block waits for at most one query.</summary>
+/// <remarks>
+/// Clients are scheduled fairly by query cost. A query for a future height waits for it. An exception in the state machine fails only that
+/// query. <paramref name="takeTurn"/> schedules <see cref="AnswerNext"/> through the executor's mailbox.
+/// </remarks>
 internal sealed class QueryDesk(ReplicatedState state, ILoggingAdapter log, NodeCounters? counters, UntakenResults untaken, Action takeTurn)
 {
     // Bounds for queries that wait for a later state. Beyond them the client is told that this replica is behind, and asks again.
@@ -32,7 +27,6 @@ internal sealed class QueryDesk(ReplicatedState state, ILoggingAdapter log, Node
     private bool _hasTurn;
     private long? _warned;
 
-    /// <summary>Answers soon, or when the state is recent enough.</summary>
     public void Ask(ExecutorActor.Ask ask, IActorRef asker)
     {
         var waiting = new Waiting(ask, asker, TimeProvider.System.GetTimestamp());
@@ -44,7 +38,6 @@ internal sealed class QueryDesk(ReplicatedState state, ILoggingAdapter log, Node
             Tell(ask, asker, default, QueryOutcome.Behind);
     }
 
-    /// <summary>Answers one query.</summary>
     public void AnswerNext()
     {
         _hasTurn = false;
@@ -55,7 +48,7 @@ internal sealed class QueryDesk(ReplicatedState state, ILoggingAdapter log, Node
         GoOn();
     }
 
-    /// <summary>Takes the next turn, if a query waits and the gateway has taken the answers before.</summary>
+    /// <summary>Schedules the next query, unless the gateway has a backlog.</summary>
     public void GoOn()
     {
         if (_hasTurn || _ready.Count == 0 || untaken.IsFull)
@@ -64,7 +57,7 @@ internal sealed class QueryDesk(ReplicatedState state, ILoggingAdapter log, Node
         takeTurn();
     }
 
-    /// <summary>Blocks were executed: answers soon what waited for them, and tells those that have waited too long.</summary>
+    /// <summary>Releases queries that have reached their height, and expires overdue ones.</summary>
     public void OnExecuted()
     {
         if (_waiting.Count > 0)
@@ -98,7 +91,7 @@ internal sealed class QueryDesk(ReplicatedState state, ILoggingAdapter log, Node
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            // A query changes nothing, so the state is as it was; and if it ended the node, a client could end all of them.
+            // Queries do not change the state. If this stopped the node, one client could stop all replicas.
             Warn(exception);
             Tell(ask, asker, default, QueryOutcome.Failed);
             return;

@@ -8,17 +8,18 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// Puts snapshots on the disk, signs them, collects the others' signatures to checkpoint certificates, and forgets what lies below: blocks and snapshots before the certified checkpoint
-/// before the last one, so that a replica that is a little behind still finds blocks. A quorum that took another snapshot than this replica stops the node: its state is wrong.
-/// </summary>
+/// <summary>Stores and signs snapshots, and combines the replicas' shares into checkpoint certificates.</summary>
+/// <remarks>
+/// It prunes only below the previous certified checkpoint, so a slightly lagging replica still finds blocks. If a quorum certifies a
+/// different snapshot, this replica's state is wrong and the node stops.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotActor : UntypedActor, IWithTimers
 {
-    /// <summary>How many snapshots above the last certified one are kept: without a quorum's shares, which Byzantine replicas may withhold, none of them is ever certified.</summary>
+    /// <summary>Limit of uncertified snapshots. They could pile up, because Byzantine replicas may withhold shares.</summary>
     public const int MostUncertified = 2;
 
-    /// <summary>How often the own share is said again while there is no certificate.</summary>
+    /// <summary>Interval for resending this replica's share until a certificate forms.</summary>
     public static readonly TimeSpan Repetition = TimeSpan.FromSeconds(2);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -37,7 +38,7 @@ public sealed class SnapshotActor : UntypedActor, IWithTimers
         _shares = new CheckpointShares(setup.Committee.Quorum);
         _pieces = new SnapshotPieces(setup.Store.Snapshots, setup.LimitsIn, _log);
         _last = setup.Store.Snapshots.All.LastOrDefault(snapshot => snapshot.Certificate is not null)?.Certificate;
-        // One that was taken and not certified before the process ended.
+        // Resume a snapshot that was still uncertified at shutdown.
         if (setup.Store.Snapshots.All is [.., { Certificate: null } taken] && taken.Height <= setup.Store.CommittedHeight
             && MaySign(setup.Store.FindCommitted(taken.Height)?.Epoch)
             && (_own = Sign(taken.Manifest)) is not null)
@@ -46,17 +47,16 @@ public sealed class SnapshotActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>What the actor needs.</summary>
+    /// <summary>The actor's dependencies.</summary>
     /// <param name="Committee">The validators.</param>
     /// <param name="Signer">This replica's keys.</param>
     /// <param name="Verifier">Combines shares.</param>
-    /// <param name="Store">Where blocks and snapshots are kept.</param>
+    /// <param name="Store">Holds blocks and snapshots.</param>
     /// <param name="Limits">The limits of epoch 0.</param>
     /// <param name="Peers">The peers actor.</param>
     public sealed record Setup(
         Committee Committee, IReplicaSigner Signer, MessageVerifier Verifier, IReplicaStore Store, ProtocolLimits Limits, IActorRef Peers)
     {
-        /// <summary>Which limits hold in an epoch; those of epoch 0 unless it is set.</summary>
         internal Func<Epoch, ProtocolLimits> LimitsIn { get; init; } = _ => Limits;
     }
 
@@ -114,7 +114,7 @@ public sealed class SnapshotActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>Puts a piece on the disk, and signs the snapshot when it is whole; answers whether no more are wanted.</summary>
+    /// <summary>Stores a piece and signs the snapshot once complete. True if no more pieces are wanted.</summary>
     private bool Take(Piece piece)
     {
         if (_last is { } last && last.Height >= piece.Block.Height)
@@ -140,7 +140,7 @@ public sealed class SnapshotActor : UntypedActor, IWithTimers
     /// <summary>Each epoch's validators certify their own checkpoints.</summary>
     private bool MaySign(Epoch? epoch) => epoch == _setup.Committee.Epoch && _setup.Committee.Contains(_setup.Signer.Replica);
 
-    /// <summary>Null when the replica's signer remembers another snapshot.</summary>
+    /// <summary>Null if the signer has already signed a conflicting snapshot.</summary>
     private CheckpointShare? Sign(SnapshotManifest manifest)
     {
         var statement = new CheckpointStatement(_setup.Committee.Epoch, manifest.Height, manifest.Block, manifest.Digest);
@@ -154,9 +154,12 @@ public sealed class SnapshotActor : UntypedActor, IWithTimers
     {
         if (Find(share.Statement.Height)?.Certificate is { } certificate)
         {
-            // It still collects what is here already.
+            // The sender is still collecting shares for a certificate that we have.
             if (_peers.Find(share.Share.Signer) is { } link)
-                link.Target.Tell(WireEncoder.Encode(new CheckpointNotice(link.Own, _setup.Signer.Replica, new Unverified<CheckpointCertificate>(certificate))), ActorRefs.NoSender);
+                link.Target.Tell(
+                    WireEncoder.Encode(
+                        new CheckpointNotice(link.Own, _setup.Signer.Replica, new Unverified<CheckpointCertificate>(certificate))),
+                    ActorRefs.NoSender);
         }
         else if (_last is null || share.Statement.Height > _last.Height)
         {
@@ -165,7 +168,7 @@ public sealed class SnapshotActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>With a quorum's shares for a height of which a snapshot is here: makes the certificate.</summary>
+    /// <summary>Forms the certificate once the local snapshot and a quorum of shares exist.</summary>
     private void Certify(Height height)
     {
         if (Find(height) is not { } own)
@@ -184,8 +187,8 @@ public sealed class SnapshotActor : UntypedActor, IWithTimers
     }
 
     /// <summary>
-    /// Says who has another state. When no quorum can agree any more, the snapshot is removed: with a mended state machine the replica
-    /// executes again from the last certified one.
+    /// Logs the replicas with a different state. If no quorum can agree, it removes the snapshot, so that a repaired state machine replays
+    /// from the last certified one.
     /// </summary>
     private void Compare(SnapshotManifest own)
     {
@@ -225,7 +228,10 @@ public sealed class SnapshotActor : UntypedActor, IWithTimers
             _setup.Store.Snapshots.Prune(before.Height);
         }
 
-        _log.Info("the snapshot at height {0} is certified; the oldest block is that of height {1}", certificate.Height.Number, _setup.Store.OldestHeight.Number);
+        _log.Info(
+            "the snapshot at height {0} is certified; the oldest block is that of height {1}",
+            certificate.Height.Number,
+            _setup.Store.OldestHeight.Number);
         _last = certificate;
         if (_own?.Statement.Height <= certificate.Height)
             _own = null;
@@ -236,20 +242,17 @@ public sealed class SnapshotActor : UntypedActor, IWithTimers
     private StoredSnapshot? Find(Height height) => _setup.Store.Snapshots.All.FirstOrDefault(snapshot => snapshot.Height == height);
 
     private static StoreException Diverged(Height height) => new(
-        $"the state of this replica at height {height.Number} is not the one that a quorum has: its disk or memory is damaged, or its state machine is not deterministic; "
+        $"the state of this replica at height {height.Number} is not the one that a quorum has: its disk or memory is damaged, "
+        + "or its state machine is not deterministic; "
         + "remove its data directory and start it again, and it fetches the right state");
 
     /// <summary>
-    /// The next bytes of a snapshot of the state; answered with <see cref="PieceTaken"/>. One of another block ends what was begun.
+    /// The next bytes of the snapshot after a block; answered with <see cref="PieceTaken"/>. A piece for another block aborts the current
+    /// snapshot.
     /// </summary>
-    /// <param name="Block">The last block that is in the snapshot.</param>
-    /// <param name="Contents">The bytes.</param>
-    /// <param name="IsLast">Whether that is all.</param>
     internal sealed record Piece(Block Block, ReadOnlySequence<byte> Contents, bool IsLast);
 
-    /// <summary>A piece is on the disk.</summary>
-    /// <param name="Block">The last block that is in the snapshot.</param>
-    /// <param name="IsOver">Whether no more are wanted.</param>
+    /// <summary>Acknowledges a piece. <paramref name="IsOver"/> means that no more are wanted.</summary>
     internal sealed record PieceTaken(BlockId Block, bool IsOver);
 
     /// <summary>A whole snapshot of the state; answered with <see cref="Kept"/> when it is on the disk.</summary>
@@ -260,7 +263,7 @@ public sealed class SnapshotActor : UntypedActor, IWithTimers
     /// <summary>A snapshot is on the disk.</summary>
     public sealed class Kept
     {
-        /// <summary>The one there is.</summary>
+        /// <summary>The singleton.</summary>
         public static readonly Kept Instance = new();
 
         private Kept()

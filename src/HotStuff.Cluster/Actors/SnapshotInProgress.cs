@@ -6,32 +6,27 @@ using HotStuff.StateMachine;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// A snapshot that is being written: piece by piece, between blocks, as fast as the disk takes it. One piece is made while the disk takes
-/// another, and their memory is used again: a state of gigabytes would make as much garbage.
+/// Streams a snapshot to the <see cref="SnapshotActor"/> between blocks, at the disk's pace. One buffer is filled while the other is
+/// written. Reusing them avoids gigabytes of garbage.
 /// </summary>
-/// <param name="block">The last block that is in it.</param>
-/// <param name="state">The state after that block.</param>
-/// <param name="target">The <see cref="SnapshotActor"/>.</param>
 internal sealed class SnapshotInProgress(Block block, IStateSnapshot state, IActorRef target)
 {
-    // Commands wait for as long as it takes to write one: half a millisecond.
+    // Filling a piece delays commands by half a millisecond.
     private const int PieceBytes = 256 * 1024;
 
     private readonly ArrayBufferWriter<byte>[] _buffers = [new(PieceBytes), new(PieceBytes)];
     private int _pieces;
     private bool _isWritten;
 
-    /// <summary>The last block that is in it.</summary>
     public Block Block => block;
 
-    /// <summary>Writes the first pieces.</summary>
     public void Begin(IActorRef self)
     {
         foreach (var _ in _buffers)
             WriteNext(self);
     }
 
-    /// <summary>Writes the next piece, unless all is written. The disk has the one before the last.</summary>
+    /// <summary>Sends the next piece, if any. The buffer's previous piece must have been acknowledged.</summary>
     public void WriteNext(IActorRef self)
     {
         if (_isWritten)
@@ -42,6 +37,5 @@ internal sealed class SnapshotInProgress(Block block, IStateSnapshot state, IAct
         target.Tell(new SnapshotActor.Piece(block, new ReadOnlySequence<byte>(piece.WrittenMemory), _isWritten), self);
     }
 
-    /// <summary>Nobody writes on.</summary>
     public void End() => state.Dispose();
 }

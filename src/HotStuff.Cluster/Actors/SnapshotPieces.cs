@@ -4,12 +4,12 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Puts the pieces of the snapshot that is being taken on the disk, and forgets old snapshots that nobody certified.</summary>
+/// <summary>Writes snapshot pieces to disk and removes excess uncertified snapshots.</summary>
 internal sealed class SnapshotPieces(ISnapshotStore snapshots, Func<Epoch, ProtocolLimits> limitsIn, ILoggingAdapter log)
 {
     private (BlockId Block, ISnapshotWriter Writer)? _taking;
 
-    /// <summary>Takes a piece; answers whether more are wanted, and the manifest when the snapshot is whole.</summary>
+    /// <summary>Writes a piece; returns the manifest once the snapshot is complete.</summary>
     public (bool WantsMore, SnapshotManifest? Whole) Take(SnapshotActor.Piece piece)
     {
         var limits = limitsIn(piece.Block.Epoch);
@@ -36,7 +36,6 @@ internal sealed class SnapshotPieces(ISnapshotStore snapshots, Func<Epoch, Proto
         return (false, whole);
     }
 
-    /// <summary>No more pieces come.</summary>
     public void GiveUp()
     {
         _taking?.Writer.Dispose();

@@ -6,19 +6,19 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Brings the state to where the store is, on the executor's thread: from a snapshot and the blocks above it. When the store lacks them, a
-/// snapshot of the others is fetched. Consensus goes on meanwhile, and blocks that are committed wait in the store.
+/// Rebuilds the state from a snapshot and later blocks, on the executor's thread. If the store lacks them, it fetches a snapshot from
+/// peers. Consensus continues meanwhile, and committed blocks wait in the store.
 /// </summary>
 internal sealed class StateRecovery(ExecutorActor.Setup setup, ILoggingAdapter log)
 {
-    /// <summary>After how long a snapshot is asked for again; one that is on its way is not asked for twice.</summary>
+    /// <summary>Retry interval for requesting a snapshot. A running fetch is not duplicated.</summary>
     public static readonly TimeSpan Repetition = TimeSpan.FromSeconds(2);
 
     /// <summary>Whether the state is missing. Nothing can be executed then.</summary>
     public bool IsMissing { get; private set; }
 
     /// <summary>Restores the state at the start, from the store's newest snapshot and the blocks above it up to a height.</summary>
-    /// <exception cref="StoreException">The state is missing, and there are no others.</exception>
+    /// <exception cref="StoreException">The state is missing, and there are no peers.</exception>
     public void Start(Height committed)
     {
         foreach (var snapshot in setup.Store.Snapshots.All.Where(snapshot => snapshot.Height <= committed).Reverse())
@@ -41,13 +41,13 @@ internal sealed class StateRecovery(ExecutorActor.Setup setup, ILoggingAdapter l
             Miss();
     }
 
-    /// <summary>The same while the state is missing. Then it also executes the blocks that were committed meanwhile.</summary>
+    /// <summary>Restores a missing state from a fetched snapshot, and executes the blocks committed since.</summary>
     public void RestoreMissing(Block root) => IsMissing = !(TryRestore(root) && TryExecuteAgain(setup.Store.CommittedHeight));
 
     /// <summary>Has a snapshot fetched; the answer is <see cref="ReplicaEvent.CheckpointFetched"/>.</summary>
     public void Ask(IActorRef sync)
     {
-        // The newest block that is missing: the others have a snapshot because they do not have it either.
+        // Request the newest missing block. Peers that have pruned it offer a snapshot instead.
         if (setup.Store.FindCommitted(setup.Store.OldestHeight) is { } oldest)
             sync.Tell(new SyncActor.FetchState(oldest.Parent));
     }

@@ -7,8 +7,8 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Waits for the disk, so that the consensus actor need not: makes each <see cref="Write"/> durable and answers <see cref="Written"/>. An exception stops the node: what is not
-/// durable must not be said.
+/// Flushes each <see cref="Write"/> for the consensus actor and replies <see cref="Written"/>. An exception stops the node, because
+/// messages must not leave without a durable record.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WriterActor : UntypedActor
@@ -36,13 +36,13 @@ public sealed class WriterActor : UntypedActor
 
     /// <summary>A record, and the blocks that must be durable with it.</summary>
     /// <param name="Record">The latest record.</param>
-    /// <param name="Blocks">In the order in which the protocol wanted them written.</param>
+    /// <param name="Blocks">The blocks, in write order.</param>
     public sealed record Write(SafetyRecord Record, ImmutableArray<Block> Blocks);
 
     /// <summary>The last write is durable.</summary>
     public sealed class Written
     {
-        /// <summary>The one there is.</summary>
+        /// <summary>The singleton.</summary>
         public static readonly Written Instance = new();
 
         private Written()

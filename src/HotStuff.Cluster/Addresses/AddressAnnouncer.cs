@@ -4,20 +4,15 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Tells the other replicas where this one is, over their ports for clients, while it has no connection to one of them: it may have moved,
-/// and then they do not let it in. Learns where others are in return.
+/// Exchanges address notices over the peers' client ports while any link is down. This replica may have moved, and peers refuse an unknown
+/// address.
 /// </summary>
-/// <param name="options">How a client finds the replicas.</param>
-/// <param name="isConnected">Whether all links are up.</param>
-/// <param name="own">This replica's own notice, signed now.</param>
-/// <param name="addresses">Takes what others know.</param>
 internal sealed class AddressAnnouncer(ClientOptions options, Func<bool> isConnected, Func<AddressNotice> own, NodeAddresses addresses)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
 
-    /// <summary>Goes on until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         var pause = FirstPause;
@@ -46,7 +41,7 @@ internal sealed class AddressAnnouncer(ClientOptions options, Func<bool> isConne
         }
         catch (Exception exception) when (exception is HotStuffException or OperationCanceledException)
         {
-            // Nobody is there yet, the file of an epoch that began long ago is gone, or the node stops.
+            // No replica is up yet, an old epoch's file is gone, or the node is stopping.
         }
     }
 }

@@ -5,14 +5,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// Where replicas say to be: takes their notices from whoever hands them on, and hands them on itself. Safe to use from several threads.
-/// </summary>
-/// <param name="chain">The chain.</param>
-/// <param name="book">Where they are kept.</param>
-/// <param name="addressOf">Where a replica with a link is, as far as this one knows.</param>
-/// <param name="verify">Whether a signature over bytes was made with a replica's identity key.</param>
-/// <param name="moved">Called when a replica is somewhere else than before.</param>
+/// <summary>Verifies, stores and relays the replicas' signed address notices, from any source. Thread-safe.</summary>
 internal sealed class NodeAddresses(
     ChainId chain,
     AddressBook book,
@@ -20,7 +13,6 @@ internal sealed class NodeAddresses(
     Func<ReplicaId, ReadOnlyMemory<byte>, Signature, bool> verify,
     Action<AddressNotice> moved)
 {
-    /// <summary>Takes notices, and gives those that are known.</summary>
     public AddressNotices Exchange(AddressNotices notices)
     {
         foreach (var encoded in notices.Encoded)
@@ -33,7 +25,7 @@ internal sealed class NodeAddresses(
         return new AddressNotices { Id = notices.Id, Encoded = { known } };
     }
 
-    /// <summary>Takes a notice, if the replica signed it and none is later.</summary>
+    /// <summary>Accepts a notice if its replica signed it and it is the newest.</summary>
     public void Take(AddressNotice notice)
     {
         var known = book.Notices.FirstOrDefault(known => known.Replica == notice.Replica);

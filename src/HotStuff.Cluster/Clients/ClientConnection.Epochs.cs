@@ -4,10 +4,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Clients;
 
-/// <content>How the client follows the chain from epoch to epoch.</content>
+/// <content>Epoch notices, handovers and proposals.</content>
 public sealed partial class ClientConnection
 {
-    // People propose epochs, now and then.
+    // Operators propose epochs rarely.
     private const int MaxProposals = 16;
 
     private readonly Lock _telling = new();
@@ -19,7 +19,7 @@ public sealed partial class ClientConnection
 
     private int MaxProposalBytes => _isWelcome && _options.Epochs is not null && _proposals < MaxProposals ? Frame.MaxProposalBytes : 0;
 
-    /// <summary>Tells the client that this replica is in a later epoch, if the client understands that and does not know it.</summary>
+    /// <summary>Announces a new epoch once, if the client supports epochs.</summary>
     internal void TellEpoch(Epoch present)
     {
         lock (_telling)

@@ -6,10 +6,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Clients;
 
-/// <content>What the client says.</content>
+/// <content>Messages from the client.</content>
 public sealed partial class ClientConnection
 {
-    // Commands must stay valid for as many blocks: some seconds at least, so that a block can still order them when a leader has them.
+    // Minimum remaining validity of commands, in blocks. That is at least a few seconds, enough for a leader to order them.
     private const long ShortestLife = 10_000;
 
     // A client opens another session when replicas may have forgotten the one before: after a pause, or rarely.
@@ -25,7 +25,7 @@ public sealed partial class ClientConnection
     private long _openedAt;
     private int _notices;
 
-    /// <summary>What there is where clients sign their commands; null elsewhere.</summary>
+    /// <summary>Null if clients do not sign their commands.</summary>
     private ClientSignatures? Signatures => _options.Signatures;
 
     private int MaxFrameBytes => _isWelcome ? _options.MaxMessageBytes + Frame.Overhead : Frame.MaxHelloBytes;
@@ -37,7 +37,8 @@ public sealed partial class ClientConnection
     private ClientDisconnect? Handle(FrameType type, ReadOnlySequence<byte> message) => (type, _isWelcome) switch
     {
         (FrameType.Hello, false) when Frame.TryParse(Parsers.Hello, message, out var hello) => Greet(hello),
-        (FrameType.OpenSession, true) when Signatures is { } signatures && Frame.TryParse(Parsers.OpenSession, message, out var open) => Open(open, signatures),
+        (FrameType.OpenSession, true) when Signatures is { } signatures && Frame.TryParse(Parsers.OpenSession, message, out var open) =>
+            Open(open, signatures),
         (FrameType.Submit, true) when Frame.TryParse(Parsers.Submit, message, out var submit) => Take(submit.Segment.Memory),
         (FrameType.QueryRequest, true) when Frame.TryParse(Parsers.QueryRequest, message, out var query) => Ask(query),
         (FrameType.StatusRequest, true) when Frame.TryParse(Parsers.StatusRequest, message, out var status) => Ask(status),
@@ -63,7 +64,8 @@ public sealed partial class ClientConnection
         if (Signatures is not null ? hello.Nonce.Length != ConnectionStatements.NonceSize : client is null)
             return ClientDisconnect.BadMessage;
         if (chain != _options.Committee.Chain.Hash)
-            return Refuse(Refused.Types.Reason.WrongChain, ClientDisconnect.WrongChain, $"this replica serves chain {_options.Committee.Chain}");
+            return Refuse(
+                Refused.Types.Reason.WrongChain, ClientDisconnect.WrongChain, $"this replica serves chain {_options.Committee.Chain}");
         if (_options.Tls is { IsRequired: true } && !_isEncrypted)
             return Refuse(Refused.Types.Reason.TlsRequired, ClientDisconnect.Plain, "this replica requires TLS");
         if (_isRefused)
@@ -118,7 +120,7 @@ public sealed partial class ClientConnection
         return disconnect;
     }
 
-    /// <summary>Opens the session whose key the client proves to have.</summary>
+    /// <summary>Opens a session if the client proves possession of its key.</summary>
     private ClientDisconnect? Open(OpenSession open, ClientSignatures signatures)
     {
         if (_options.TimeProvider.GetElapsedTime(_openedAt) >= SessionPause)
@@ -159,12 +161,13 @@ public sealed partial class ClientConnection
         var segment = CommandSegment.TryRead(ref rest, _options.PresentLimits.MaxCommandBytes);
         if (segment is null)
         {
-            // A segment with a command that is too long is refused with its name; anything else is not the work of a client.
+            // Parse without the limit, so the rejection can name an oversized batch. Any other failure is a protocol violation.
             isTooLarge = true;
             segment = CommandSegment.TryRead(ref rest, int.MaxValue);
         }
 
-        if (segment is null || !rest.IsEmpty || segment.IsSigned != _options.Limits.SignedCommands || !_hasSession || segment.Client != ClientId)
+        if (segment is null || !rest.IsEmpty || segment.IsSigned != _options.Limits.SignedCommands
+            || !_hasSession || segment.Client != ClientId)
         {
             const string Text = "not a segment of this client's commands";
             _sender.TrySend(FrameType.Rejected, new Rejected { Reason = Rejected.Types.Reason.BadSegment, Text = Text });
@@ -179,7 +182,7 @@ public sealed partial class ClientConnection
 
         if (Signatures is { } signatures)
         {
-            // Here and not in an actor: each client's signatures are verified on the thread of its connection.
+            // Each client's signatures are verified on its connection's thread, not in a shared actor.
             if (signatures.Verifier.Verify(new Unverified<CommandSegment>(segment)).Value is null)
                 return ClientDisconnect.BadSignature;
             if (segment.ValidUntil.Number - signatures.Height().Number <= ShortestLife)

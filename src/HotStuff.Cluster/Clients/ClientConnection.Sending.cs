@@ -7,23 +7,21 @@ using Signature = HotStuff.Consensus.Signature;
 
 namespace HotStuff.Cluster.Clients;
 
-/// <content>What the client is sent.</content>
+/// <content>Messages to the client.</content>
 public sealed partial class ClientConnection
 {
-    /// <summary>
-    /// Sends results that this replica signed over <see cref="SignedBytes.Reply(ChainId, ReplicaId, ClientId, Digest)"/> with <see
-    /// cref="SegmentResults.DigestOf"/> of the batch, or, where clients sign their commands, over
-    /// <see cref="SignedBytes.Reply(ChainId, Epoch, ReplicaId, ClientId, Digest)"/> with <see cref="SegmentResults.ReceiptsOf"/>.
-    /// False when the connection has ended, or ends now because the client does not read, or the batch is longer than <see
-    /// cref="MaxRepliesBytes"/>.
-    /// </summary>
+    /// <summary>Sends signed results.</summary>
     /// <param name="batch">The results.</param>
-    /// <param name="signature">This replica's.</param>
-    /// <param name="next">Who proposes next, as far as this replica knows; null: it does not say.</param>
+    /// <param name="signature">
+    /// This replica's signature over <see cref="SignedBytes.Reply(ChainId, ReplicaId, ClientId, Digest)"/> with
+    /// <see cref="SegmentResults.DigestOf"/>. With signed commands, it covers
+    /// <see cref="SignedBytes.Reply(ChainId, Epoch, ReplicaId, ClientId, Digest)"/> with <see cref="SegmentResults.ReceiptsOf"/>.
+    /// </param>
+    /// <param name="next">The expected next proposer, or null.</param>
+    /// <returns>False if the connection is closed, the client is not reading, or the batch exceeds <see cref="MaxRepliesBytes"/>.</returns>
     public bool TrySendReplies(IReadOnlyList<SegmentResults> batch, Signature signature, ReplicaId? next) =>
         TrySendResults(batch, Epoch.Genesis, signature, next);
 
-    /// <summary>As the other one, signed in a later epoch.</summary>
     internal bool TrySendResults(IReadOnlyList<SegmentResults> batch, Epoch epoch, Signature signature, ReplicaId? next)
     {
         ArgumentNullException.ThrowIfNull(batch);
@@ -31,12 +29,10 @@ public sealed partial class ClientConnection
         return replies.CalculateSize() < Frame.MaxReplyBytes && TrySend(FrameType.Replies, replies);
     }
 
-    /// <summary>Says that a segment's commands were not taken. Does not <see cref="Release"/> it.</summary>
-    /// <param name="segment">Which commands.</param>
-    /// <param name="reason">Why.</param>
-    /// <param name="text">Why, in words, one line.</param>
-    /// <param name="retryAfter">When to try again, for <see cref="RejectReason.Overloaded"/> and <see
-    /// cref="RejectReason.WindowFull"/>.</param>
+    /// <summary>
+    /// Rejects a batch with a one-line text, but does not <see cref="Release"/> it. <paramref name="retryAfter"/> applies to
+    /// <see cref="RejectReason.Overloaded"/> and <see cref="RejectReason.WindowFull"/>.
+    /// </summary>
     public bool TrySendRejected(CommandSegment segment, RejectReason reason, string text, TimeSpan retryAfter)
     {
         ArgumentNullException.ThrowIfNull(segment);
@@ -59,16 +55,13 @@ public sealed partial class ClientConnection
         return TrySendSigned(FrameType.Rejected, rejected);
     }
 
-    /// <summary>Answers the query <paramref name="id"/> with what the state machine said at <paramref name="height"/>.</summary>
-    public bool TrySendQueryReply(long id, Height height, ReadOnlyMemory<byte> result) => TrySendQueryReply(id, height, result, QueryOutcome.Answered);
+    /// <summary>Answers a query with the state machine's result at <paramref name="height"/>.</summary>
+    public bool TrySendQueryReply(long id, Height height, ReadOnlyMemory<byte> result) =>
+        TrySendQueryReply(id, height, result, QueryOutcome.Answered);
 
-    /// <summary>Answers the query <paramref name="id"/>, or says why there is no answer.</summary>
-    /// <param name="id">The client's number for the query.</param>
-    /// <param name="height">The height of the state that was asked.</param>
-    /// <param name="result">The state machine's answer; empty when there is none.</param>
-    /// <param name="outcome">
-    /// Whether there is an answer. Where clients do not sign their commands they understand nothing but answers, and are sent nothing else.
-    /// </param>
+    /// <summary>
+    /// Answers a query or reports its failure. Clients that do not sign their commands cannot read failures and are sent none.
+    /// </summary>
     public bool TrySendQueryReply(long id, Height height, ReadOnlyMemory<byte> result, QueryOutcome outcome)
     {
         _credit.ReleaseQuestion();
@@ -83,7 +76,7 @@ public sealed partial class ClientConnection
         });
     }
 
-    /// <summary>Answers the question <paramref name="id"/> for the status.</summary>
+    /// <summary>Answers a status request.</summary>
     public bool TrySendStatus(long id, NodeStatus status)
     {
         ArgumentNullException.ThrowIfNull(status);
@@ -99,7 +92,7 @@ public sealed partial class ClientConnection
         var signed = ConnectionStatements.Sign(signatures.Signer, _options.Committee.Chain, _clientNonce, type, message);
         if (!signed.Signature.IsEmpty)
             return TrySend(FrameType.Signed, signed);
-        // The replica's signer is away: the client finds another replica, or comes back.
+        // The signer is unavailable. The client will reconnect or try another replica.
         Close();
         return false;
     }

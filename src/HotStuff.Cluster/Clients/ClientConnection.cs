@@ -9,7 +9,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster.Clients;
 
 /// <summary>One client's connection. Sending may be done from any thread and never waits.</summary>
-#pragma warning disable CA1001 // The cancellation source holds nothing to free, and any thread may still cancel it when the connection is over.
+#pragma warning disable CA1001 // The cancellation source holds nothing to free, and any thread may cancel it after the close.
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ClientConnection
 #pragma warning restore CA1001
@@ -30,14 +30,9 @@ public sealed partial class ClientConnection
     private long _takenAt;
     private long _taken;
 
-    /// <summary>Over an accepted socket.</summary>
-    /// <param name="socket">Belongs to the connection from now on.</param>
-    /// <param name="options">The listener's.</param>
-    /// <param name="handler">Is told what the client says.</param>
-    /// <param name="isRefused">Whether it is only told that there is no room.</param>
-    /// <param name="traffic">Where bytes are counted.</param>
-    /// <param name="shared">The credit of all connections together.</param>
-    /// <param name="checkBacklog">Called when more than allowed waits for all clients together.</param>
+    /// <summary>
+    /// Takes ownership of an accepted socket. With <paramref name="isRefused"/>, it only tells the client that the port is full.
+    /// </summary>
     internal ClientConnection(
         Socket socket,
         ClientListenerOptions options,
@@ -66,50 +61,42 @@ public sealed partial class ClientConnection
     public static int MaxRepliesBytes => Frame.MaxReplyBytes - Frame.Overhead - 64;
 
     /// <summary>
-    /// The client session: what the client says, or has proven where clients sign their commands; known from <see
-    /// cref="IClientHandler.Connected"/> on.
+    /// The client session, known from <see cref="IClientHandler.Connected"/> on. It is authenticated only if clients sign their commands.
     /// </summary>
     public ClientId ClientId { get; private set; }
 
-    /// <summary>From where it connected.</summary>
+    /// <summary>The client's endpoint.</summary>
     public EndPoint? Remote { get; }
 
-    /// <summary>The address that it comes from; null when it has ended already.</summary>
     internal IPAddress? Address => (Remote as IPEndPoint)?.Address;
 
-    /// <summary>Bytes that wait for the client.</summary>
     internal long QueuedBytes => _sender.QueuedBytes;
 
-    /// <summary>Whether it has ended, or is about to.</summary>
     internal bool IsEnding => Volatile.Read(ref _reason) != -1;
 
-    /// <summary>Whether the client waits for an answer, or an answer for the client.</summary>
+    /// <summary>Whether a request is unanswered or a reply is unsent.</summary>
     internal bool IsBusy => _credit.IsUsed || _sender.QueuedBytes > 0;
 
-    /// <summary>For how long nothing has come from the client or gone to it.</summary>
+    /// <summary>Time since the last frame in either direction.</summary>
     internal TimeSpan Idle => _options.TimeProvider.GetElapsedTime(Volatile.Read(ref _activeAt));
 
-    /// <summary>
-    /// Says that a segment from <see cref="IClientHandler.Submitted"/> is answered or given up: that much more may be read.
-    /// </summary>
+    /// <summary>Returns the reading credit of an answered or abandoned batch from <see cref="IClientHandler.Submitted"/>.</summary>
     public void Release(CommandSegment segment)
     {
         ArgumentNullException.ThrowIfNull(segment);
         _credit.Release(segment.Count, segment.Encoded.Length);
     }
 
-    /// <summary>Ends the connection without waiting for anything. Does nothing when it has ended.</summary>
+    /// <summary>Closes the connection immediately. Idempotent.</summary>
     public void Close() => End(ClientDisconnect.Closed);
 
     /// <inheritdoc/>
     public override string ToString() => $"{ClientId} at {Remote}";
 
-    /// <summary>Ends the connection for the sake of others.</summary>
     internal void End(ClientDisconnect reason) => End(reason, atOnce: true);
 
     /// <summary>
-    /// Ends the connection when the client has not read its answers for too long, and goes on reading when others have left room. Called
-    /// every now and then, by one thread at a time.
+    /// Disconnects a stalled client, and resumes reading if shared credit is free. Called periodically, by one thread at a time.
     /// </summary>
     internal void CheckReading()
     {
@@ -121,7 +108,6 @@ public sealed partial class ClientConnection
         _credit.GoOn();
     }
 
-    /// <summary>Serves the connection until it ends.</summary>
     internal async Task<ClientDisconnect> RunAsync()
     {
         await using var connection = new NetworkStream(_socket, ownsSocket: true);
@@ -154,8 +140,7 @@ public sealed partial class ClientConnection
         return reason;
     }
 
-    // The first reason stands. At once: what is queued is not sent any more. What the cancellation sets going does not run on the caller's
-    // thread.
+    // The first reason wins. atOnce discards queued frames. Cancellation callbacks do not run on the caller's thread.
     private void End(ClientDisconnect reason, bool atOnce)
     {
         if (Interlocked.CompareExchange(ref _reason, (int)reason, -1) != -1 || !atOnce)
@@ -174,7 +159,7 @@ public sealed partial class ClientConnection
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException or SocketException)
         {
-            // The client does not take them: it will see the connection end.
+            // The client is not reading; it will see the connection close.
         }
     }
 
@@ -201,7 +186,8 @@ public sealed partial class ClientConnection
 
     private async Task<ClientDisconnect> ReadAsync(Stream stream)
     {
-        var reader = PipeReader.Create(stream, new StreamPipeReaderOptions(bufferSize: 16 * 1024, minimumReadSize: 4 * 1024, leaveOpen: true));
+        var reader = PipeReader.Create(
+            stream, new StreamPipeReaderOptions(bufferSize: 16 * 1024, minimumReadSize: 4 * 1024, leaveOpen: true));
         using var helloTimeout = new CancellationTokenSource(_options.HelloTimeout, _options.TimeProvider);
         using var hello = CancellationTokenSource.CreateLinkedTokenSource(_ending.Token, helloTimeout.Token);
         try

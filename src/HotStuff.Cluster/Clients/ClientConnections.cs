@@ -4,31 +4,27 @@ using System.Net.Sockets;
 
 namespace HotStuff.Cluster.Clients;
 
-/// <summary>
-/// The open connections of a <see cref="ClientListener"/>, and which of them must go when there are too many, or too much waits for them.
-/// </summary>
+/// <summary>The open connections of a <see cref="ClientListener"/>, and their eviction policy.</summary>
 internal sealed class ClientConnections(ClientListenerOptions options)
 {
-    // Who has just come, or just got an answer, is not idle.
+    // A new or just answered connection is not idle.
     private static readonly TimeSpan LeastIdle = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<ClientConnection, Task> _running = new();
     private readonly Lock _backlog = new();
 
-    /// <summary>How many there are, those that are about to end included.</summary>
+    /// <summary>Number of connections, including closing ones.</summary>
     public int Count => _running.Count;
 
     private IEnumerable<ClientConnection> Open => _running.Select(running => running.Key).Where(connection => !connection.IsEnding);
 
-    /// <summary>Adds one, with the task that serves it.</summary>
     public void Add(ClientConnection connection, Task running) => _running[connection] = running;
 
-    /// <summary>Forgets one that has ended.</summary>
     public void Remove(ClientConnection connection) => _running.TryRemove(connection, out _);
 
     /// <summary>
-    /// Sees to it that there is room for one more. When there is none, an idle connection ends: of the address that has the most, the one
-    /// that has been idle the longest. When none is idle, one of an address that has more than half of all ends for another address.
+    /// Makes room at the limit by evicting the longest idle connection of the address with the most connections. If none is idle, an
+    /// address with over half of all connections yields one to another address.
     /// </summary>
     public bool TryMakeRoom(Socket newcomer)
     {
@@ -46,7 +42,7 @@ internal sealed class ClientConnections(ClientListenerOptions options)
         var isOwn = largest.Equals(AddressOf(newcomer));
         var idle = open.Where(connection => !connection.IsBusy && connection.Idle >= LeastIdle);
 
-        // An address that has more than half of all takes nothing from others, and gives when others need it.
+        // An address with over half of all connections may evict only its own.
         var ofLargest = open.Where(connection => largest.Equals(connection.Address));
         var leaving = LongestIdle(isGreedy && isOwn ? ofLargest.Intersect(idle) : idle, byAddress);
         if (leaving is null && isGreedy && !isOwn)
@@ -56,25 +52,23 @@ internal sealed class ClientConnections(ClientListenerOptions options)
         return leaving is not null;
     }
 
-    /// <summary>Ends the connection for which the most waits, when too much waits for all together.</summary>
+    /// <summary>Closes the connection with the largest send queue if the total exceeds its limit.</summary>
     public void CheckBacklog()
     {
         lock (_backlog)
         {
-            // What waits for those that are about to end is given back soon.
+            // Closing connections free their queues soon, so they do not count.
             if (Open.Sum(connection => connection.QueuedBytes) > options.MaxQueuedBytesInAll)
                 Open.MaxBy(connection => connection.QueuedBytes)?.End(ClientDisconnect.SlowReader);
         }
     }
 
-    /// <summary>Ends the connections of clients that have not read for too long.</summary>
     public void CheckReading()
     {
         foreach (var (connection, _) in _running)
             connection.CheckReading();
     }
 
-    /// <summary>Closes all connections and waits for them to end.</summary>
     public async Task CloseAsync()
     {
         foreach (var (connection, running) in _running)

@@ -6,7 +6,7 @@ namespace HotStuff.Cluster.Clients;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum ClientDisconnect
 {
-    /// <summary>The client went away, or the network did.</summary>
+    /// <summary>The client disconnected, or the network failed.</summary>
     Gone,
 
     /// <summary>This side closed it.</summary>
@@ -21,33 +21,30 @@ public enum ClientDisconnect
     /// <summary>A Hello of another protocol version.</summary>
     WrongVersion,
 
-    /// <summary>There are as many connections as allowed.</summary>
+    /// <summary>The connection limit was reached.</summary>
     TooManyConnections,
 
     /// <summary>A frame that claims to be empty or longer than allowed.</summary>
     BadFrame,
 
-    /// <summary>A frame of a type that has no place here, or whose message cannot be read.</summary>
+    /// <summary>An unexpected or malformed message.</summary>
     BadMessage,
 
-    /// <summary>Commands that are not a segment, or another client's.</summary>
+    /// <summary>A malformed batch, or another client's.</summary>
     BadSegment,
 
-    /// <summary>The client does not read what is sent to it.</summary>
+    /// <summary>The client does not read its replies.</summary>
     SlowReader,
 
     /// <summary>A session or commands without the signature of the session's key.</summary>
     BadSignature,
 
-    /// <summary>
-    /// There were as many connections as allowed, and this one had nothing under way, or its address had the most: it made room for
-    /// another.
-    /// </summary>
+    /// <summary>Evicted at the connection limit, because it was idle or its address had the most connections.</summary>
     MadeRoom,
 
-    /// <summary>A TLS handshake that failed: also when the client refuses the replica's certificate.</summary>
+    /// <summary>The TLS handshake failed, or the client rejected the replica's certificate.</summary>
     Handshake,
 
-    /// <summary>A client that does not encrypt its connection, where that is required.</summary>
+    /// <summary>Required encryption is missing.</summary>
     Plain,
 }

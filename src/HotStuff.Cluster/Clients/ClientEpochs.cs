@@ -5,27 +5,20 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Clients;
 
-/// <summary>What clients are told of the chain's epochs, and who takes proposals of a next one. Any thread may ask.</summary>
-/// <param name="present">The epoch in which the replica is.</param>
-/// <param name="known">The epochs that it knows.</param>
-/// <param name="propose">Takes a proposal; says why the epoch does not begin yet.</param>
+/// <summary>Serves epoch handovers to clients and accepts their epoch proposals. Thread-safe.</summary>
 internal sealed class ClientEpochs(Func<EpochConfiguration> present, Func<EpochChain> known, Func<NextEpoch, string?> propose)
 {
-    // Keys of a proposal take a while to check, so proposals take turns. Those without a quorum have a turn of their own: they must not
-    // hold up one that can begin.
+    // Checking a proposal's keys is slow, so checks run one at a time. Proposals without a quorum have their own lock, so they cannot delay
+    // an approved one.
     private readonly Lock _checkingSome = new();
     private readonly Lock _checkingApproved = new();
 
-    /// <summary>The epoch in which the replica is.</summary>
     public EpochConfiguration Present => present();
 
-    /// <summary>
-    /// The largest commands and blocks of all epochs: a client may not know yet that another one has begun. Those of the present one unless
-    /// it is set.
-    /// </summary>
+    /// <summary>The largest limits of all epochs, because a client may not know the current epoch yet.</summary>
     public Func<ProtocolLimits> Largest { get; init; } = () => present().Limits;
 
-    /// <summary>How the epochs ended from one on, as many of them as one answer may have.</summary>
+    /// <summary>The handovers from an epoch on, as many as fit in one reply.</summary>
     public Handovers Since(Epoch epoch)
     {
         var handovers = new Handovers();
@@ -42,8 +35,8 @@ internal sealed class ClientEpochs(Func<EpochConfiguration> present, Func<EpochC
         return handovers;
     }
 
-    /// <summary>Takes a client's proposal. Keys are slow to check, so approvals come first: strangers have none.</summary>
-    /// <returns>Why the epoch does not begin yet; null when it is on its way.</returns>
+    /// <summary>Handles a proposal. Approvals, which attackers lack, are checked before the expensive keys.</summary>
+    /// <returns>Why the epoch cannot begin yet; null if the proposal was submitted.</returns>
     public string? Propose(ReadOnlyMemory<byte> encoded)
     {
         if (CommandSegment.TryRead(ref encoded, int.MaxValue) is not { } change || !encoded.IsEmpty || !EpochChange.IsChange(change))

@@ -7,19 +7,18 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster.Clients;
 
 /// <summary>
-/// Where clients connect: a TCP listener of its own, so that clients share neither connections nor threads with the replicas' messages.
-/// Memory is bounded by
-/// the number of connections and what each may hold and queue.
+/// The TCP listener for clients, which share neither connections nor threads with replica traffic. Memory is bounded by the connection
+/// limit and each connection's buffers.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClientListener : IAsyncDisposable
 {
-    // Connections beyond the allowed ones that are kept until they were told so.
+    // Excess connections that stay open just to receive their refusal.
     private const int MaxRefusals = 64;
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
 
-    // A client that does not read may come back as often as it likes.
+    // A slow reader could flood the log by reconnecting.
     private static readonly TimeSpan BetweenWarnings = TimeSpan.FromMinutes(1);
 
     private readonly ClientListenerOptions _options;
@@ -52,7 +51,7 @@ public sealed class ClientListener : IAsyncDisposable
     /// <summary>The address and port in use.</summary>
     public IPEndPoint LocalEndPoint { get; }
 
-    /// <summary>Connections open now, refused ones that are not closed yet included.</summary>
+    /// <summary>Open connections, including refused ones not yet closed.</summary>
     public int Connections => _connections.Count;
 
     /// <summary>Connections ever accepted.</summary>
@@ -64,21 +63,19 @@ public sealed class ClientListener : IAsyncDisposable
     /// <summary>Bytes of frames received from clients.</summary>
     public long BytesReceived => _traffic.Received;
 
-    /// <summary>Bytes that wait for clients to read.</summary>
     internal long BytesQueued => _traffic.Queued;
 
-    /// <summary>Fails when the handler threw, which nothing here recovers from; never completes otherwise.</summary>
+    /// <summary>Faults if the handler throws, which is fatal. It never completes otherwise.</summary>
     public Task Failed => _failed.Task;
 
     /// <summary>How many connections ended for this reason.</summary>
     public long Disconnects(ClientDisconnect reason) => Interlocked.Read(ref _disconnects[(int)reason]);
 
     /// <summary>Begins to listen.</summary>
-    /// <exception cref="ArgumentException">The chain's limits and <see cref="ClientListenerOptions.Signatures"/> do not fit
-    /// together.</exception>
-    /// <exception cref="IOException">The address cannot be used, for example because the port is in use; the message is one line that says
-    /// which and why.</exception>
-    public static async Task<ClientListener> StartAsync(ClientListenerOptions options, IClientHandler handler, CancellationToken cancellation = default)
+    /// <exception cref="ArgumentException"><see cref="ClientListenerOptions.Signatures"/> does not match the limits.</exception>
+    /// <exception cref="IOException">The address cannot be bound. The one-line message names it and the reason.</exception>
+    public static async Task<ClientListener> StartAsync(
+        ClientListenerOptions options, IClientHandler handler, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(handler);
@@ -127,13 +124,14 @@ public sealed class ClientListener : IAsyncDisposable
             {
                 socket = await _socket.AcceptAsync(_stop.Token);
             }
-            catch (Exception e) when (_stop.IsCancellationRequested && e is OperationCanceledException or SocketException or ObjectDisposedException)
+            catch (Exception e)
+                when (_stop.IsCancellationRequested && e is OperationCanceledException or SocketException or ObjectDisposedException)
             {
                 return;
             }
             catch (SocketException)
             {
-                // This one connection failed before it was ours (reset by the client, or out of handles: the next may fare better).
+                // The client reset the connection, or handles ran out. The next accept may succeed.
                 await Task.Delay(TimeSpan.FromMilliseconds(10), _options.TimeProvider, CancellationToken.None);
                 continue;
             }

@@ -4,11 +4,10 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Clients;
 
-/// <summary>What a replica needs for its clients where they sign their commands.</summary>
+/// <summary>Signing and verification for clients that sign their commands.</summary>
 /// <param name="Signer">Signs this replica's answers.</param>
-/// <param name="Verifier">Verifies commands. The node's own, so that the commands of a block that came from here are not verified
-/// again.</param>
-/// <param name="Keys">Verifies that a client has the key of its session; the verifier's own.</param>
+/// <param name="Verifier">The node's shared verifier, so commands are not verified again when they appear in a block.</param>
+/// <param name="Keys">The verifier's checker of session keys.</param>
 /// <param name="Height">The height of the last executed block; called on any thread.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientSignatures(IReplicaSigner Signer, MessageVerifier Verifier, IClientKeys Keys, Func<Height> Height)
@@ -21,6 +20,6 @@ public sealed record ClientSignatures(IReplicaSigner Signer, MessageVerifier Ver
     /// <summary>Verifies commands.</summary>
     public MessageVerifier Verifier => _present.Item2;
 
-    /// <summary>Goes on with those of another epoch.</summary>
+    /// <summary>Switches to another epoch's signer and verifier.</summary>
     internal void Renew(IReplicaSigner signer, MessageVerifier verifier) => _present = Tuple.Create(signer, verifier);
 }

@@ -3,16 +3,11 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Clients;
 
-/// <summary>
-/// TLS on the port for clients. Only the replica has a certificate: who a client is its session key says.
-/// </summary>
-/// <param name="Own">The replica's certificate.</param>
-/// <param name="IsRequired">Whether a client that does not encrypt is told so, and no more.</param>
+/// <summary>TLS on the client port. Only the replica has a certificate; clients authenticate with their session key.</summary>
 internal sealed record ClientTls(OwnCertificate Own, bool IsRequired)
 {
-    /// <summary>Listens whether the client begins with TLS, and speaks it then.</summary>
-    /// <returns>What to read from and write to; null when the handshake fails.</returns>
-    /// <exception cref="IOException">The connection ended before it was clear.</exception>
+    /// <summary>Accepts a TLS or plain connection. The stream is null if the handshake fails.</summary>
+    /// <exception cref="IOException">The connection ended before its first bytes.</exception>
     public async Task<(Stream? Stream, bool IsEncrypted)> AcceptAsync(Stream connection, CancellationToken cancellation)
     {
         var first = new byte[ReplicaTls.FirstBytes];

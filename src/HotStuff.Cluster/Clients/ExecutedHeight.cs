@@ -2,9 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// The height of the last executed block, for those who may not ask the executor. Any thread may read; the executor writes.
-/// </summary>
+/// <summary>The height of the last executed block. The executor writes it; any thread may read it.</summary>
 internal sealed class ExecutedHeight
 {
     private long _number;

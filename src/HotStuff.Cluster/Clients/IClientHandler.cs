@@ -4,48 +4,36 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster.Clients;
 
 /// <summary>
-/// What a <see cref="ClientListener"/> tells of its connections. Calls for one connection come one at a time and in order, those for
-/// different connections at
-/// the same time; none may block or throw: an implementation tells itself a message and returns.
+/// Callbacks of a <see cref="ClientListener"/>. Calls are sequential and ordered for one connection, and concurrent across connections.
+/// They must not block or throw: post a message and return.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IClientHandler
 {
     /// <summary>
-    /// A client session is open on this connection: with a proper Hello, or, where clients sign their commands, when the client has proven
-    /// that it has the session's key. The same session may be open on several connections. When a client
-    /// opens another session on the connection, <see cref="Disconnected"/> is called for the old one first.
+    /// A session has opened, by a valid Hello or, with signed commands, by proof of the session key. A session may use several connections.
+    /// When a connection changes sessions, <see cref="Disconnected"/> is called first.
     /// </summary>
     void Connected(ClientConnection connection);
 
     /// <summary>
-    /// A client sent commands: well-formed, its own and within the limits, and verified where clients sign them. Whoever takes them calls
-    /// <see cref="ClientConnection.Release"/>
-    /// exactly once for each
-    /// segment when it is answered or given up; until then it counts against what the connection may have under way.
+    /// A client sent a well-formed batch of its own, within the limits and with any signature verified. The batch uses reading credit. Call
+    /// <see cref="ClientConnection.Release"/> exactly once, when it is answered or abandoned.
     /// </summary>
     void Submitted(ClientConnection connection, CommandSegment segment);
 
     /// <summary>
-    /// A client asked a query; to be answered with <see cref="ClientConnection.TrySendQueryReply(long, Height, ReadOnlyMemory{byte},
-    /// QueryOutcome)"/>, once.
+    /// A client sent a query. Answer once with
+    /// <see cref="ClientConnection.TrySendQueryReply(long, Height, ReadOnlyMemory{byte}, QueryOutcome)"/>.
     /// </summary>
     void Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query);
 
-    /// <summary>As the other one, from a state of a height or a later one.</summary>
-    /// <param name="connection">The client's connection.</param>
-    /// <param name="id">The client's number for the query.</param>
-    /// <param name="query">The query.</param>
-    /// <param name="atLeast">The least height; 0 takes any state.</param>
+    /// <summary>A client sent a query with a minimum height; 0 accepts any state.</summary>
     void Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast) => Queried(connection, id, query);
 
     /// <summary>
-    /// A client asked what a key had at the latest checkpoints; to be answered as a query, with an encoded <c>KeyProofs</c>, once.
+    /// A client requested proofs of a key's value at the last 1 or 2 checkpoints. Answer once, like a query, with encoded <c>KeyProofs</c>.
     /// </summary>
-    /// <param name="connection">The client's connection.</param>
-    /// <param name="id">The client's number for the question.</param>
-    /// <param name="key">The key.</param>
-    /// <param name="checkpoints">How many checkpoints, 1 or 2.</param>
     void ProofAsked(ClientConnection connection, long id, ReadOnlyMemory<byte> key, int checkpoints)
     {
         ArgumentNullException.ThrowIfNull(connection);
@@ -55,6 +43,6 @@ public interface IClientHandler
     /// <summary>A client asked for the status; to be answered with <see cref="ClientConnection.TrySendStatus"/>, once.</summary>
     void StatusAsked(ClientConnection connection, long id, bool includeDigest, bool includeEvidence);
 
-    /// <summary>A connection that was <see cref="Connected"/> has ended; nothing more comes from it.</summary>
+    /// <summary>A <see cref="Connected"/> session has ended on this connection.</summary>
     void Disconnected(ClientConnection connection, ClientDisconnect reason);
 }

@@ -2,14 +2,14 @@ using System.ComponentModel;
 
 namespace HotStuff.Cluster.Clients;
 
-/// <summary>What came of a query; the numbers are the wire's.</summary>
+/// <summary>Outcome of a query. The values are part of the wire format.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum QueryOutcome
 {
     /// <summary>The state machine answered.</summary>
     Answered = 0,
 
-    /// <summary>This replica's state is not yet as recent as the client wants it.</summary>
+    /// <summary>The state has not reached the requested height.</summary>
     Behind = 1,
 
     /// <summary>The state machine threw an exception, or its answer is too long to send.</summary>

@@ -1,14 +1,9 @@
 namespace HotStuff.Cluster.Clients;
 
 /// <summary>
-/// How much of one connection may be under way: its reader waits while there is as much as allowed. Answers count until the client has read
-/// them.
+/// Flow control for one connection: its reader waits while too much is in flight. Replies count until the client reads them. Each query
+/// counts as <paramref name="maxQuestionBytes"/>.
 /// </summary>
-/// <param name="maxCommands">The most commands and questions; may change.</param>
-/// <param name="maxQuestionBytes">The most bytes of a question, for which each one counts; may change.</param>
-/// <param name="maxBytes">The most bytes.</param>
-/// <param name="unreadBytes">Bytes of answers that wait for the client.</param>
-/// <param name="shared">The credit of all connections together.</param>
 internal sealed class ReadingCredit(
     Func<int> maxCommands, Func<int> maxQuestionBytes, int maxBytes, Func<long> unreadBytes, SharedCredit shared)
 {
@@ -19,7 +14,7 @@ internal sealed class ReadingCredit(
     private bool _isOver;
     private TaskCompletionSource? _waiter;
 
-    /// <summary>Whether one more may be read; whatever it is, so the bounds are exceeded by at most one frame.</summary>
+    /// <summary>Whether another frame of any size may be read, so the limits are exceeded by at most one frame.</summary>
     public bool MayRead
     {
         get
@@ -29,7 +24,6 @@ internal sealed class ReadingCredit(
         }
     }
 
-    /// <summary>Whether anything is under way.</summary>
     public bool IsUsed
     {
         get
@@ -57,7 +51,7 @@ internal sealed class ReadingCredit(
 
     public void ReleaseQuestion() => Count(0, -1, 0);
 
-    /// <summary>The connection has ended: nothing of it is under way any more, although some of it may still be answered.</summary>
+    /// <summary>Returns all shared credit on disconnect, although some requests may still be answered.</summary>
     public void End()
     {
         lock (_lock)
@@ -67,7 +61,7 @@ internal sealed class ReadingCredit(
         }
     }
 
-    /// <summary>Lets the reader go on if there is room now. To be called when answers were read, and now and then for the room of others.</summary>
+    /// <summary>Wakes the reader if there is room. Call it after replies are read, and periodically for freed shared credit.</summary>
     public void GoOn()
     {
         lock (_lock)
@@ -79,7 +73,6 @@ internal sealed class ReadingCredit(
         }
     }
 
-    /// <summary>Completes when one more may be read.</summary>
     public Task WaitAsync(CancellationToken cancellation)
     {
         lock (_lock)

@@ -4,26 +4,17 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <summary>What the node's actors work with in one epoch; told to them when it begins.</summary>
-/// <param name="Configuration">What the epoch agrees on.</param>
-/// <param name="Verifier">Checks what is said in it.</param>
-/// <param name="Signer">This replica's keys.</param>
+/// <summary>An epoch's configuration and keys, sent to the actors when it begins.</summary>
 internal sealed record PresentEpoch(EpochConfiguration Configuration, MessageVerifier Verifier, IReplicaSigner Signer);
 
-/// <summary>A message of the protocol that belongs to another epoch than the replica's.</summary>
-/// <param name="From">Whose link it came over.</param>
-/// <param name="Message">The message, which nobody has verified.</param>
+/// <summary>An unverified protocol message from another epoch.</summary>
 internal sealed record OtherEpoch(ReplicaId From, ConsensusMessage Message) : IPeerTraffic;
 
-/// <summary>Says what operators want to follow the present epoch: its new validators may have links from now on.</summary>
-/// <param name="Next">
-/// What is to follow; at least one validator has approved it. Null: nothing new, but a replica has moved and is linked where it is now.
-/// </param>
+/// <summary>Admits the new validators of a proposed epoch as peers.</summary>
+/// <param name="Next">An epoch with at least one approval. Null only refreshes the links after a replica has moved.</param>
 internal sealed record Invite(EpochConfiguration? Next);
 
-/// <summary>
-/// Makes what a node needs for an epoch: its verifier, and a <see cref="Replica"/> that goes on from what the store holds.
-/// </summary>
+/// <summary>Creates an epoch's verifier, and a <see cref="Replica"/> recovered from the store.</summary>
 internal sealed class EpochFactory(
     NodeSettings settings,
     IReplicaStore store,
@@ -32,7 +23,6 @@ internal sealed class EpochFactory(
     IClientKeys? clients,
     int latestVersion)
 {
-    /// <summary>The epochs that are known.</summary>
     public KnownEpochs Known => known;
 
     /// <summary>The epoch that the replica is in, by its last committed block and its record.</summary>
@@ -42,10 +32,10 @@ internal sealed class EpochFactory(
         return store.LoadRecord() is { } record && record.Epoch > committed ? record.Epoch : committed;
     }
 
-    /// <summary>Makes them.</summary>
-    /// <param name="epoch">One that is known.</param>
-    /// <param name="stoppedCleanly">Whether the record in the store is surely the latest that this replica wrote.</param>
-    /// <param name="isStart">Whether this process has not been in an epoch yet.</param>
+    /// <summary>Creates the setup and the replica of an epoch.</summary>
+    /// <param name="epoch">A known epoch.</param>
+    /// <param name="stoppedCleanly">Whether the stored record is certainly this replica's latest.</param>
+    /// <param name="isStart">Whether this is the process's first epoch.</param>
     public (PresentEpoch Present, Replica Replica) Create(Epoch epoch, bool stoppedCleanly, bool isStart)
     {
         var chain = known.Chain.UpTo(epoch);
@@ -53,7 +43,8 @@ internal sealed class EpochFactory(
         if (configuration.StateMachineVersion > latestVersion)
         {
             throw new ConfigurationProblemException(
-                $"epoch {epoch.Number} has version {configuration.StateMachineVersion} of the state machine's rules, and this program knows {latestVersion} at most: "
+                $"epoch {epoch.Number} has version {configuration.StateMachineVersion} of the state machine's rules, "
+                + $"and this program knows {latestVersion} at most: "
                 + "install a program that knows it");
         }
 
@@ -61,7 +52,7 @@ internal sealed class EpochFactory(
         var verifier = MessageVerifier.Create(configuration, chain.End, shares, clients, latestVersion);
         var signer = signerIn(configuration);
         var opening = chain.End?.Opening ?? Block.GenesisCertificate(chain.Latest.ChainId);
-        // A record of an earlier epoch says nothing in this one, where nothing was signed yet.
+        // An earlier epoch's record does not apply: nothing has been signed in this epoch yet.
         var record = store.LoadRecord() is { } last && last.Epoch == epoch ? last : null;
         var committed = store.FindCommitted(store.CommittedHeight) ?? Block.Genesis(configuration.ChainId);
         var recovered = new RecoveredState(
@@ -74,7 +65,8 @@ internal sealed class EpochFactory(
             Certificate = store.LastCertificate,
             Ancestors = RecoveredState.AncestorsOf(committed, store.Find),
         };
-        var rules = ProtocolRules.Create(configuration.Protocol) ?? throw new ConfigurationProblemException($"protocol {configuration.Protocol} is unknown");
+        var rules = ProtocolRules.Create(configuration.Protocol)
+            ?? throw new ConfigurationProblemException($"protocol {configuration.Protocol} is unknown");
         var leaders = LeaderElections.Create(configuration.Leaders, configuration.Committee)
             ?? throw new ConfigurationProblemException($"leaders {configuration.Leaders} is unknown");
         var options = settings.ReplicaOptions(configuration.Limits);

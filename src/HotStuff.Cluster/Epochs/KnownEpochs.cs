@@ -6,8 +6,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// The epochs that a node knows of, which may be more than its replica has gone through, and who may have a link to it. Only the consensus
-/// actor changes it; all may read.
+/// The known epochs, possibly ahead of the replica's, and the peers they admit. Only the consensus actor writes; any thread may read.
 /// </summary>
 internal sealed class KnownEpochs
 {
@@ -17,31 +16,29 @@ internal sealed class KnownEpochs
     private volatile ProtocolLimits _largest;
     private volatile ImmutableHashSet<ReplicaId> _speakers = [];
 
-    /// <summary>From the genesis file, by what the store holds.</summary>
-    /// <exception cref="ConfigurationProblemException">It does not lead from one epoch to the next.</exception>
+    /// <summary>Follows the stored handovers from the genesis file.</summary>
+    /// <exception cref="ConfigurationProblemException">A handover is invalid.</exception>
     public KnownEpochs(Genesis genesis, IEnumerable<Handover> handovers)
     {
         _chain = EpochChain.Of(genesis);
         foreach (var handover in handovers)
-            _chain = _chain.Follow(handover) ?? throw new ConfigurationProblemException($"what is stored of the end of {handover.End.Epoch} proves nothing");
+            _chain = _chain.Follow(handover)
+                ?? throw new ConfigurationProblemException($"what is stored of the end of {handover.End.Epoch} proves nothing");
         _largest = LargestOf(_chain);
         NoteSpeakers();
     }
 
-    /// <summary>The epochs up to the latest that is known.</summary>
     public EpochChain Chain => _chain;
 
-    /// <summary>
-    /// What is to follow the latest epoch, by those who want it; its new validators follow the chain already. Null when nobody said so.
-    /// </summary>
+    /// <summary>The proposed next epoch, if any. Its new validators already follow the chain.</summary>
     public EpochConfiguration? Next => _next is { } next && next.Epoch > _chain.Latest.Epoch ? next : null;
 
     private IEnumerable<Validator> Guests => Next?.Validators.Where(validator => _chain.Latest.Find(validator.Replica) is null) ?? [];
 
-    /// <summary>Whether a replica is or was a validator, or is to be one: nobody else says anything.</summary>
+    /// <summary>Whether a replica is a past, current or invited validator.</summary>
     public bool MaySpeak(ReplicaId replica) => _speakers.Contains(replica);
 
-    /// <summary>Verifies what was said in an epoch; null for one that is not known.</summary>
+    /// <summary>Null for an unknown epoch.</summary>
     public MessageVerifier? VerifierOf(Epoch epoch)
     {
         var chain = _chain;
@@ -53,7 +50,7 @@ internal sealed class KnownEpochs
     /// <summary>The limits of the latest epoch, with the largest commands and blocks of all.</summary>
     public ProtocolLimits Largest => _largest;
 
-    /// <summary>The limits that hold in an epoch. Of one that is not known yet they may be any that the chain may have.</summary>
+    /// <summary>An epoch's limits; for an unknown epoch, the largest that the chain allows.</summary>
     public ProtocolLimits LimitsIn(Epoch epoch)
     {
         var chain = _chain;
@@ -61,8 +58,7 @@ internal sealed class KnownEpochs
     }
 
     /// <summary>
-    /// The longest frame that replicas send to one in this epoch: it may fetch what the later ones have, too. Those of earlier epochs come
-    /// too late.
+    /// The frame limit in an epoch. It covers later epochs, since their blocks may be fetched. Frames of earlier epochs are obsolete.
     /// </summary>
     public int MaxFrameBytes(Epoch present)
     {
@@ -73,8 +69,7 @@ internal sealed class KnownEpochs
         return longest;
     }
 
-    /// <summary>Takes note of the epoch after the latest one.</summary>
-    /// <returns>Whether the handover proves it.</returns>
+    /// <summary>Appends the next epoch; false if the handover does not prove it.</summary>
     public bool Follow(Handover handover)
     {
         if (handover.End.Epoch != _chain.Latest.Epoch || _chain.Follow(handover) is not { } longer)
@@ -85,7 +80,6 @@ internal sealed class KnownEpochs
         return true;
     }
 
-    /// <summary>Lets those who are new in a next epoch have links, so that they can follow.</summary>
     public void Invite(EpochConfiguration next)
     {
         _next = next;
@@ -93,13 +87,13 @@ internal sealed class KnownEpochs
     }
 
     /// <summary>
-    /// Who has a link while the replica is in an epoch: its validators, those of the epoch before, who may be the only ones that have its
-    /// blocks, those of the latest epoch, and guests.
+    /// The peers in an epoch: its validators, those of the previous and the latest epoch, and invited ones. The previous validators may
+    /// hold the only copies of their blocks.
     /// </summary>
     public IReadOnlyList<Validator> LinkedIn(Epoch epoch)
     {
         var linked = new SortedDictionary<ReplicaId, Validator>();
-        // A replica that is epochs behind finds only these alive.
+        // These may be the only live peers of a replica that is epochs behind.
         foreach (var validator in _chain.Latest.Validators)
             linked[validator.Replica] = validator;
         foreach (var validator in Guests)

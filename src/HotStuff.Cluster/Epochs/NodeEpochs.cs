@@ -7,7 +7,7 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Who a node is, and who the others are, in the present epoch. Read by everybody; changed on the consensus actor's thread only.
+/// Keys and addresses of this node and its peers in the current epoch. Only the consensus actor writes; any thread may read.
 /// </summary>
 internal sealed class NodeEpochs
 {
@@ -48,7 +48,7 @@ internal sealed class NodeEpochs
         {
             AdmitsMembersOnly = true,
             Secret = secret,
-            // Who has a secret has it because all members know it.
+            // A secret is configured only when all members support it.
             MayKnowNoTls = !genesis.Limits.SignedCommands && secret is null,
         };
         ClientKeys = genesis.Limits.SignedCommands ? new ClientKeys() : null;
@@ -56,25 +56,24 @@ internal sealed class NodeEpochs
         if (next is not null && next.Epoch > Known.Chain.Latest.Epoch)
             Known.Invite(next);
         Factory = new EpochFactory(settings, store, Known, SignerIn, ClientKeys, latestVersion);
-        _present = Known.Chain.Find(Factory.Stored()) ?? throw new StoreException("the store holds blocks of an epoch whose beginning is not in it");
+        _present = Known.Chain.Find(Factory.Stored())
+            ?? throw new StoreException("the store holds blocks of an epoch whose beginning is not in it");
         NoteIdentities();
         NoteReplaced();
     }
 
-    /// <summary>The epochs that are known.</summary>
     public KnownEpochs Known { get; }
 
-    /// <summary>Where replicas say to be, this one among them.</summary>
+    /// <summary>Announced addresses, including this replica's.</summary>
     public AddressBook Addresses { get; } = new();
 
-    /// <summary>Where a replica is, as far as this one knows; null for one that has no link.</summary>
+    /// <summary>A replica's latest known address; null if it has no link.</summary>
     public ReplicaAddress? AddressOf(ReplicaId replica) =>
         replica == _self ? Self.Address
         : Known.LinkedIn(_present.Epoch).FirstOrDefault(validator => validator.Replica == replica) is { } linked
             ? Addresses.Present(linked).Address
             : null;
 
-    /// <summary>Makes what is needed in an epoch.</summary>
     public EpochFactory Factory { get; }
 
     /// <summary>Verifies clients' signatures; null where they do not sign.</summary>
@@ -83,30 +82,23 @@ internal sealed class NodeEpochs
     /// <summary>The latest version of the state machine's rules that this program knows.</summary>
     public int LatestVersion { get; }
 
-    /// <summary>Which version of the state machine's rules holds in an epoch.</summary>
     public int VersionIn(Epoch epoch) => Known.Chain.Find(epoch)?.StateMachineVersion ?? 1;
 
-    /// <summary>The longest frame that the others send now.</summary>
     public int MaxFrameBytes => Known.MaxFrameBytes(_present.Epoch);
 
-    /// <summary>This replica's keys.</summary>
     public IReplicaSigner Signer => _signer;
 
-    /// <summary>Told when new keys take the place of others in this replica's key file.</summary>
+    /// <summary>Called when keys in this replica's key file are replaced.</summary>
     public KeyFileLog? KeyFilesChanged { get; set; }
 
-    /// <summary>The certificate with which this replica shows who it is.</summary>
     public OwnCertificate Certificate { get; }
 
-    /// <summary>How members of the management cluster recognize each other: by replicas' keys, and by the secret that seeds know.</summary>
+    /// <summary>Authenticates management cluster members by replica key or by the seeds' secret.</summary>
     public IConnectionSecurity MemberSecurity { get; }
 
-    /// <summary>What the epoch agrees on in which the replica is.</summary>
     public EpochConfiguration Present => _present;
 
-    /// <summary>
-    /// This replica, as the present epoch or the next one describes it; after it has left, as the last one did that had it.
-    /// </summary>
+    /// <summary>This replica's entry in the latest epoch it has belonged to, or else in the epoch it will join.</summary>
     public Validator Self
     {
         get
@@ -123,7 +115,6 @@ internal sealed class NodeEpochs
         }
     }
 
-    /// <summary>All other replicas that have a link.</summary>
     public IReadOnlyList<PeerAddress> Peers =>
     [
         .. Known.LinkedIn(_present.Epoch)
@@ -133,11 +124,11 @@ internal sealed class NodeEpochs
     ];
 
     /// <summary>Reads the epochs from the store.</summary>
-    /// <exception cref="HotStuffException">The store does not hold them, or the replica and its keys are in none.</exception>
+    /// <exception cref="HotStuffException">The stored epochs are incomplete, or none has this replica and its keys.</exception>
     public static NodeEpochs Open(
         NodeSettings settings, Genesis genesis, IReplicaSigner signer, IReplicaStore store, EpochConfiguration? next, int latestVersion)
     {
-        // What a crash may have kept a replica from that had fetched a snapshot: take it as the last that is committed.
+        // Finish installing a fetched snapshot if a crash interrupted that.
         if (store.Snapshots.All is [.., { Certificate: not null } fetched] && fetched.Height > store.CommittedHeight
             && store.Snapshots.LastBlockOf(fetched.Manifest.Digest, genesis.Limits.Largest, genesis.ChainId) is { } root)
         {
@@ -151,15 +142,15 @@ internal sealed class NodeEpochs
         return epochs;
     }
 
-    /// <summary>Where this replica is, by its own word.</summary>
+    /// <summary>Signs a notice of this replica's address.</summary>
     public AddressNotice Notice() => Notice(Self.Address);
 
     private AddressNotice Notice(ReplicaAddress address) =>
         AddressNotice.Create(_signer, _present.ChainId, address, TimeProvider.System.GetUtcNow());
 
     /// <summary>
-    /// Whether a replica signed with its identity key. One that has a new key in this epoch may not know yet that the epoch has begun, and
-    /// learns it over its links alone: so the key before counts until the new one was used.
+    /// Verifies an identity signature. A replaced key stays valid until the new one is used, because its owner needs a link to learn that
+    /// the epoch has begun.
     /// </summary>
     public bool Verify(ReplicaId replica, ReadOnlyMemory<byte> message, Signature signature)
     {
@@ -175,11 +166,9 @@ internal sealed class NodeEpochs
     /// <summary>Whether a replica has a new key in this epoch, and has not used it yet.</summary>
     public bool HasOldKey(ReplicaId replica) => _replaced.ContainsKey(replica);
 
-    /// <summary>What the node starts with.</summary>
     public (PresentEpoch Present, Replica Replica) Begin() => Factory.Create(_present.Epoch, _store.WasStoppedCleanly, isStart: true);
 
-    /// <summary>Another epoch has begun.</summary>
-    /// <returns>Who has another identity key than before.</returns>
+    /// <summary>Enters an epoch and returns the replicas with new identity keys.</summary>
     public IReadOnlyCollection<ReplicaId> Enter(PresentEpoch present)
     {
         var before = _present;
@@ -189,7 +178,7 @@ internal sealed class NodeEpochs
         return [.. RenewedSince(before)];
     }
 
-    /// <summary>Lets those who are new in a next epoch have links, so that they can follow.</summary>
+    /// <summary>Admits the next epoch's new validators as peers, so they can follow the chain.</summary>
     public void Invite(EpochConfiguration next)
     {
         Known.Invite(next);
@@ -218,7 +207,7 @@ internal sealed class NodeEpochs
         if (Known.Chain.Find(new Epoch(_present.Epoch.Number - 1)) is { } before)
             Note(before);
         Note(_present);
-        // Who joins hears first from replicas whose keys may have changed since the last epoch that it knows.
+        // A joining replica's peers may have changed keys since the last epoch it knows.
         if (_next is not null && _present.Find(_self) is null)
             Note(_next);
         _identities = identities.ToImmutable();
@@ -231,14 +220,13 @@ internal sealed class NodeEpochs
     }
 
     /// <summary>
-    /// The keys with which an epoch knows this replica: those it has, or else those in the key file with <c>.next</c> at its name's end,
-    /// here or where its signer process runs.
+    /// Finds this replica's keys for an epoch: the current ones, or the <c>.next</c> key file here or at the signer process.
     /// </summary>
     private IReplicaSigner SignerIn(EpochConfiguration configuration)
     {
         if (configuration.Find(_self) is not { } validator || _signer is not IEpochSigner own || own.HasKeysOf(validator))
             return _signer;
-        // With an empty disk the replica begins in an epoch that is long over. Others tell it so; what it signs before that counts nowhere.
+        // With an empty disk the replica starts in a past epoch. Until peers update it, its signatures count nowhere.
         if (configuration.Epoch < _next?.Epoch && _next.Find(_self) is { } later && own.HasKeysOf(later))
             return _signer;
         if (own.Find(configuration, validator, LastOf(own, configuration.Epoch)) is { } renewed)
@@ -249,7 +237,7 @@ internal sealed class NodeEpochs
             + "name's end does not have them either; if they are for a later epoch, name its file: hotstuff.next-epoch-file");
     }
 
-    /// <summary>The last epoch before another one that knows the replica by these keys; null when none does.</summary>
+    /// <summary>The latest earlier epoch that lists these keys, if any.</summary>
     private Epoch? LastOf(IEpochSigner keys, Epoch before)
     {
         for (var number = before.Number - 1; number >= 0; number--)

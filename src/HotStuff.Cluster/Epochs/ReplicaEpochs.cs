@@ -6,8 +6,8 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// How a node goes from one epoch to the next, on the consensus actor's thread: writes it down, makes the next <see cref="Replica"/>, and
-/// tells the other actors. Also answers replicas that are in other epochs.
+/// Changes epochs on the consensus actor's thread: persists the change, creates the next <see cref="Replica"/> and notifies the other
+/// actors. It also answers replicas in other epochs.
 /// </summary>
 internal sealed class ReplicaEpochs
 {
@@ -20,13 +20,7 @@ internal sealed class ReplicaEpochs
     private readonly ReplicaId _self;
     private Epoch _present;
 
-    /// <param name="factory">Makes the next replica.</param>
-    /// <param name="store">The replica's store.</param>
-    /// <param name="self">The replica.</param>
-    /// <param name="present">The epoch that it is in.</param>
-    /// <param name="informed">Actors that work with a <see cref="PresentEpoch"/>.</param>
-    /// <param name="begun">Called before they are told of another one.</param>
-    /// <param name="invited">Called when there are new validators of a next epoch.</param>
+    /// <remarks><paramref name="begun"/> runs before the informed actors receive a new <see cref="PresentEpoch"/>.</remarks>
     public ReplicaEpochs(
         EpochFactory factory,
         IReplicaStore store,
@@ -49,10 +43,9 @@ internal sealed class ReplicaEpochs
             _succession.Note(handover);
     }
 
-    /// <summary>Checks what is said in the present epoch.</summary>
     public MessageVerifier Verifier { get; private set; }
 
-    /// <summary>Begins the next epoch: all of it is durable when this returns. It happens seldom, so the disk may be waited for.</summary>
+    /// <summary>Begins the next epoch durably. This is rare, so it may block on the disk.</summary>
     public (Replica Replica, Effect Executed) Begin(Effect.BeginEpoch begin)
     {
         Learn(begin.Handover);
@@ -61,7 +54,7 @@ internal sealed class ReplicaEpochs
         return (Enter(opening, begin.Certificate.Opening, begin.KnowsItsPast), new Effect.Commit([opening]));
     }
 
-    /// <summary>Goes on in a later epoch from a checkpoint of it.</summary>
+    /// <summary>Enters a later epoch at one of its checkpoints.</summary>
     public (Replica Replica, Effect Executed) GoOnFrom(Block root)
     {
         var end = _factory.Known.Chain.UpTo(root.Epoch).End!;
@@ -69,10 +62,9 @@ internal sealed class ReplicaEpochs
         return (Enter(root, end.Opening, knowsItsPast: false), new Effect.Restart(root));
     }
 
-    /// <summary>Lets the new validators of a next epoch follow, or links to who has moved.</summary>
     public void Invite(Invite invite) => _invited(invite.Next);
 
-    /// <summary>Answers who is in another epoch, or learns of a later one.</summary>
+    /// <summary>Answers a replica in another epoch, or learns a later epoch from it.</summary>
     public void OnOther(OtherEpoch other, PeersSnapshot peers)
     {
         if (peers.Find(other.From) is not { } link)
@@ -81,7 +73,7 @@ internal sealed class ReplicaEpochs
         var answer = other.Message is EpochEnd end && Learn(end.Handover)
             ? new Inquiry(_self, 0) { InEpoch = end.Epoch.Next }
             : _succession.AnswerTo(committee, other.From, other.Message, TimeSpan.FromMilliseconds(Environment.TickCount64));
-        // An answer about a later epoch may have been lost: what is known already need not be asked again.
+        // A reply about a later epoch may have been lost. Ask again, but skip the epochs already known.
         var latest = _factory.Known.Chain.Latest.Epoch;
         if (answer is Inquiry inquiry && inquiry.InEpoch < latest && latest < other.Message.Epoch)
             answer = new Inquiry(_self, 0) { InEpoch = latest };
@@ -89,14 +81,14 @@ internal sealed class ReplicaEpochs
             link.Target.Tell(WireEncoder.Encode(answer, link.Own), ActorRefs.NoSender);
     }
 
-    /// <summary>Learns how the present epoch ended; there may be later ones.</summary>
+    /// <summary>Records the current epoch's handover and asks for later ones.</summary>
     public void OnEnd(EpochEnd end, PeersSnapshot peers)
     {
         if (Learn(end.Handover) && peers.Find(end.From) is { } link)
             link.Target.Tell(WireEncoder.Encode(new Inquiry(_self, 0) { InEpoch = end.Epoch.Next }, link.Own), ActorRefs.NoSender);
     }
 
-    /// <summary>Answers who forwards a change of an epoch that is over.</summary>
+    /// <summary>Answers a peer that forwards an already completed epoch change.</summary>
     public void OnForwarded(ReplicaEvent.CommandsArrived arrived, PeersSnapshot peers)
     {
         if (arrived.ForwardedBy is { } sender && peers.Find(sender) is { } link && _succession.AnswerTo(arrived.Segments) is { } answer)

@@ -7,8 +7,7 @@ using Akka.Event;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Exchanges frames of what replicas do with the other members of the operators' cluster, by its publish-subscribe. Any member can say anything in any replica's name: what comes is for
-/// looking at.
+/// Exchanges feed frames by publish-subscribe in the management cluster. Any member can forge them, so they are for display only.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FeedExchange : UntypedActor
@@ -16,7 +15,7 @@ public sealed class FeedExchange : UntypedActor
     private const string FramesTopic = "frames";
     private const string WatchersTopic = "watchers";
 
-    // What must not be null is not, whatever a member sends.
+    // Reject nulls in non-nullable properties of untrusted JSON.
     private static readonly JsonSerializerOptions Format = new(JsonSerializerDefaults.Web) { RespectNullableAnnotations = true };
 
     private readonly int _self;
@@ -39,16 +38,13 @@ public sealed class FeedExchange : UntypedActor
         _feed = feed;
     }
 
-    /// <summary>Props of the actor.</summary>
-    /// <param name="self">Which replica this is.</param>
-    /// <param name="replicas">How many there are.</param>
-    /// <param name="feed">The <see cref="FeedActor"/>.</param>
-    public static Props Props(int self, int replicas, IActorRef feed) => Akka.Actor.Props.Create(() => new FeedExchange(self, replicas, feed));
+    /// <summary>Props of the actor, for a replica index, the replica count and the <see cref="FeedActor"/>.</summary>
+    public static Props Props(int self, int replicas, IActorRef feed) =>
+        Akka.Actor.Props.Create(() => new FeedExchange(self, replicas, feed));
 
-    /// <param name="self">Which replica this is.</param>
-    /// <param name="replicas">Tells the lowest number that no replica ever had.</param>
-    /// <param name="feed">The <see cref="FeedActor"/>.</param>
-    internal static Props Props(int self, Func<int> replicas, IActorRef feed) => Akka.Actor.Props.Create(() => new FeedExchange(self, replicas, feed));
+    /// <remarks><paramref name="replicas"/> returns the lowest index that no replica ever had.</remarks>
+    internal static Props Props(int self, Func<int> replicas, IActorRef feed) =>
+        Akka.Actor.Props.Create(() => new FeedExchange(self, replicas, feed));
 
     /// <summary>A frame of this replica, for the others.</summary>
     internal sealed record Own(FeedFrame Frame);
@@ -56,7 +52,7 @@ public sealed class FeedExchange : UntypedActor
     /// <summary>A frame of another replica.</summary>
     internal sealed record Others(FeedFrame Frame);
 
-    /// <summary>Somebody watches at this node.</summary>
+    /// <summary>This node has a viewer.</summary>
     internal sealed record WatchedHere
     {
         public static WatchedHere Instance { get; } = new();
@@ -79,7 +75,8 @@ public sealed class FeedExchange : UntypedActor
         switch (message)
         {
             case Own own:
-                _mediator.Tell(new Publish(FramesTopic, new OpsMessages.Frame { Replica = _self, Json = JsonSerializer.SerializeToUtf8Bytes(own.Frame, Format) }));
+                _mediator.Tell(new Publish(
+                    FramesTopic, new OpsMessages.Frame { Replica = _self, Json = JsonSerializer.SerializeToUtf8Bytes(own.Frame, Format) }));
                 break;
             case WatchedHere:
                 _mediator.Tell(new Publish(WatchersTopic, new OpsMessages.Watcher { Replica = _self }));
@@ -106,14 +103,14 @@ public sealed class FeedExchange : UntypedActor
         }
         else if (!_warned)
         {
-            // Once: whoever sends such things sends more of them.
+            // Warn once, since more bad frames will follow.
             _warned = true;
             var sender = PlainText.Of(Sender.Path.ToString());
             Context.GetLogger().Warning("a member of the operators' cluster ({0}) sends frames that cannot be read", sender);
         }
     }
 
-    /// <summary>Reads a frame from bytes that may be anything; null when it is none.</summary>
+    /// <summary>Parses an untrusted frame; null if invalid.</summary>
     internal static FeedFrame? TryRead(OpsMessages.Frame frame, int replicas)
     {
         try

@@ -9,24 +9,21 @@ using Hyperion;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Hyperion for the messages of the operators' cluster, which any member can send. Hyperion by itself allocates whatever length the bytes claim, and loads the types they name; so the bytes are
-/// scanned first: they must have exactly the shape of one of our messages, with every length within what was received.
+/// Hyperion for untrusted management cluster messages. Hyperion allocates any claimed length and loads any named type. So a scan first
+/// checks that the bytes have the exact shape of a known message, with all lengths in bounds.
 /// </summary>
-/// <param name="system">The system.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HyperionOpsSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    /// <summary>The most bytes of a message.</summary>
     internal const int MaxBytes = 128 * 1024;
 
-    /// <summary>The serializer's number on the wire.</summary>
     internal const int WireIdentifier = OpsFrames.OpsMessagesIdentifier;
 
-    // Hyperion's marks in front of a value: an array of bytes, a known type by its number.
+    // Hyperion's type markers.
     private const byte ByteArray = 9;
     private const byte KnownType = 254;
 
-    // The position in this list is a type's number in the bytes: new ones come last.
+    // The index is the type's number on the wire, so append new types.
     private static readonly Type[] Messages = [typeof(OpsMessages.Frame), typeof(OpsMessages.Watcher)];
     private static readonly Type[][] Fields = [.. Messages.Select(FieldsOf)];
 
@@ -52,7 +49,7 @@ public sealed class HyperionOpsSerializer(ExtendedActorSystem system) : Serializ
     }
 
     /// <inheritdoc/>
-    /// <exception cref="SerializationException">The bytes are not one of our messages. Akka drops it and lives on.</exception>
+    /// <exception cref="SerializationException">The message is invalid. Akka drops it and continues.</exception>
     public override object FromBinary(byte[] bytes, string manifest)
     {
         var number = Array.FindIndex(Messages, type => type.Name == manifest);
@@ -64,7 +61,11 @@ public sealed class HyperionOpsSerializer(ExtendedActorSystem system) : Serializ
 
     /// <summary>The fields of a message in the order in which Hyperion writes them: by name.</summary>
     private static Type[] FieldsOf(Type message) =>
-        [.. message.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic).OrderBy(field => field.Name, StringComparer.Ordinal).Select(field => field.FieldType)];
+    [
+        .. message.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+            .OrderBy(field => field.Name, StringComparer.Ordinal)
+            .Select(field => field.FieldType)
+    ];
 
     private static bool HasShape(ReadOnlySpan<byte> bytes, int number)
     {
@@ -86,7 +87,8 @@ public sealed class HyperionOpsSerializer(ExtendedActorSystem system) : Serializ
             return TrySkip(ref rest, sizeof(int));
         if (field != typeof(byte[]))
             throw new NotSupportedException($"a message of the operators' cluster has a field of type {field}");
-        return rest is [ByteArray, _, _, _, _, ..] && BinaryPrimitives.ReadInt32LittleEndian(rest[1..]) is var length && TrySkip(ref rest, 1 + sizeof(int)) && TrySkip(ref rest, length);
+        return rest is [ByteArray, _, _, _, _, ..] && BinaryPrimitives.ReadInt32LittleEndian(rest[1..]) is var length
+            && TrySkip(ref rest, 1 + sizeof(int)) && TrySkip(ref rest, length);
     }
 
     private static bool TrySkip(ref ReadOnlySpan<byte> rest, int length)

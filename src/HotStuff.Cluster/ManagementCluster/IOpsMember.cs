@@ -3,17 +3,17 @@ using Akka.Actor;
 
 namespace HotStuff.Cluster;
 
-/// <summary>A process in the operators' cluster, whether there is a replica in it or not. Safe to use from any thread.</summary>
+/// <summary>A process in the management cluster, with or without a replica. Thread-safe.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IOpsMember
 {
-    /// <summary>The membership of the operators' cluster; null when the process is in none (any more).</summary>
+    /// <summary>The management cluster membership; null while not a member.</summary>
     OpsSystem? Ops { get; }
 
-    /// <summary>The process's ActorSystems, for looking at.</summary>
+    /// <summary>The process's actor systems, for inspection.</summary>
     IReadOnlyList<ActorSystem> Systems { get; }
 
-    /// <summary>Joins the operators' cluster (again), when the process is in none.</summary>
-    /// <returns>False when it is a member already, or its settings do not want it to be.</returns>
+    /// <summary>Joins or rejoins the management cluster.</summary>
+    /// <returns>False if it is already a member, or membership is disabled.</returns>
     bool JoinOps();
 }

@@ -2,10 +2,10 @@ using System.ComponentModel;
 
 namespace HotStuff.Cluster;
 
-/// <summary>A member of the operators' cluster, as another sees it.</summary>
-/// <param name="Address">Where it is: <c>akka.tcp://ops@host:port</c>.</param>
+/// <summary>A member of the management cluster, as another sees it.</summary>
+/// <param name="Address">Its address: <c>akka.tcp://ops@host:port</c>.</param>
 /// <param name="Roles">Its roles, in order.</param>
-/// <param name="Status">What it is in the cluster: <c>joining</c>, <c>weaklyup</c>, <c>up</c>, <c>leaving</c>, <c>exiting</c>, <c>down</c>.</param>
+/// <param name="Status"><c>joining</c>, <c>weaklyup</c>, <c>up</c>, <c>leaving</c>, <c>exiting</c> or <c>down</c>.</param>
 /// <param name="IsReachable">Whether its heartbeats arrive.</param>
 /// <param name="Version">The version of its program.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -15,5 +15,6 @@ public sealed record OpsMember(string Address, IReadOnlyList<string> Roles, stri
     public bool IsAt(string address) => Address == address || Address.EndsWith($"@{address}", StringComparison.Ordinal);
 
     /// <summary>The line of <c>cluster show</c>.</summary>
-    public override string ToString() => $"{Address} | [{string.Join(',', Roles)}] | {Status} | {(IsReachable ? "reachable" : "unreachable")} | {Version}";
+    public override string ToString() =>
+        $"{Address} | [{string.Join(',', Roles)}] | {Status} | {(IsReachable ? "reachable" : "unreachable")} | {Version}";
 }

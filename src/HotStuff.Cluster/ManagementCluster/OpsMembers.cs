@@ -3,7 +3,7 @@ using Akka.Cluster;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Follows the cluster's events: keeps the list of members, and tells those who watch what changes.</summary>
+/// <summary>Maintains the member list from cluster events and publishes its changes.</summary>
 internal sealed class OpsMembers : UntypedActor
 {
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
@@ -16,7 +16,10 @@ internal sealed class OpsMembers : UntypedActor
     public static Props Props(Listing listing) => Akka.Actor.Props.Create(() => new OpsMembers(listing));
 
     protected override void PreStart() => _cluster.Subscribe(
-        Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
+        Self,
+        ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
+        typeof(ClusterEvent.IMemberEvent),
+        typeof(ClusterEvent.IReachabilityEvent));
 
     protected override void PostStop()
     {
@@ -66,7 +69,7 @@ internal sealed class OpsMembers : UntypedActor
 
     private static string StatusOf(Member member) => member.Status.ToString().ToLowerInvariant();
 
-    /// <summary>The list, and what changes in it, for other threads.</summary>
+    /// <summary>The member list and its changes, for other threads.</summary>
     public sealed class Listing
     {
         private volatile OpsMember[] _members = [];

@@ -4,11 +4,11 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
-/// <summary>A process that does nothing but be a seed of the operators' cluster, so that replicas may come and go and the others still find it.</summary>
+/// <summary>A standalone seed, which keeps the management cluster discoverable while replicas come and go.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class OpsSeed : IOpsMember, IAsyncDisposable
 {
-    /// <summary>The port of seeds that say no other.</summary>
+    /// <summary>The default port of a seed.</summary>
     public const int DefaultPort = 4053;
 
     private readonly Lock _lock = new();
@@ -28,8 +28,8 @@ public sealed class OpsSeed : IOpsMember, IAsyncDisposable
     /// <inheritdoc/>
     public IReadOnlyList<ActorSystem> Systems => Ops is { } ops ? [ops.System] : [];
 
-    /// <summary>Starts one; it listens when this returns.</summary>
-    /// <param name="settings">Of which the section <c>ops</c> counts, and the level of the log. Without seeds it is the only one.</param>
+    /// <summary>Starts a seed, which is listening on return.</summary>
+    /// <param name="settings">Supplies the <c>ops</c> section, TLS mode and log level. Without listed seeds, this is the only one.</param>
     /// <param name="loggers">Class names of Akka loggers; null for Akka's own, which writes to the console.</param>
     /// <exception cref="SettingsException">The port cannot be listened on.</exception>
     /// <exception cref="ConfigurationProblemException">The secret cannot be read.</exception>
@@ -41,7 +41,7 @@ public sealed class OpsSeed : IOpsMember, IAsyncDisposable
         return new OpsSeed(() => OpsSystem.Start(settings, host, port, [HostNames.WithPort(host, port)], loggers, "seed", security));
     }
 
-    /// <summary>A seed has no key and knows nobody's: without a secret it recognizes nobody, and nobody recognizes it.</summary>
+    /// <summary>A seed has no identity keys, so authentication in either direction needs the secret.</summary>
     private static ReplicaSecurity? SecurityOf(NodeSettings settings)
     {
         if (settings.Ops.SecretFile is not { } file)

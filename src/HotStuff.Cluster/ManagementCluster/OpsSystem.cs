@@ -9,8 +9,8 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// The ActorSystem <c>ops</c>: an Akka.Cluster of all nodes, for operators and dashboards. Membership is a convenience for people. Any member can
-/// down any other, so nothing in consensus asks who is a member.
+/// The management cluster: an Akka.Cluster of all nodes, for operators and dashboards. Any member can down any other, so consensus never
+/// depends on membership.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class OpsSystem
@@ -37,7 +37,7 @@ public sealed class OpsSystem
             system.ActorOf(SeedWatch.Props(watch with { Interval = seedInterval }), "seed-watch");
         }
 
-        // Leaving, or being downed by somebody, ends the membership and not the node; it may join again.
+        // Removal ends the membership but not the node, which may rejoin.
         Cluster.RegisterOnMemberRemoved(() => _ = system.Terminate());
     }
 
@@ -50,27 +50,27 @@ public sealed class OpsSystem
     /// <summary>The members as this node sees them, ordered by address.</summary>
     public IReadOnlyList<OpsMember> Members => _listing.Members;
 
-    /// <summary>What changes among the members, one line each; complete when the membership is over.</summary>
+    /// <summary>Membership changes, one line each, until this member is removed.</summary>
     public Broadcast<string> Changes => _listing.Changes;
 
-    /// <summary>Where this node is in the cluster: <c>akka.tcp://ops@host:port</c>.</summary>
+    /// <summary>This node's address: <c>akka.tcp://ops@host:port</c>.</summary>
     public string Address => Cluster.SelfAddress.ToString();
 
-    /// <summary>Completes when the seeds have begun another cluster: to be a member of it, this one must leave and join anew.</summary>
+    /// <summary>Completes when the seeds have formed a new cluster, so this member must leave and rejoin.</summary>
     internal Task SeedsFound => _seedsFound.Task;
 
-    /// <summary>Which member leads the cluster as this node sees it, which has nothing to do with leading a view; null when it sees none.</summary>
+    /// <summary>The Akka.Cluster leader, if this node sees one. It is unrelated to the consensus leader.</summary>
     public string? Leader => Cluster.State.Leader?.ToString();
 
     private Akka.Cluster.Cluster Cluster { get; }
 
-    /// <summary>Starts the system and lets it join; it listens when this returns, and is a member some time later.</summary>
+    /// <summary>Starts the system. It is listening on return and joins later.</summary>
     /// <param name="settings">The node's settings.</param>
-    /// <param name="host">This node's host in the genesis file, for when the settings name none.</param>
-    /// <param name="port">This node's ops port in the genesis file, for when the settings name none.</param>
-    /// <param name="seeds">host:port of the first two validators' ops ports, for when the settings name no seeds.</param>
+    /// <param name="host">The default host, from the genesis file.</param>
+    /// <param name="port">The default management port, from the genesis file.</param>
+    /// <param name="seeds">The default seeds: host:port of the first two validators.</param>
     /// <param name="loggers">Class names of Akka loggers; null for one that writes to the console.</param>
-    /// <param name="role">What the member is: a <c>replica</c>, or a <c>seed</c> that is nothing else.</param>
+    /// <param name="role"><c>replica</c> or <c>seed</c>.</param>
     /// <exception cref="SettingsException">The port cannot be listened on.</exception>
     public static OpsSystem Start(
         NodeSettings settings,
@@ -81,15 +81,7 @@ public sealed class OpsSystem
         string role = "replica") =>
         Start(settings, host, port, seeds, loggers, role, null, SeedInterval);
 
-    /// <summary>The same with what only this project and tests say.</summary>
-    /// <param name="settings">The node's settings.</param>
-    /// <param name="host">As for the other one.</param>
-    /// <param name="port">As for the other one.</param>
-    /// <param name="seeds">As for the other one.</param>
-    /// <param name="loggers">As for the other one.</param>
-    /// <param name="role">As for the other one.</param>
-    /// <param name="security">How members recognize each other; null: they do not.</param>
-    /// <param name="seedInterval">How often to look whether the seeds have begun another cluster.</param>
+    /// <summary>Starts the system. Without <paramref name="security"/>, members are not authenticated.</summary>
     internal static OpsSystem Start(
         NodeSettings settings,
         string host,
@@ -136,8 +128,8 @@ public sealed class OpsSystem
     }
 
     /// <summary>
-    /// Leaves the cluster and ends the system. When leaving takes longer than the settings allow (it needs the other members to agree) the system ends without
-    /// it, and the others see this node as unreachable. A node that is alone, or not a member yet, has nobody to agree with.
+    /// Leaves the cluster and terminates the system. Leaving needs the agreement of the other members, if any. On timeout the system
+    /// terminates anyway, and they see this node as unreachable.
     /// </summary>
     public async Task LeaveAsync()
     {
@@ -147,8 +139,8 @@ public sealed class OpsSystem
         await System.Terminate();
     }
 
-    /// <summary>Leaves and joins anew when the seeds have begun another cluster; does nothing as long as they have not.</summary>
-    /// <param name="join">Starts another system in the place of this one. Called again after a while when it finds the port in use.</param>
+    /// <summary>Waits until the seeds form a new cluster, then leaves and rejoins.</summary>
+    /// <param name="join">Starts the replacement system; retried while the port is in use.</param>
     internal async Task FollowSeedsAsync(Action join)
     {
         await SeedsFound;
@@ -171,7 +163,7 @@ public sealed class OpsSystem
     /// <summary>Asks another member to leave. It is gone when all members have agreed.</summary>
     public void Leave(OpsMember member) => Cluster.Leave(Akka.Actor.Address.Parse(member.Address));
 
-    /// <summary>Removes a member, whether it runs or not. What it does in consensus goes on.</summary>
+    /// <summary>Removes a member, running or not. This does not affect consensus.</summary>
     public void Down(OpsMember member) => Cluster.Down(Akka.Actor.Address.Parse(member.Address));
 
     private async Task AgreeToLeaveAsync()
@@ -183,7 +175,7 @@ public sealed class OpsSystem
         }
         catch (OperationCanceledException)
         {
-            // Out of time, as announced.
+            // Timed out; terminate anyway.
         }
     }
 

@@ -5,9 +5,8 @@ using Akka.Cluster;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Notices that the seeds have begun another cluster: when all of them started anew while this member went on, they know nothing of it, and
-/// Akka brings two clusters together never again. When this member has seen none of the other seeds for a while, and one of them can be
-/// reached, <see cref="Setup.Found"/> completes; whoever started the member lets it join again.
+/// Detects that all seeds have restarted and formed a new cluster; Akka never merges clusters. <see cref="Setup.Found"/> completes when no
+/// other seed has been a reachable member for a while, yet one accepts connections. The owner then rejoins.
 /// </summary>
 internal sealed class SeedWatch : UntypedActor, IWithTimers
 {
@@ -19,20 +18,13 @@ internal sealed class SeedWatch : UntypedActor, IWithTimers
 
     public SeedWatch(Setup setup) => _setup = setup;
 
-    /// <summary>What the actor needs.</summary>
-    /// <param name="Seeds">The other seeds.</param>
-    /// <param name="Reachable">The members that are reachable now.</param>
-    /// <param name="Answers">Whether somebody listens at an address; never fails.</param>
-    /// <param name="Found">Completes when the seeds are in another cluster.</param>
+    /// <summary>The actor's dependencies. <paramref name="Answers"/> probes an address and must not throw.</summary>
     public sealed record Setup(
         IReadOnlyList<Address> Seeds, Func<IEnumerable<Address>> Reachable, Func<Address, Task<bool>> Answers, TaskCompletionSource Found)
     {
-        /// <summary>How often it looks.</summary>
         public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(5);
 
-        /// <summary>
-        /// How often in a row none may be seen: a seed that starts anew needs some seconds to come back into the old cluster.
-        /// </summary>
+        /// <summary>Consecutive checks without a seed before probing. A restarted seed needs a few seconds to rejoin.</summary>
         public int Patience { get; init; } = 6;
     }
 
@@ -41,13 +33,11 @@ internal sealed class SeedWatch : UntypedActor, IWithTimers
 
     public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new SeedWatch(setup));
 
-    /// <summary>The members of a cluster that its node can reach.</summary>
     public static IEnumerable<Address> ReachableIn(ClusterEvent.CurrentClusterState state) => state.Members
         .Except(state.Unreachable)
         .Where(member => member.Status is not (MemberStatus.Down or MemberStatus.Removed))
         .Select(member => member.Address);
 
-    /// <summary>Whether a connection can be made.</summary>
     public static async Task<bool> CanConnectAsync(Address address)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);

@@ -3,14 +3,14 @@ using Akka.Actor;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Looks at the actors of a system. What starts or ends meanwhile may be seen or not.</summary>
+/// <summary>Lists a system's actors. It may miss concurrent starts and stops.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ActorTree
 {
     /// <summary>The paths of actors, each before its children, children by name.</summary>
-    /// <param name="system">Whose actors.</param>
-    /// <param name="start">Where to begin: a path as this answers it, or only what follows the system's name in it (<c>/user</c>); null: at the top.</param>
-    /// <param name="depth">How many levels below the start, 0 and more.</param>
+    /// <param name="system">The actor system.</param>
+    /// <param name="start">A full path or a local one such as <c>/user</c>; null for the root.</param>
+    /// <param name="depth">Levels below the start, 0 or more.</param>
     /// <returns>Nothing when there is no actor at the start.</returns>
     public static IEnumerable<string> Paths(ActorSystem system, string? start = null, int depth = int.MaxValue) =>
         Find(system, start) is { } top ? Below(top, depth).Select(actor => actor.Path.ToString()) : [];
@@ -40,7 +40,9 @@ public static class ActorTree
         yield return actor;
         if (depth == 0)
             yield break;
-        foreach (var below in Children(actor).OrderBy(child => child.Path.Name, StringComparer.Ordinal).SelectMany(child => Below(child, depth - 1)))
+        foreach (var below in Children(actor)
+            .OrderBy(child => child.Path.Name, StringComparer.Ordinal)
+            .SelectMany(child => Below(child, depth - 1)))
             yield return below;
     }
 

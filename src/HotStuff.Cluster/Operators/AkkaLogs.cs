@@ -4,15 +4,13 @@ using Akka.Event;
 
 namespace HotStuff.Cluster;
 
-/// <summary>How much the actors of a system log.</summary>
+/// <summary>Controls an actor system's logging.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class AkkaLogs
 {
     private static readonly TimeSpan DrainBound = TimeSpan.FromSeconds(2);
 
-    /// <summary>Changes it from now on, for what asks for its log from now on; what has one already goes on as it began.</summary>
-    /// <param name="system">Whose actors.</param>
-    /// <param name="level">debug, info, warning, error or off.</param>
+    /// <summary>Sets the level: debug, info, warning, error or off. Existing logging adapters keep their level.</summary>
     public static void SetLevel(ActorSystem system, string level)
     {
         ArgumentNullException.ThrowIfNull(system);
@@ -20,8 +18,7 @@ public static class AkkaLogs
     }
 
     /// <summary>
-    /// Waits until the loggers of a system have written what was logged before. To be called before the system ends: a logger stops then
-    /// with its mailbox full, and the line that is lost is the reason of the end.
+    /// Waits until the loggers have emptied their mailboxes. Call it before termination, or the line that explains the shutdown is lost.
     /// </summary>
     internal static async Task DrainAsync(ActorSystem system)
     {
@@ -29,12 +26,12 @@ public static class AkkaLogs
             .Where(child => child.Path.Name.StartsWith("log", StringComparison.Ordinal));
         try
         {
-            // Every actor answers this, and each in its turn.
+            // Every actor answers Identify, in mailbox order.
             await Task.WhenAll(loggers.Select(logger => logger.Ask<ActorIdentity>(new Identify(null), DrainBound)));
         }
         catch (AskTimeoutException)
         {
-            // A logger that hangs must not keep the node.
+            // A hung logger must not block shutdown.
         }
     }
 }

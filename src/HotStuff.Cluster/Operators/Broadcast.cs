@@ -4,11 +4,9 @@ using System.Threading.Channels;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// Hands what happens to all who watch, and the latest of it to those who come later. A watcher that does not read misses the oldest of what waits for it, and slows nobody down. Safe to use from any thread.
-/// </summary>
-/// <param name="remembered">How many of the latest items are kept for those who come later, 0 and more.</param>
-/// <param name="backlog">How many items wait for a watcher at most, 1 and more; never fewer than are remembered.</param>
+/// <summary>Publishes items to watchers. A slow watcher loses its oldest items and delays no others. Thread-safe.</summary>
+/// <param name="remembered">Recent items kept for new watchers, 0 or more.</param>
+/// <param name="backlog">Queue limit per watcher, 1 or more; raised to <paramref name="remembered"/> if lower.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Broadcast<T>(int remembered, int backlog = 1024)
 {
@@ -17,7 +15,7 @@ public sealed class Broadcast<T>(int remembered, int backlog = 1024)
     private readonly List<Channel<T>> _watchers = [];
     private bool _isComplete;
 
-    /// <summary>Whether somebody watches.</summary>
+    /// <summary>Whether there are watchers.</summary>
     public bool IsWatched
     {
         get
@@ -27,7 +25,7 @@ public sealed class Broadcast<T>(int remembered, int backlog = 1024)
         }
     }
 
-    /// <summary>Hands an item to all who watch.</summary>
+    /// <summary>Sends an item to all watchers.</summary>
     public void Publish(T item)
     {
         lock (_lock)
@@ -40,7 +38,7 @@ public sealed class Broadcast<T>(int remembered, int backlog = 1024)
         }
     }
 
-    /// <summary>Nothing more happens: whoever watches has seen everything.</summary>
+    /// <summary>Ends all watchers' streams.</summary>
     public void Complete()
     {
         lock (_lock)
@@ -51,12 +49,11 @@ public sealed class Broadcast<T>(int remembered, int backlog = 1024)
         }
     }
 
-    /// <summary>The latest items that are remembered, and then each as it comes.</summary>
-    /// <param name="past">How many of the remembered ones at most.</param>
-    /// <param name="cancellation">Ends the watch.</param>
+    /// <summary>Yields up to <paramref name="past"/> recent items, then each new one.</summary>
     public async IAsyncEnumerable<T> WatchAsync(int past, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        var watcher = Channel.CreateBounded<T>(new BoundedChannelOptions(Math.Max(backlog, remembered)) { FullMode = BoundedChannelFullMode.DropOldest });
+        var watcher = Channel.CreateBounded<T>(
+            new BoundedChannelOptions(Math.Max(backlog, remembered)) { FullMode = BoundedChannelFullMode.DropOldest });
         lock (_lock)
         {
             foreach (var item in _latest.TakeLast(past))

@@ -6,10 +6,11 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// Spans of what becomes of commands, from the gateway that they reach to the replies, of the ActivitySource <c>HotStuff</c>. The identity of a trace is a hash of the client and the first sequence number of the message that brought the commands, and decides
-/// whether it is sampled: so all replicas make spans for the same commands, and a collector joins them although nothing about traces is sent between replicas. Safe to use from any thread.
-/// </summary>
+/// <summary>Traces commands from gateway to reply, in the ActivitySource <c>HotStuff</c>. Thread-safe.</summary>
+/// <remarks>
+/// The trace id is a hash of the client and the batch's first sequence number, and it decides sampling. So all replicas trace the same
+/// commands, and a collector can join their spans without context propagation.
+/// </remarks>
 public sealed class CommandTraces
 {
     /// <summary>The name of the ActivitySource.</summary>
@@ -26,10 +27,11 @@ public sealed class CommandTraces
         _replica = replica.ToString();
     }
 
-    /// <summary>For a replica; null when traces are off, so that nothing is done for them.</summary>
-    public static CommandTraces? Create(TracesSettings settings, ReplicaId replica) => settings.Enabled ? new CommandTraces(settings.Sample, replica) : null;
+    /// <summary>Creates a replica's tracer; null if tracing is off.</summary>
+    public static CommandTraces? Create(TracesSettings settings, ReplicaId replica) =>
+        settings.Enabled ? new CommandTraces(settings.Sample, replica) : null;
 
-    /// <summary>The identity of the trace of a client's commands, the same on all replicas.</summary>
+    /// <summary>The trace id of a client batch, equal on all replicas.</summary>
     public static ActivityTraceId TraceIdOf(ClientId client, long firstSequence)
     {
         Span<byte> bytes = stackalloc byte[16 + ClientId.Size + 8];
@@ -42,8 +44,8 @@ public sealed class CommandTraces
     }
 
     /// <summary>
-    /// What spans call a client: the first 16 hexadecimal digits of the SHA-256 of its identifier. Not the identifier, because where
-    /// clients do not sign their commands whoever knows it can act in the client's name.
+    /// A client's name in spans: the first 16 hexadecimal digits of the SHA-256 of its id. Without signed commands, the id itself would
+    /// allow impersonation.
     /// </summary>
     public static string NameOf(ClientId client)
     {
@@ -52,23 +54,35 @@ public sealed class CommandTraces
         return Digest.Of(bytes).ToString()[..16];
     }
 
-    /// <summary>Commands that reached this replica's gateway are answered.</summary>
+    /// <summary>Records the span from arrival at the gateway to the result.</summary>
     internal void Received(CommandSegment segment, TimeSpan ago) =>
-        Span("received", ActivityKind.Server, segment.Client, segment.FirstSequence, segment.Count, TimeProvider.System.GetUtcNow() - ago, block: null);
+        Span(
+            "received",
+            ActivityKind.Server,
+            segment.Client,
+            segment.FirstSequence,
+            segment.Count,
+            TimeProvider.System.GetUtcNow() - ago,
+            block: null);
 
-    /// <summary>This replica proposes a block with commands.</summary>
     internal void Proposed(Block block) => Each("proposed", ActivityKind.Producer, block, TimeProvider.System.GetUtcNow());
 
-    /// <summary>This replica has executed a committed block.</summary>
-    internal void Executed(Block block, TimeSpan ago) => Each("executed", ActivityKind.Consumer, block, TimeProvider.System.GetUtcNow() - ago);
+    internal void Executed(Block block, TimeSpan ago) =>
+        Each("executed", ActivityKind.Consumer, block, TimeProvider.System.GetUtcNow() - ago);
 
-    /// <summary>This replica has sent its results to the client.</summary>
     internal void Replied(IReadOnlyList<SegmentResults> replies)
     {
         if (!Source.HasListeners())
             return;
         foreach (var results in replies)
-            Span("replied", ActivityKind.Server, results.Client, results.FirstSequence, results.Count, TimeProvider.System.GetUtcNow(), block: null);
+            Span(
+                "replied",
+                ActivityKind.Server,
+                results.Client,
+                results.FirstSequence,
+                results.Count,
+                TimeProvider.System.GetUtcNow(),
+                block: null);
     }
 
     private void Each(string name, ActivityKind kind, Block block, DateTimeOffset start)
@@ -86,7 +100,7 @@ public sealed class CommandTraces
         var id = TraceIdOf(client, firstSequence);
         if (!IsSampled(id))
             return;
-        // No replica knows the identities of the others' spans, so all are the first of the trace.
+        // No replica knows the others' span ids, so all spans are roots.
         var context = new ActivityContext(id, default, ActivityTraceFlags.Recorded, isRemote: true);
         using var span = Source.StartActivity(kind, context, startTime: start, name: name);
         if (span is null)

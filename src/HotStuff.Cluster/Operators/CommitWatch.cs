@@ -2,10 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// Notices commands that wait while nothing is committed. It compares the height at each look with the one before. An idle replica has no
-/// waiting commands. Safe to use from several threads.
-/// </summary>
+/// <summary>Detects a stall: commands are pending, but the committed height does not change between checks. Thread-safe.</summary>
 internal sealed class CommitWatch(TimeProvider time)
 {
     /// <summary>Longer than a leader's machine takes to restart, and than replicas take to agree on a view after a partition.</summary>
@@ -22,11 +19,7 @@ internal sealed class CommitWatch(TimeProvider time)
         return changes > Least ? changes : Least;
     }
 
-    /// <summary>Notes how the replica is now.</summary>
-    /// <param name="committed">Its last committed block.</param>
-    /// <param name="pending">How many commands wait.</param>
-    /// <param name="bound">How long they may.</param>
-    /// <returns>How long they have waited, if that is longer.</returns>
+    /// <summary>Records a sample; returns the stall's duration if it exceeds the bound.</summary>
     public TimeSpan? Look(Height committed, long pending, TimeSpan bound)
     {
         lock (_lock)

@@ -4,8 +4,7 @@ using Akka.Event;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// The logger of a node whose host names none: writes to the console. Akka's own leaves out time, level and exception of a log that is
-/// filtered, as this one is (<see cref="QuietRemoting"/>).
+/// The default logger. Akka's console logger omits time, level and exception when a filter is set (<see cref="QuietRemoting"/>).
 /// </summary>
 internal sealed class ConsoleLogger : UntypedActor
 {

@@ -1,9 +1,8 @@
 namespace HotStuff.Cluster;
 
-/// <summary>The certificates and grants of a node, which end on some day.</summary>
+/// <summary>A node's credentials that expire.</summary>
 internal enum Expiring
 {
-    /// <summary>The certificate of the HTTP port.</summary>
     HttpCertificate,
 
     /// <summary>The certificate of the port for operator commands.</summary>

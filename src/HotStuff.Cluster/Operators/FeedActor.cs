@@ -3,16 +3,13 @@ using Akka.Actor;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// Makes frames of what this replica does, ten a second, while somebody watches here or at another node of the operators' cluster; and tells the others when somebody watches here.
-/// </summary>
+/// <summary>Produces ten feed frames a second while any node has a viewer, and announces local viewers to the other nodes.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FeedActor : UntypedActor, IWithTimers
 {
-    /// <summary>How often there is a frame.</summary>
     internal static readonly TimeSpan FrameInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>How long frames are made for another node after its last word that somebody watches there.</summary>
+    /// <summary>How long a remote viewer's announcement stays valid.</summary>
     internal static readonly TimeSpan WatchedFor = TimeSpan.FromSeconds(3);
 
     private static readonly int FramesBetweenWords = 10;
@@ -35,14 +32,12 @@ public sealed class FeedActor : UntypedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>Props of the actor.</summary>
-    /// <param name="feed">Where frames go.</param>
-    /// <param name="consensus">The consensus actor.</param>
     public static Props Props(ClusterFeed feed, IActorRef consensus) => Akka.Actor.Props.Create(() => new FeedActor(feed, consensus));
 
-    /// <summary>Tells where the exchange with the other nodes is (<see cref="FeedExchange"/>); nobody: there is none (any more).</summary>
+    /// <summary>Introduces the <see cref="FeedExchange"/>, or reports that it has stopped.</summary>
     internal sealed record ExchangeReady(IActorRef Exchange);
 
-    /// <summary>Somebody watches at another node.</summary>
+    /// <summary>Another node has a viewer.</summary>
     internal sealed record WatchedElsewhere
     {
         public static WatchedElsewhere Instance { get; } = new();

@@ -6,10 +6,9 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Gathers what one replica does into frames while somebody watches. Of many occurrences the newest of each of two kinds are kept, so that a thousand ordinary views do not hide one
-/// that failed. Not thread-safe: it belongs to the <see cref="ConsensusActor"/>, or to a replica of the simulator.
+/// Collects a replica's occurrences into frames. Usual and rare ones have separate buffers, so many good views cannot hide a failed one.
+/// Not thread-safe: the <see cref="ConsensusActor"/> or a simulated replica owns it. Times are as in <see cref="FeedFrame.At"/>.
 /// </summary>
-/// <param name="replica">Whose occurrences they are.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FeedRecorder(ReplicaId replica)
 {
@@ -23,10 +22,7 @@ public sealed class FeedRecorder(ReplicaId replica)
     private long _frames;
     private double _since;
 
-    /// <summary>Notes what people see in the effects of an event.</summary>
-    /// <param name="at">When, as <see cref="FeedFrame.At"/>.</param>
-    /// <param name="happened">The event.</param>
-    /// <param name="effects">What the replica made of it.</param>
+    /// <summary>Records the occurrences of an event and its effects.</summary>
     public void Note(double at, ReplicaEvent happened, ImmutableArray<Effect> effects)
     {
         foreach (var occurrence in _observer.See(happened, effects))
@@ -42,8 +38,7 @@ public sealed class FeedRecorder(ReplicaId replica)
         }
     }
 
-    /// <summary>Forgets what was noted: nobody watched in between.</summary>
-    /// <param name="at">When watching begins.</param>
+    /// <summary>Starts a new frame and discards earlier occurrences.</summary>
     public void Begin(double at)
     {
         _usual.Clear();
@@ -52,9 +47,7 @@ public sealed class FeedRecorder(ReplicaId replica)
         _since = at;
     }
 
-    /// <summary>A frame with what was noted since the last one.</summary>
-    /// <param name="at">When, as <see cref="FeedFrame.At"/>.</param>
-    /// <param name="status">How the replica is.</param>
+    /// <summary>Returns the current frame and starts the next.</summary>
     public FeedFrame Take(double at, ProtocolStatus status)
     {
         var frame = new FeedFrame
@@ -77,8 +70,9 @@ public sealed class FeedRecorder(ReplicaId replica)
         return frame;
     }
 
-    /// <summary>What happens in every view that goes well.</summary>
-    private static bool IsUsual(OccurrenceKind kind) => kind is OccurrenceKind.Entered or OccurrenceKind.Proposed or OccurrenceKind.ProposalHeard or OccurrenceKind.Voted
+    /// <summary>Whether the kind occurs in every successful view.</summary>
+    private static bool IsUsual(OccurrenceKind kind) =>
+        kind is OccurrenceKind.Entered or OccurrenceKind.Proposed or OccurrenceKind.ProposalHeard or OccurrenceKind.Voted
         or OccurrenceKind.VoteHeard or OccurrenceKind.Certified or OccurrenceKind.Locked or OccurrenceKind.Committed;
 
     private static FeedOccurrence Describe(double at, Occurrence occurrence) => new(

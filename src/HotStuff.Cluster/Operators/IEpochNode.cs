@@ -4,35 +4,33 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
-/// <summary>What operators need of a node to change the epoch, beside <see cref="IOperatedNode.Propose"/>.</summary>
+/// <summary>Operations for an epoch change, in addition to <see cref="IOperatedNode.Propose"/>.</summary>
 internal interface IEpochNode : IOperatedNode
 {
     /// <summary>The replica's key file, or the genesis file when the keys are not here.</summary>
     string KeyFile { get; }
 
-    /// <summary>The epochs beside the present one.</summary>
     EpochNeighbours Neighbours { get; }
 
     /// <summary>Approves a next epoch with the replica's identity key.</summary>
-    /// <param name="next">The next epoch.</param>
-    /// <param name="file">Its file, beside which a new share key for the replica may be.</param>
-    /// <returns>With the approval, and the key file that was made for the next epoch; null: none.</returns>
+    /// <remarks>A new share key may lie beside the epoch's <paramref name="file"/>.</remarks>
+    /// <returns>The approved epoch, and its new key file if one was created.</returns>
     /// <exception cref="ConfigurationProblemException">
     /// It cannot follow the present epoch, this program or this replica cannot take part in it, or the approval would not count.
     /// </exception>
     (NextEpoch Approved, string? NewKeyFile) Approve(NextEpoch next, string file);
 
-    /// <summary>Asks the replicas of the chain, and those that a next epoch adds, how they are.</summary>
+    /// <summary>Requests the status of the current replicas and of the next epoch's new ones.</summary>
     /// <exception cref="HotStuffClientException">They serve another chain.</exception>
     Task<ChainStatus> AskChainAsync(string file, CancellationToken cancellation);
 
-    /// <summary>Has the other replicas let those follow the chain that a next epoch adds.</summary>
+    /// <summary>Asks the other replicas to admit the next epoch's new validators as peers.</summary>
     /// <exception cref="HotStuffClientException">They serve another chain.</exception>
     Task AnnounceAsync(NextEpoch next, string file, CancellationToken cancellation);
 }
 
-/// <summary>What a node knows of the epochs beside the present one.</summary>
-/// <param name="Left">The validators of the epoch before that are none now.</param>
-/// <param name="End">The height at which the epoch before ended; 0 in epoch 0.</param>
+/// <summary>Facts about the previous and the next epoch.</summary>
+/// <param name="Left">Validators that left with the previous epoch.</param>
+/// <param name="End">The previous epoch's last height; 0 in epoch 0.</param>
 /// <param name="Next">The next epoch, if it was proposed and its new validators may follow the chain; otherwise null.</param>
 internal sealed record EpochNeighbours(IReadOnlyList<ReplicaId> Left, Height End, EpochConfiguration? Next);

@@ -1,11 +1,8 @@
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// Asks the node how it is, for all who want to know: however many ask, the replica is asked a few times a second at most.
-/// </summary>
+/// <summary>Caches the node's status, so any number of callers cause only a few requests a second.</summary>
 internal sealed class NodeObserver(IOperatedNode node, TimeProvider time)
 {
-    /// <summary>How many blocks are kept at hand.</summary>
     public const int NewestBlocks = 24;
 
     private static readonly TimeSpan Fresh = TimeSpan.FromMilliseconds(200);
@@ -17,7 +14,7 @@ internal sealed class NodeObserver(IOperatedNode node, TimeProvider time)
     private IReadOnlyList<BlockDescription>? _blocks;
     private long _blocksAt;
 
-    /// <summary>The node's report, not older than a moment; null when it does not answer in time.</summary>
+    /// <summary>A recent report; null on timeout.</summary>
     public Task<NodeReport?> ReportAsync()
     {
         lock (_lock)
@@ -32,7 +29,7 @@ internal sealed class NodeObserver(IOperatedNode node, TimeProvider time)
         }
     }
 
-    /// <summary>The <see cref="NewestBlocks"/> newest blocks, not older than a moment, the highest first.</summary>
+    /// <summary>The newest blocks, highest first.</summary>
     public IReadOnlyList<BlockDescription> Blocks()
     {
         lock (_lock)
@@ -47,7 +44,6 @@ internal sealed class NodeObserver(IOperatedNode node, TimeProvider time)
         }
     }
 
-    /// <summary>The node's report as <see cref="ReportAsync"/> gives it, and whether the replica is ready.</summary>
     public async Task<(NodeReport? Report, Readiness Readiness)> LookAsync()
     {
         if (node.ConsensusSystem.WhenTerminated.IsCompleted)

@@ -5,8 +5,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// What operators do to the replica of a <see cref="ConsensusActor"/>, on its thread: watch it, and pause it. While it is paused what peers and clients caused is dropped, as by a network
-/// that is down, and what the node itself began (timers, fetches, combinations) is held, so that nothing waits for ever after.
+/// Observes and pauses the replica, on the thread of the <see cref="ConsensusActor"/>. A pause drops peer and client messages, like a
+/// partition. Local events (timers, fetches, combined shares) are held, or the protocol would wait for them forever.
 /// </summary>
 internal sealed class OperatedReplica(ConsensusActor.Setup setup, TimeProvider time)
 {
@@ -16,12 +16,11 @@ internal sealed class OperatedReplica(ConsensusActor.Setup setup, TimeProvider t
 
     public bool Paused { get; private set; }
 
-    /// <summary>What the actor works with; another replica in each epoch.</summary>
     public ConsensusActor.Setup Setup { get; private set; } = setup;
 
     private double Now => (time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds;
 
-    /// <summary>Notes what people see, when somebody watches, and writes it down where somebody wants that.</summary>
+    /// <summary>Passes an event to the step recorder and the live feed, if they are active.</summary>
     public void See(ReplicaEvent happened, ImmutableArray<Effect> effects)
     {
         Setup.Recorder?.See(Setup.Replica, happened);
@@ -29,14 +28,13 @@ internal sealed class OperatedReplica(ConsensusActor.Setup setup, TimeProvider t
             _recorder.Note(Now, happened, effects);
     }
 
-    /// <summary>Another replica takes part in the next epoch.</summary>
     public void Enter(ConsensusActor.Setup next)
     {
         Setup = next;
         next.Recorder?.Start(next.Replica);
     }
 
-    /// <summary>Whether a message is not for the replica now. It is dropped, or comes again with <see cref="Resume"/>.</summary>
+    /// <summary>Whether a pause drops the message or holds it for <see cref="Resume"/>.</summary>
     public bool Withholds(object message, IActorRef? sender)
     {
         switch (message)
@@ -46,7 +44,7 @@ internal sealed class OperatedReplica(ConsensusActor.Setup setup, TimeProvider t
             case PeerEvent or ClientEvent:
                 Setup.Counters.WhilePaused();
                 return true;
-            // A link may be proven many times meanwhile.
+            // A peer may authenticate many times during a pause.
             case ReplicaEvent.PeerProven when _held.Contains((message, sender)):
                 return true;
             case ReplicaEvent:
@@ -59,7 +57,7 @@ internal sealed class OperatedReplica(ConsensusActor.Setup setup, TimeProvider t
 
     public void Pause() => Paused = true;
 
-    /// <summary>What was held, oldest first.</summary>
+    /// <summary>Ends the pause and returns the held events, oldest first.</summary>
     public IReadOnlyList<(object Message, IActorRef? Sender)> Resume()
     {
         Paused = false;

@@ -1,6 +1,6 @@
 namespace HotStuff.Cluster;
 
-/// <summary>What an operator asks of the consensus actor.</summary>
+/// <summary>An operator's request to the consensus actor.</summary>
 internal abstract record OperatorRequest
 {
     /// <summary>Take no part in consensus from now on.</summary>
@@ -12,9 +12,9 @@ internal abstract record OperatorRequest
     /// <summary>Give up the view that the replica is in.</summary>
     public sealed record GiveUpView : OperatorRequest;
 
-    /// <summary>Tell the sender a <see cref="FeedFrame"/> with what happened since the last one, and go on noting, until <see cref="EndFeed"/>.</summary>
+    /// <summary>Reply with the current <see cref="FeedFrame"/>, and keep recording until <see cref="EndFeed"/>.</summary>
     public sealed record TakeFrame : OperatorRequest;
 
-    /// <summary>Nobody watches any more.</summary>
+    /// <summary>Stop recording the feed.</summary>
     public sealed record EndFeed : OperatorRequest;
 }

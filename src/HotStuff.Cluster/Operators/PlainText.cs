@@ -2,14 +2,11 @@ using System.ComponentModel;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Texts of others, for logs and terminals.</summary>
+/// <summary>Sanitizes untrusted text for logs and terminals.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class PlainText
 {
-    /// <summary>
-    /// The text with a space in place of each control character: a line break would forge a line, an escape sequence could do anything to a
-    /// terminal.
-    /// </summary>
+    /// <summary>Replaces control characters with spaces. Line breaks could forge log lines, and escapes could control a terminal.</summary>
     public static string Of(string text)
     {
         ArgumentNullException.ThrowIfNull(text);

@@ -2,28 +2,23 @@ using System.Globalization;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Whether a replica can do its part, as far as it can know.</summary>
-/// <param name="Problem">Why it cannot, one line; null when it can.</param>
+/// <summary>A replica's own view of its readiness.</summary>
+/// <param name="Problem">Why it is not ready, in one line; null if it is.</param>
 internal sealed record Readiness(FormattableString? Problem)
 {
-    /// <summary>How many blocks the execution may be behind the commits, and how many views the commits behind the certificates.</summary>
+    /// <summary>Allowed lag of execution behind commits, in blocks, and of commits behind certificates, in views.</summary>
     public const int MaxLag = 100;
 
-    /// <summary>It can.</summary>
     public static Readiness Ready { get; } = new(Problem: null);
 
-    /// <summary>Whether it can.</summary>
     public bool IsReady => Problem is null;
 
-    /// <summary>Why it cannot; null when it can.</summary>
     public string? Reason => Problem?.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>The same without its figures, which change while the reason stays.</summary>
+    /// <summary>The reason without its changing figures.</summary>
     public string? Kind => Problem?.Format;
 
-    /// <summary>Judges a node.</summary>
-    /// <param name="node">The node.</param>
-    /// <param name="report">How it is; null when it did not say.</param>
+    /// <summary>Assesses a node. A null report means that it did not answer.</summary>
     public static Readiness Of(IOperatedNode node, NodeReport? report) => new(ProblemOf(node, report));
 
     private static FormattableString? ProblemOf(IOperatedNode node, NodeReport? report)

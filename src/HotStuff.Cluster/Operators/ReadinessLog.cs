@@ -3,18 +3,16 @@ using Akka.Event;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Logs changes of the replica's readiness, which <c>/readyz</c> shows only at the moment of a request. Each look also keeps
-/// <see cref="CommitWatch"/> up to date.
+/// Logs changes of readiness, which <c>/readyz</c> shows only on request. Its polling also drives <see cref="CommitWatch"/>.
 /// </summary>
 internal sealed class ReadinessLog(NodeObserver observer, ILoggingAdapter log, TimeProvider time)
 {
-    /// <summary>The time between two looks. A shorter problem, such as the restart of another replica, is not logged.</summary>
+    /// <summary>The polling interval. Shorter problems, such as a peer's restart, are not logged.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
     private string? _seen;
     private string? _logged;
 
-    /// <summary>Goes on until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         using var timer = new PeriodicTimer(Interval, time);
@@ -29,7 +27,7 @@ internal sealed class ReadinessLog(NodeObserver observer, ILoggingAdapter log, T
         }
     }
 
-    /// <summary>Takes the result of a look.</summary>
+    /// <summary>Logs a change once two consecutive polls show it.</summary>
     public void Note(Readiness readiness)
     {
         var kind = readiness.Kind;

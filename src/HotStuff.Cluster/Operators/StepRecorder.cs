@@ -5,8 +5,8 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Writes each step of this replica that agreement depends on to a file, before it has an effect. <c>hotstuff replay</c> reads the files of
-/// all replicas. A process that is killed loses none: the system keeps what was written. Not thread-safe.
+/// Appends each safety-relevant step to a file before it takes effect, for <c>hotstuff replay</c>. Steps are flushed to the operating
+/// system, so they survive a killed process. Not thread-safe.
 /// </summary>
 internal sealed class StepRecorder : IDisposable
 {
@@ -17,7 +17,6 @@ internal sealed class StepRecorder : IDisposable
     private bool _hasFailed;
     private bool _hasReplacedLock;
 
-    /// <param name="path">The file, to which the steps are added.</param>
     /// <exception cref="SettingsException">The file cannot be opened.</exception>
     public StepRecorder(string path)
     {
@@ -25,7 +24,7 @@ internal sealed class StepRecorder : IDisposable
         {
             var stream = new FileStream(path, FileMode.Append, FileAccess.Write, FileShare.Read);
             _file = new StreamWriter(stream);
-            // Whoever was killed while it wrote has left half a line.
+            // A killed process may have left a partial line.
             if (stream.Position > 0)
                 _file.WriteLine();
         }
@@ -35,17 +34,16 @@ internal sealed class StepRecorder : IDisposable
         }
     }
 
-    /// <summary>Is told when nothing can be written any more; the replica goes on.</summary>
+    /// <summary>Reports a write failure, which stops recording but not the replica.</summary>
     public ILoggingAdapter Log { get; set; } = NoLogger.Instance;
 
-    /// <summary>The replica is about to start, in its first epoch or in the next one.</summary>
+    /// <summary>Records the replica's start in an epoch.</summary>
     public void Start(Replica replica)
     {
         _hasReplacedLock = false;
         Write([replica.StartFrom(replica.Persisted)]);
     }
 
-    /// <summary>An event has happened to the replica.</summary>
     public void See(Replica replica, ReplicaEvent happened)
     {
         Write(SafetySteps.In(happened));
@@ -54,7 +52,7 @@ internal sealed class StepRecorder : IDisposable
         _hasReplacedLock = replica.HasReplacedLock;
     }
 
-    /// <summary>A record is durable, or another effect is about to be done.</summary>
+    /// <summary>Records a completed Persist, or another effect before it runs.</summary>
     public void Do(Replica replica, Effect effect) => Write(SafetySteps.In(effect, replica.Self));
 
     /// <inheritdoc/>
@@ -85,7 +83,7 @@ internal sealed class StepRecorder : IDisposable
         }
     }
 
-    /// <summary>Blocks come once as a proposal, once with the vote, and once when they are committed.</summary>
+    /// <summary>Deduplicates blocks, which appear at proposal, vote and commit.</summary>
     private bool IsNew(BlockId block)
     {
         if (_known.Count == MostKnown)

@@ -10,11 +10,9 @@ internal sealed class CheckpointTree(SnapshotManifest manifest, EntryTree tree)
 {
     private (Epoch Epoch, Signature Signature)? _signed;
 
-    /// <summary>What the snapshot is made of.</summary>
     public SnapshotManifest Manifest => manifest;
 
-    /// <summary>Begins to read a snapshot.</summary>
-    /// <exception cref="InvalidDataException">It cannot be read, or is not here any more.</exception>
+    /// <exception cref="InvalidDataException">The snapshot is unreadable or pruned.</exception>
     public static Builder Begin(SnapshotManifest manifest, IProvableState state, ProofActor.Setup setup)
     {
         using var whole = Open(setup.Snapshots, manifest, 0);
@@ -44,13 +42,12 @@ internal sealed class CheckpointTree(SnapshotManifest manifest, EntryTree tree)
         return signed.Signature;
     }
 
-    /// <summary>A tree that is being made.</summary>
+    /// <summary>Builds a tree incrementally.</summary>
     internal sealed class Builder(SnapshotManifest manifest, EntryTreeBuilder entries) : IDisposable
     {
-        /// <summary>What the snapshot is made of.</summary>
         public SnapshotManifest Manifest => manifest;
 
-        /// <summary>Reads on; answers the tree when nothing is left.</summary>
+        /// <summary>Reads more entries; returns the tree once complete.</summary>
         /// <exception cref="InvalidDataException">The snapshot cannot be read any more.</exception>
         public CheckpointTree? Read(int most) => entries.Read(most) is { } tree ? new CheckpointTree(manifest, tree) : null;
 

@@ -10,12 +10,12 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Proves to clients what keys had at the latest checkpoints. It reads the snapshots that are on the disk, so execution does not wait for
-/// it; and it makes a tree only when somebody asks after a checkpoint, so where nobody asks it costs nothing.
+/// Proves the values of keys at the latest checkpoints. It reads snapshots from disk, so it does not delay execution. Merkle trees are
+/// built only on demand.
 /// </summary>
 internal sealed class ProofActor : UntypedActor
 {
-    // In one turn; between turns others are answered.
+    // Requests are answered between turns.
     private const int EntriesInTurn = 4096;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -24,16 +24,9 @@ internal sealed class ProofActor : UntypedActor
     private CheckpointTree.Builder? _building;
     private Digest? _unreadable;
 
-    /// <summary>Made by <see cref="Props"/>.</summary>
     public ProofActor(Setup setup) => _setup = setup;
 
-    /// <summary>What the actor needs.</summary>
-    /// <param name="State">Reads entries from snapshots; null where the state machine cannot.</param>
-    /// <param name="Chain">The chain.</param>
-    /// <param name="Epoch">The epoch in which the replica signs.</param>
-    /// <param name="Signer">This replica's keys.</param>
-    /// <param name="Snapshots">Where they are.</param>
-    /// <param name="LimitsIn">Which limits hold in an epoch.</param>
+    /// <summary>The actor's dependencies. <paramref name="State"/> is null if the state machine does not support proofs.</summary>
     public sealed record Setup(
         IProvableState? State,
         ChainId Chain,
@@ -42,13 +35,9 @@ internal sealed class ProofActor : UntypedActor
         ISnapshotStore Snapshots,
         Func<Epoch, ProtocolLimits> LimitsIn);
 
-    /// <summary>
-    /// Asks what a key had at so many checkpoints; answered with <see cref="ExecutorActor.Answered"/>, whose result is
-    /// <see cref="KeyProofs"/>.
-    /// </summary>
+    /// <summary>Requests proofs for a key. The reply is <see cref="ExecutorActor.Answered"/> with <see cref="KeyProofs"/>.</summary>
     public sealed record Ask(object Asker, long Id, ReadOnlyMemory<byte> Key, int Checkpoints) : IClientTraffic;
 
-    /// <summary>Props of the actor.</summary>
     public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new ProofActor(setup));
 
     /// <inheritdoc/>
@@ -127,8 +116,8 @@ internal sealed class ProofActor : UntypedActor
     }
 
     /// <summary>
-    /// Reads a snapshot; null also when the state machine throws. That changes nothing, and if it ended the node, a client could end all of
-    /// them.
+    /// Reads a snapshot; null on an exception. Reading changes no state, and if a failure stopped the node, one client could stop all
+    /// replicas.
     /// </summary>
     private T? Try<T>(SnapshotManifest manifest, Func<T?> read)
         where T : class
@@ -142,7 +131,7 @@ internal sealed class ProofActor : UntypedActor
             _trees.RemoveAll(tree => tree.Manifest.Digest == manifest.Digest);
             if (_building?.Manifest.Digest == manifest.Digest)
                 End();
-            // One that was forgotten meanwhile is no failure.
+            // A snapshot pruned meanwhile is no failure.
             if (_setup.Snapshots.All.Any(snapshot => snapshot.Manifest.Digest == manifest.Digest))
             {
                 _unreadable = manifest.Digest;

@@ -1,6 +1,6 @@
 namespace HotStuff.Cluster;
 
-/// <summary>Finds what is behind an exception that Akka has wrapped.</summary>
+/// <summary>Unwraps exceptions that Akka has wrapped.</summary>
 internal static class Causes
 {
     public static T? Find<T>(Exception? exception)

@@ -9,8 +9,8 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// The ActorSystem <c>hotstuff</c>: consensus and nothing else, over Akka.Remote with static peers, hardened against a Byzantine one. It is not a cluster
-/// member, because any member can down any other.
+/// The actor system for consensus: Akka.Remote with static peers, hardened against Byzantine ones. It avoids Akka.Cluster, where any member
+/// can down any other.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ConsensusSystem
@@ -28,7 +28,7 @@ public static class ConsensusSystem
     /// <summary>The dispatcher of the consensus actor, its timers and the peers actor.</summary>
     public const string ConsensusDispatcher = "hotstuff.consensus-dispatcher";
 
-    /// <summary>The dispatcher of signature checks, which are the door for what peers say.</summary>
+    /// <summary>The dispatcher that verifies peer messages.</summary>
     public const string CryptoDispatcher = "hotstuff.crypto-dispatcher";
 
     /// <summary>The dispatcher of the actor that waits for the disk.</summary>
@@ -45,7 +45,7 @@ public static class ConsensusSystem
     /// <param name="self">This replica, as the genesis file describes it. Port 0 takes any free one (for tests).</param>
     /// <param name="peers">All other replicas.</param>
     /// <param name="limits">The chain's limits, from which the frame size follows.</param>
-    /// <param name="loggers">Class names of Akka loggers; null for one that writes to the console.</param>
+    /// <param name="loggers">Class names of Akka loggers; null for the console.</param>
     /// <exception cref="SettingsException">The port cannot be listened on.</exception>
     public static ActorSystem Start(
         NodeSettings settings,
@@ -55,14 +55,10 @@ public static class ConsensusSystem
         IReadOnlyList<string>? loggers = null) =>
         Start(settings, self, peers, limits, () => WireLimits.MaxFrameBytes(limits), null, loggers);
 
-    /// <summary>As the other one, for a chain whose limits change.</summary>
-    /// <param name="settings">The node's settings.</param>
-    /// <param name="self">This replica.</param>
-    /// <param name="peers">All other replicas.</param>
-    /// <param name="largest">The largest limits that the chain may have.</param>
-    /// <param name="maxFrameBytes">The longest frame that is taken now; longer ones are dropped.</param>
-    /// <param name="secure">Says how connections are secured, given which replica is at an address; null: they are not.</param>
-    /// <param name="loggers">Class names of Akka loggers; null for one that writes to the console.</param>
+    /// <summary>
+    /// Starts the system for a chain with changing limits. <paramref name="largest"/> bounds all epochs, and
+    /// <paramref name="maxFrameBytes"/> the current one. A null <paramref name="secure"/> disables TLS.
+    /// </summary>
     internal static ActorSystem Start(
         NodeSettings settings,
         PeerAddress self,
@@ -97,10 +93,9 @@ public static class ConsensusSystem
         }
     }
 
-    /// <summary>Whether there is a connection to a peer.</summary>
-    internal static bool IsConnected(ActorSystem system, PeerAddress peer) => OutboundConnections.Of(system).Find(AddressOf(system, peer)) is not null;
+    internal static bool IsConnected(ActorSystem system, PeerAddress peer) =>
+        OutboundConnections.Of(system).Find(AddressOf(system, peer)) is not null;
 
-    /// <summary>Calls <paramref name="ended"/> when a connection to a peer that was up has ended.</summary>
     internal static void WhenConnectionEnds(ActorSystem system, Action<ReplicaId> ended) =>
         OutboundConnections.Of(system).Ended = address =>
         {
@@ -108,7 +103,7 @@ public static class ConsensusSystem
                 ended(peer);
         };
 
-    /// <summary>Lets these replicas connect from now on, and no others.</summary>
+    /// <summary>Replaces the set of admitted peers.</summary>
     internal static void LetIn(ActorSystem system, IReadOnlyList<PeerAddress> peers)
     {
         if (system.Settings.Setup.Get<PeerGateSetup>() is { HasValue: true } setup)
@@ -117,8 +112,7 @@ public static class ConsensusSystem
     }
 
     /// <summary>
-    /// Where to tell a replica something. Nothing is looked up: the replica need not be there yet, and then only so much is kept for it
-    /// (<c>max-queued-bytes</c>).
+    /// References a peer's entry actor without contacting it. At most <c>max-queued-bytes</c> are buffered for an absent peer.
     /// </summary>
     public static IActorRef Resolve(ActorSystem system, PeerAddress peer)
     {
@@ -164,7 +158,7 @@ public static class ConsensusSystem
         return NodeConfiguration.Resource("consensus-locked.conf").WithFallback(ours).WithFallback(open);
     }
 
-    /// <summary>The section of the transport that Akka loads. It knows DotNetty itself.</summary>
+    /// <summary>The enabled transport's section. DotNetty's class is in Akka's own reference.</summary>
     private static string TransportIn(Config config)
     {
         var names = config.GetStringList("akka.remote.enabled-transports");

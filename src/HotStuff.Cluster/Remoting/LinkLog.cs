@@ -5,10 +5,7 @@ using Akka.Remote;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// Writes one line when the connection to a configured peer comes or goes, whatever number of events Akka makes of it. Takes a list of
-/// addresses when the peers change.
-/// </summary>
+/// <summary>Logs one line when a peer connects or disconnects. A message with an address list replaces the peers.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LinkLog : UntypedActor
 {
@@ -19,7 +16,7 @@ public sealed class LinkLog : UntypedActor
     public LinkLog(IEnumerable<Address> peers) => _up = peers.ToDictionary(peer => peer, _ => (bool?)null);
 
     /// <summary>Props of the actor.</summary>
-    /// <param name="peers">The peers; events about others, who may be anybody, are ignored.</param>
+    /// <param name="peers">The peers; other addresses are untrusted and ignored.</param>
     public static Props Props(IEnumerable<Address> peers) => Akka.Actor.Props.Create(() => new LinkLog(peers));
 
     /// <inheritdoc/>
@@ -49,7 +46,8 @@ public sealed class LinkLog : UntypedActor
                     _up.TryAdd(peer, null);
                 break;
             case QuarantinedEvent quarantined when _up.ContainsKey(quarantined.Address):
-                _log.Warning("peer {0} is quarantined by Akka.Remote: it is unreachable until one side restarts", Short(quarantined.Address));
+                _log.Warning(
+                    "peer {0} is quarantined by Akka.Remote: it is unreachable until one side restarts", Short(quarantined.Address));
                 break;
         }
     }

@@ -1,6 +1,6 @@
 namespace HotStuff.Cluster;
 
-/// <summary>How large this replica's own blocks become, within the genesis file's limits.</summary>
+/// <summary>Size limits of this replica's proposals, within the chain's limits.</summary>
 /// <param name="MaxCommands">The most commands; <see cref="int.MaxValue"/> when not limited here.</param>
 /// <param name="MaxBytes">The most payload bytes; <see cref="int.MaxValue"/> when not limited here.</param>
 public sealed record BatchSettings(int MaxCommands, int MaxBytes);

@@ -1,6 +1,6 @@
 namespace HotStuff.Cluster;
 
-/// <summary>What is kept in memory at most.</summary>
+/// <summary>Memory limits.</summary>
 /// <param name="MempoolCommands">Commands waiting to be proposed.</param>
 /// <param name="MempoolBytes">Bytes of commands waiting to be proposed.</param>
 /// <param name="UncommittedBlocks">Blocks that are not committed.</param>

@@ -7,7 +7,6 @@ namespace HotStuff.Cluster;
 /// <param name="Section">The comment above its section.</param>
 internal sealed record DescribedSetting(string Key, string Default, IReadOnlyList<string> Comment, IReadOnlyList<string> Section)
 {
-    /// <summary>The introduction of the reference.</summary>
     public static IReadOnlyList<string> Introduction() => [.. Lines().TakeWhile(line => line.StartsWith('#'))];
 
     /// <summary>All settings, in the order of the reference.</summary>

@@ -3,16 +3,14 @@ using System.Collections;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Which keys the environment sets. <c>HOTSTUFF__DATA_DIRECTORY</c> is the name to write; one that differs in underscores or case can mean
-/// nothing else.
+/// Maps environment variables such as <c>HOTSTUFF__DATA_DIRECTORY</c> to keys. Variants in underscores or case are unambiguous and
+/// accepted.
 /// </summary>
 internal static class EnvironmentKeys
 {
     private const string Prefix = "HOTSTUFF";
 
-    /// <summary>The variables that set a key, the exact names last, because the last one counts.</summary>
-    /// <param name="environment">All variables.</param>
-    /// <param name="keys">All keys.</param>
+    /// <summary>The variables that set a key. Exact names come last, so they win.</summary>
     public static IEnumerable<(string Variable, string Key, string Value)> In(IDictionary environment, IEnumerable<string> keys)
     {
         var letters = keys.ToDictionary(LettersOf, StringComparer.Ordinal);
@@ -27,7 +25,7 @@ internal static class EnvironmentKeys
             .Select(variable => (variable.Name, variable.Key!, variable.Value));
     }
 
-    /// <summary>The key that has the letters of a text; null when there is none.</summary>
+    /// <summary>Finds a key, ignoring case and punctuation.</summary>
     public static string? Find(string text, IEnumerable<string> keys)
     {
         var letters = LettersOf(text);

@@ -1,6 +1,6 @@
 namespace HotStuff.Cluster;
 
-/// <summary>The port where clients talk.</summary>
+/// <summary>The port for clients.</summary>
 /// <param name="Host">The name or address to listen on; null: the genesis file's.</param>
 /// <param name="Port">The port; 0: the genesis file's.</param>
 /// <param name="MaxConnections">The most connections at once.</param>

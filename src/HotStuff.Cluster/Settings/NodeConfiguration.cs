@@ -5,8 +5,8 @@ using Akka.Configuration.Hocon;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Where a node's configuration comes from: the command line, above the environment, above its file, above the reference (<c>hocon/hotstuff.conf</c>, which is
-/// inside this assembly).
+/// Loads a node's configuration. In order of precedence, the sources are the command line, the environment, the node's file, and the
+/// embedded reference <c>hocon/hotstuff.conf</c>.
 /// </summary>
 public static class NodeConfiguration
 {
@@ -25,19 +25,15 @@ public static class NodeConfiguration
     /// <summary>Merges all sources.</summary>
     /// <param name="file">The node's file; null for none.</param>
     /// <param name="environment">
-    /// The environment's variables. Those whose names begin with HOTSTUFF__ must be keys. Others count when they differ from a key's name
-    /// only in underscores and case.
+    /// Environment variables. Names beginning with HOTSTUFF__ must be keys. Others apply if they match a key apart from underscores and
+    /// case.
     /// </param>
     /// <param name="commandLine">Full keys with values, which override everything else.</param>
-    /// <exception cref="SettingsException">The file cannot be read, or somebody sets a key that does not exist.</exception>
+    /// <exception cref="SettingsException">The file is unreadable, or a key is unknown.</exception>
     public static Config Load(string? file, IDictionary environment, IReadOnlyDictionary<string, string>? commandLine = null) =>
         Load(file, environment, commandLine, new Dictionary<string, string>(StringComparer.Ordinal));
 
-    /// <summary>The same with other defaults.</summary>
-    /// <param name="file">The node's file; null for none.</param>
-    /// <param name="environment">The environment's variables.</param>
-    /// <param name="commandLine">Full keys with values, which override everything else.</param>
-    /// <param name="defaults">Full keys with values for when nothing else sets them.</param>
+    /// <summary>Merges all sources, with <paramref name="defaults"/> overriding the reference.</summary>
     internal static Config Load(
         string? file,
         IDictionary environment,
@@ -56,10 +52,7 @@ public static class NodeConfiguration
         return config;
     }
 
-    /// <summary>
-    /// Where the log goes, for a node that does not start because of another setting; null when no file is set, or that cannot be found
-    /// out. The arguments are those of <see cref="Load(string, IDictionary, IReadOnlyDictionary{string, string})"/>.
-    /// </summary>
+    /// <summary>Finds the log file even if another setting is invalid; null if unset or undeterminable.</summary>
     internal static string? FindLogFile(string? file, IDictionary environment, IReadOnlyDictionary<string, string> commandLine)
     {
         const string Key = $"{Root}.log-file.path";
@@ -95,16 +88,10 @@ public static class NodeConfiguration
         return new HoconSubstitution(fields, Config.Empty, _ => null).Make();
     }
 
-    /// <summary>
-    /// The key that is meant by another spelling of it, such as <c>ViewTimeout:Base</c>, with or without <c>hotstuff</c>; null when there
-    /// is none.
-    /// </summary>
+    /// <summary>Finds a key by another spelling, such as <c>ViewTimeout:Base</c>. The prefix <c>hotstuff</c> is optional.</summary>
     internal static string? Find(string spelling) =>
         EnvironmentKeys.Find(spelling, Keys) ?? EnvironmentKeys.Find($"{Root}.{spelling}", Keys);
 
-    /// <summary>The problem with a key that does not exist.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="source">Who sets it.</param>
     internal static SettingsException Unknown(string key, string source) => new($"{source}: there is no key {key}{Suggestion(key)}");
 
     private static string ResourceText(string name)
@@ -118,7 +105,7 @@ public static class NodeConfiguration
         ? Pair(key, value)
         : throw Unknown(key, source);
 
-    /// <summary>Refuses a comment behind a value, which files of environment variables do not have everywhere.</summary>
+    /// <summary>Rejects a trailing comment, because some readers of env files leave it in the value.</summary>
     private static string WithoutComment(string value, string variable)
     {
         var sign = value.IndexOf('#', StringComparison.Ordinal);
@@ -129,10 +116,11 @@ public static class NodeConfiguration
 
     private static Config Checked(Config config, string file)
     {
-        // Sections of one's own hold what others refer to. But nobody means to write a known key, or nearly "hotstuff", there.
+        // Custom sections may hold values for substitutions. One named like a known key, or nearly "hotstuff", is a mistake.
         var stray = config.Root.IsObject() ? config.Root.GetObject().Items.Keys.FirstOrDefault(IsMisplaced) : null;
         if (stray is not null)
-            throw new SettingsException($"{file}: there is no section {stray}; allowed: {Root}, {AkkaRoot}, and names unlike these and their keys");
+            throw new SettingsException(
+                $"{file}: there is no section {stray}; allowed: {Root}, {AkkaRoot}, and names unlike these and their keys");
         if (config.GetValue(Root) is { } section && !section.IsObject())
             throw new SettingsException($"{file}: {Root} is a value; allowed: a section {Root} {{ }}");
 

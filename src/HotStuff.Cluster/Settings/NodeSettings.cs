@@ -7,8 +7,7 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// The settings of one node, read from HOCON and the environment and checked. What all replicas must agree on (protocol, leaders, signatures, limits) is decided by
-/// the genesis file and not here.
+/// A node's validated local settings. Chain-wide parameters (protocol, leaders, signatures, limits) are in the genesis file.
 /// </summary>
 public sealed record NodeSettings
 {
@@ -26,10 +25,7 @@ public sealed record NodeSettings
     /// <summary>The file of the epoch in which this replica is to become a validator; null when it is one already.</summary>
     public string? NextEpochFile { get; init; }
 
-    /// <summary>
-    /// The host name or address where this replica is now, when that is no longer what the genesis file or the epoch says; it tells the
-    /// others.
-    /// </summary>
+    /// <summary>This replica's new host, if it differs from the genesis file or the epoch. The replica announces it to its peers.</summary>
     public string? MovedTo { get; init; }
 
     /// <summary>Where blocks and the safety record are kept.</summary>
@@ -38,7 +34,7 @@ public sealed record NodeSettings
     /// <summary>The file that the replica's steps are written to, for <c>hotstuff replay</c>; null: none.</summary>
     public string? RecordFile { get; init; }
 
-    /// <summary>What writes survive.</summary>
+    /// <summary>The durability of writes.</summary>
     public required Durability Durability { get; init; }
 
     /// <summary>The least severe lines to log: <c>debug</c>, <c>info</c>, <c>warning</c>, <c>error</c> or <c>off</c>.</summary>
@@ -47,31 +43,31 @@ public sealed record NodeSettings
     /// <summary>The file that the log goes to.</summary>
     public LogFileSettings LogFile { get; init; } = new();
 
-    /// <summary>What carries the messages between replicas, as long as the section <c>akka</c> does not name another transport.</summary>
+    /// <summary>The transport between replicas, unless the <c>akka</c> section names another.</summary>
     public required ReplicaTransport Transport { get; init; }
 
     /// <summary>Which connections with replicas and clients are encrypted.</summary>
     public TlsMode Tls { get; init; }
 
-    /// <summary>How long views last, and what happens then.</summary>
+    /// <summary>View timeouts and related delays.</summary>
     public required PacemakerSettings Pacemaker { get; init; }
 
-    /// <summary>How large this replica's own blocks become.</summary>
+    /// <summary>Size limits of this replica's proposals.</summary>
     public required BatchSettings Batch { get; init; }
 
-    /// <summary>What is kept in memory at most.</summary>
+    /// <summary>Memory limits.</summary>
     public required BoundsSettings Bounds { get; init; }
 
-    /// <summary>How blocks are fetched and handed out.</summary>
+    /// <summary>Limits for fetching and serving blocks.</summary>
     public required SyncSettings Sync { get; init; }
 
-    /// <summary>The port where replicas talk.</summary>
+    /// <summary>The port for peers.</summary>
     public required ConsensusSettings Consensus { get; init; }
 
-    /// <summary>The port where clients talk.</summary>
+    /// <summary>The port for clients.</summary>
     public required GatewaySettings Gateway { get; init; }
 
-    /// <summary>The cluster that people see.</summary>
+    /// <summary>The management cluster.</summary>
     public required OpsSettings Ops { get; init; }
 
     /// <summary>The port for browsers, dashboards and HTTP clients.</summary>
@@ -80,23 +76,23 @@ public sealed record NodeSettings
     /// <summary>The port for operator commands.</summary>
     public required CommandSettings Commands { get; init; }
 
-    /// <summary>Traces of what becomes of commands.</summary>
+    /// <summary>Command tracing.</summary>
     public required TracesSettings Traces { get; init; }
 
-    /// <summary>The node's own settings of Akka for the consensus system, the section <c>akka</c>; empty when there is none.</summary>
+    /// <summary>The <c>akka</c> section, which overrides settings of the consensus system; may be empty.</summary>
     public required Config Akka { get; init; }
 
     /// <summary>The signer process that has this replica's keys.</summary>
     internal SignerSettings Signer { get; init; } = new(null, null);
 
-    /// <summary>Takes the log of the node's actor systems, unless somebody names loggers for them; null: the console does.</summary>
+    /// <summary>The log sink, unless loggers are named; null for the console.</summary>
     internal ActorLog? Log { get; init; }
 
     /// <summary>Reads and checks all settings.</summary>
     /// <param name="config">
     /// As <see cref="NodeConfiguration.Load(string, System.Collections.IDictionary, IReadOnlyDictionary{string, string})"/> gives it.
     /// </param>
-    /// <exception cref="SettingsException">A value is not allowed; the message names the key, what was given and what is allowed.</exception>
+    /// <exception cref="SettingsException">A value is invalid. The message names the key, the value and the allowed ones.</exception>
     public static NodeSettings From(Config config) => From(config, new SettingsReader(config));
 
     /// <summary>The options of the replica's protocol on a chain with these limits.</summary>
@@ -179,7 +175,8 @@ public sealed record NodeSettings
             read.OptionalFile("commands.certificate-file"),
             read.OptionalFile("commands.certificate-key-file"),
             read.OptionalFile("commands.trusted-certificates-file")),
-        Traces = new TracesSettings(read.Switch("traces.enabled"), read.Fraction("traces.sample"), read.OptionalWebAddress("traces.endpoint")),
+        Traces = new TracesSettings(
+            read.Switch("traces.enabled"), read.Fraction("traces.sample"), read.OptionalWebAddress("traces.endpoint")),
         Akka = AkkaSection(config),
     };
 
@@ -194,7 +191,7 @@ public sealed record NodeSettings
     private static OpsSettings ReadOps(SettingsReader read)
     {
         var (host, bindHost) = (read.OptionalHost("ops.host"), read.OptionalHost("ops.bind-host"));
-        // Others cannot connect to such an address: it can only be meant to listen on.
+        // Others cannot connect to a wildcard address, so treat it as the bind address.
         if (HostNames.IsAnyAddress(host))
             (host, bindHost) = (null, bindHost ?? host);
         return new OpsSettings(
@@ -246,7 +243,7 @@ public sealed record NodeSettings
             FetchDelay = read.Duration("fetch-delay", "1 ms", "1 m"),
             RecoveryTimeout = read.Duration("recovery-timeout", "100 ms", "10 m"),
         };
-        // Whoever sets a long base alone means no view to be shorter.
+        // A long base timeout raises the default maximum.
         if (settings.MaxTimeout < settings.BaseTimeout && settings.MaxTimeout == new PacemakerSettings().MaxTimeout)
             settings = settings with { MaxTimeout = settings.BaseTimeout };
         return settings.MaxTimeout >= settings.BaseTimeout

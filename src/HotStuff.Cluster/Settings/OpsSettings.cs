@@ -2,7 +2,7 @@ using Akka.Configuration;
 
 namespace HotStuff.Cluster;
 
-/// <summary>The cluster that people see.</summary>
+/// <summary>Settings of the management cluster.</summary>
 /// <param name="Enabled">Whether this node is a member.</param>
 /// <param name="Host">The name or address under which other members reach this one; null: the genesis file's.</param>
 /// <param name="BindHost">The name or address to listen on; null: the same as <paramref name="Host"/>.</param>
@@ -14,6 +14,6 @@ public sealed record OpsSettings(bool Enabled, string? Host, string? BindHost, i
     /// <summary>A file with a secret that all members know; null: members recognize each other by their replicas' keys alone.</summary>
     public string? SecretFile { get; init; }
 
-    /// <summary>What differs from the file ops.conf: tests have no time for the pace of a real management cluster.</summary>
+    /// <summary>Overrides of ops.conf, so that tests can use shorter timings.</summary>
     internal Config Akka { get; init; } = Config.Empty;
 }

@@ -2,13 +2,13 @@ using System.Reflection;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Which program this is, so that operators can see which replicas are upgraded.</summary>
+/// <summary>The program's version, which shows operators the progress of an upgrade.</summary>
 internal static class ProgramVersion
 {
     private const int CommitDigits = 40;
     private const int ShownDigits = 7;
 
-    /// <summary>The version, and after a plus sign the beginning of the commit where it is known: <c>0.2.0+1a2b3c4</c>.</summary>
+    /// <summary>The version, with the short commit hash if known: <c>0.2.0+1a2b3c4</c>.</summary>
     public static string Text { get; } = Shorten(
         typeof(ProgramVersion).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "");
 

@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace HotStuff.Cluster;
 
-/// <summary>What carries the messages between replicas. Both speak the same on the wire.</summary>
+/// <summary>The transport between replicas. Both use the same wire format.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum ReplicaTransport
 {

@@ -1,17 +1,17 @@
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// A node cannot start as it is configured. The message is one line: which key, what was given, what is allowed. The program ends with exit code 2.
+/// A node's configuration is invalid. The one-line message names the key, its value and the allowed values. The program exits with code 2.
 /// </summary>
 public sealed class SettingsException : HotStuffException
 {
-    /// <summary>With a message.</summary>
+    /// <summary>Creates the exception.</summary>
     public SettingsException(string message)
         : base(message)
     {
     }
 
-    /// <summary>With a message and what caused it.</summary>
+    /// <summary>Creates the exception with its cause.</summary>
     public SettingsException(string message, Exception inner)
         : base(message, inner)
     {

@@ -10,7 +10,6 @@ internal sealed class SettingsReader(Config config)
 
     private readonly HashSet<string> _read = new(StringComparer.Ordinal);
 
-    /// <summary>The full names of all keys read so far.</summary>
     public IReadOnlySet<string> KeysRead => _read;
 
     /// <summary>The path of a file or directory.</summary>
@@ -21,10 +20,8 @@ internal sealed class SettingsReader(Config config)
         ? null
         : PathNames.Problem(path) is { } problem ? throw Refused(key, path, "a path in full", problem) : path;
 
-    /// <summary>The name or address of a machine.</summary>
     public string Host(string key) => OptionalHost(key) ?? throw Refused(key, "", HostNames.Allowed);
 
-    /// <summary>The name or address of a machine, or null when it is empty.</summary>
     public string? OptionalHost(string key)
     {
         if (OptionalText(key) is not { } text)
@@ -40,7 +37,7 @@ internal sealed class SettingsReader(Config config)
         : Crypto.SignerAddress.TryParse(Units.WithoutQuotes(text), out var problem)
             ?? throw Refused(key, text, Crypto.SignerAddress.Allowed, problem);
 
-    /// <summary>One of some words, in any case.</summary>
+    /// <summary>One of the allowed words, ignoring case.</summary>
     public string OneOf(string key, params string[] allowed)
     {
         var value = Raw(key);
@@ -74,7 +71,6 @@ internal sealed class SettingsReader(Config config)
             : throw Refused(key, value, "0 to 1", problem);
     }
 
-    /// <summary>An address of the web, or null when it is empty.</summary>
     public Uri? OptionalWebAddress(string key) => OptionalText(key) is not { } value
         ? null
         : Uri.TryCreate(Units.WithoutQuotes(value), UriKind.Absolute, out var address) && address.Scheme is "http" or "https"
@@ -113,11 +109,9 @@ internal sealed class SettingsReader(Config config)
                 : throw Refused(key, text, "host:port for each seed", problem))];
     }
 
-    /// <summary>The problem with a value, in one line.</summary>
-    /// <param name="key">The key, below <c>hotstuff</c>.</param>
-    /// <param name="given">What somebody wrote.</param>
-    /// <param name="allowed">What is allowed.</param>
-    /// <param name="problem">What is wrong with it, as a relative clause; null when that is plain.</param>
+    /// <summary>
+    /// Creates the one-line error for a key below <c>hotstuff</c>. <paramref name="problem"/> is an optional relative clause.
+    /// </summary>
     public static SettingsException Refused(string key, string given, string allowed, string? problem = null)
     {
         var shown = given.Length == 0 ? "empty" : $"'{given}'";

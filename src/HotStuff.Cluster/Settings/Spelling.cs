@@ -1,9 +1,9 @@
 namespace HotStuff.Cluster;
 
-/// <summary>How people mistype names.</summary>
+/// <summary>Detects mistyped names.</summary>
 internal static class Spelling
 {
-    /// <summary>How many letters are to be changed, added or removed to make one name of the other (Levenshtein).</summary>
+    /// <summary>The Levenshtein distance.</summary>
     public static int Distance(string one, string other)
     {
         int[] above = [.. Enumerable.Range(0, other.Length + 1)];

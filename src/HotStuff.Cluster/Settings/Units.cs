@@ -5,15 +5,16 @@ using System.Xml;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Numbers, durations and sizes as people write them in files, variables and options: <c>2 seconds</c>, <c>1m30s</c>, <c>512m</c>,
-/// <c>1 GB</c>, <c>100_000</c>. Units, and numbers without one, mean what they mean in HOCON.
+/// Parses numbers, durations and sizes with HOCON's units and defaults: <c>2 seconds</c>, <c>1m30s</c>, <c>512m</c>, <c>1 GB</c>,
+/// <c>100_000</c>.
 /// </summary>
+/// <remarks>On failure, <c>problem</c> describes an ambiguity or an unknown unit. It is null for other invalid text.</remarks>
 internal static partial class Units
 {
     private const string TimeUnits = "ns, us, ms, s, m, h or d";
     private const string SizeUnits = "B, kB, KiB, MB, MiB, GB or GiB";
 
-    // Ticks are what TimeSpan counts; sums of them lose nothing.
+    // In TimeSpan ticks, so that sums are exact.
     private static readonly Dictionary<string, double> Times = Table(
         (0.01, "ns nano nanos nanosecond nanoseconds"),
         (10, "us µs micro micros microsecond microseconds"),
@@ -35,19 +36,15 @@ internal static partial class Units
         (1L << 30, "G Gi GiB gibibyte gibibytes"),
         (1L << 40, "T Ti TiB tebibyte tebibytes"));
 
-    /// <summary>A duration that this code, not a user, has written.</summary>
+    /// <summary>Parses a duration constant, not user input.</summary>
     public static TimeSpan Duration(string text) =>
         TryParseDuration(text, out var duration, out _) ? duration : throw new ArgumentException($"'{text}' is no duration", nameof(text));
 
-    /// <summary>A size that this code, not a user, has written.</summary>
+    /// <summary>Parses a size constant, not user input.</summary>
     public static long Bytes(string text) =>
         TryParseBytes(text, out var bytes, out _) ? bytes : throw new ArgumentException($"'{text}' is no size", nameof(text));
 
-    /// <summary>Reads a duration.</summary>
-    /// <param name="text">What somebody wrote.</param>
-    /// <param name="duration">The duration.</param>
-    /// <param name="problem">What is unclear, in a few words; null when it is merely no duration.</param>
-    /// <param name="unit">The unit of a number without one.</param>
+    /// <summary>Parses a duration; <paramref name="unit"/> is the default unit.</summary>
     public static bool TryParseDuration(string text, out TimeSpan duration, out string? problem, string unit = "ms")
     {
         text = WithoutQuotes(text);
@@ -62,10 +59,7 @@ internal static partial class Units
         return found;
     }
 
-    /// <summary>Reads a size; a number without a unit is one of bytes.</summary>
-    /// <param name="text">What somebody wrote.</param>
-    /// <param name="bytes">The size.</param>
-    /// <param name="problem">What is unclear, in a few words; null when it is merely no size.</param>
+    /// <summary>Parses a size; the default unit is bytes.</summary>
     public static bool TryParseBytes(string text, out long bytes, out string? problem)
     {
         var found = TryParse(WithoutQuotes(text), Sizes, "B", SizeUnits, out var size, out problem) && Math.Abs(size) < long.MaxValue;
@@ -73,10 +67,7 @@ internal static partial class Units
         return found;
     }
 
-    /// <summary>Reads a share of the whole: a number, or a percentage.</summary>
-    /// <param name="text">What somebody wrote.</param>
-    /// <param name="share">The share.</param>
-    /// <param name="problem">What is unclear, in a few words; null when it is merely no number.</param>
+    /// <summary>Parses a number or a percentage.</summary>
     public static bool TryParseFraction(string text, out double share, out string? problem)
     {
         text = WithoutQuotes(text);
@@ -86,10 +77,6 @@ internal static partial class Units
         return found;
     }
 
-    /// <summary>Reads a number without a unit.</summary>
-    /// <param name="text">What somebody wrote.</param>
-    /// <param name="number">The number.</param>
-    /// <param name="problem">What is unclear, in a few words; null when it is merely no number.</param>
     public static bool TryParseNumber(string text, out double number, out string? problem)
     {
         text = WithClearCommas(WithoutQuotes(text));
@@ -101,10 +88,7 @@ internal static partial class Units
             && TryParse(match, out number);
     }
 
-    /// <summary>Reads a whole number. 100.000 is a hundred here and a hundred thousand elsewhere, so it is none.</summary>
-    /// <param name="text">What somebody wrote.</param>
-    /// <param name="number">The number.</param>
-    /// <param name="problem">What is unclear, in a few words; null when it is merely no whole number.</param>
+    /// <summary>Parses an integer. It rejects 100.000, which depends on the locale.</summary>
     public static bool TryParseInteger(string text, out long number, out string? problem)
     {
         var found = TryParseNumber(text, out var value, out problem) && double.IsInteger(value) && Math.Abs(value) < 1L << 53;

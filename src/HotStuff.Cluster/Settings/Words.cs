@@ -1,9 +1,9 @@
 namespace HotStuff.Cluster;
 
-/// <summary>Words with a meaning, in whatever case people write them.</summary>
+/// <summary>Case-insensitive keywords.</summary>
 internal static class Words
 {
-    /// <summary>What other programs call levels of a log.</summary>
+    /// <summary>Other programs' names for log levels.</summary>
     private static readonly Dictionary<string, string> Synonyms = new(StringComparer.OrdinalIgnoreCase)
     {
         ["warn"] = "warning",
@@ -11,7 +11,6 @@ internal static class Words
         ["err"] = "error",
     };
 
-    /// <summary>The word among those that are allowed; null when it is none of them.</summary>
     public static string? Find(string text, IReadOnlyCollection<string> allowed)
     {
         text = Units.WithoutQuotes(text);

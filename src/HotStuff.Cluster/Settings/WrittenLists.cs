@@ -2,15 +2,13 @@ using System.Globalization;
 
 namespace HotStuff.Cluster;
 
-/// <summary>A value with its name, and the number of its source. A source with a higher number counts more.</summary>
+/// <summary>A named value. A higher source number takes precedence.</summary>
 internal readonly record struct NamedValue(string Name, string Value, int Source = 0);
 
 /// <summary>Lists as .NET writes them in the environment and on command lines: <c>SEEDS__0</c>, <c>Seeds:0</c>.</summary>
 internal static class WrittenLists
 {
-    /// <summary>Makes one value of the elements of each list, with commas between them; other values stay.</summary>
-    /// <param name="values">All values. Where a list is there as a whole, too, the source decides that counts more.</param>
-    /// <param name="names">Which names are the same.</param>
+    /// <summary>Joins each list's elements with commas. If a list is also given whole, the higher source wins.</summary>
     public static IEnumerable<NamedValue> Join(IEnumerable<NamedValue> values, StringComparer names) => values
         .Select(value => (Split(value.Name).List, Split(value.Name).Index, value.Value, value.Source))
         .GroupBy(value => value.List, names)

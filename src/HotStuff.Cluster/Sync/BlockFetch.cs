@@ -4,10 +4,9 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <summary>One fetch of the <see cref="SyncActor"/>: which blocks it has found, what it misses, and whom it has asked for that.</summary>
-/// <param name="client">Who wants the blocks.</param>
-/// <param name="head">The certified block to go down from.</param>
-/// <param name="above">The height of what the client has.</param>
+/// <summary>
+/// Progress of one fetch, from the certified <paramref name="head"/> down to the requester's height <paramref name="above"/>.
+/// </summary>
 internal sealed class BlockFetch(IActorRef client, BlockId head, Height above)
 {
     private const int ChunkBlocks = 64;
@@ -19,7 +18,7 @@ internal sealed class BlockFetch(IActorRef client, BlockId head, Height above)
 
     public Height Above => above;
 
-    /// <summary>Whether the client is the executor, which misses the state and no blocks.</summary>
+    /// <summary>Whether the executor requested it, to get a snapshot instead of blocks.</summary>
     public bool IsForState { get; init; }
 
     /// <summary>The block below those found.</summary>
@@ -31,10 +30,10 @@ internal sealed class BlockFetch(IActorRef client, BlockId head, Height above)
     /// <summary>How many peers were asked for <see cref="Missing"/>.</summary>
     public int Asked { get; set; }
 
-    /// <summary>The heights that are still missing; null before anything was found, when nobody knows how many there are.</summary>
+    /// <summary>The missing heights; null until the first block reveals the head's height.</summary>
     public (Height First, Height Last)? Gap => _lowest is { } lowest ? (above.Next, new Height(lowest.Number - 1)) : null;
 
-    /// <summary>Goes down through what the store has. True when it has reached what the client has.</summary>
+    /// <summary>Follows parent links through the store. True on reaching the requester's height.</summary>
     public bool Walk(IBlockStore store)
     {
         while (_lowest != above.Next)
@@ -49,7 +48,7 @@ internal sealed class BlockFetch(IActorRef client, BlockId head, Height above)
         return true;
     }
 
-    /// <summary>Takes the oldest blocks that were found and not taken, newest first; none when all were taken.</summary>
+    /// <summary>Removes the oldest remaining chunk and returns it newest first.</summary>
     public IReadOnlyList<BlockId> TakeChunk()
     {
         var first = Math.Max(0, _newestFirst.Count - ChunkBlocks);

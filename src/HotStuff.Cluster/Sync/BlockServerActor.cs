@@ -5,8 +5,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Hands out blocks and pieces of snapshots to peers that miss them. A small request makes for a large answer, and nothing bounds what waits to be sent, so each peer gets
-/// so many answers in an interval. What it asks beyond waits for the next one, up to a bound: an honest peer that fetches quickly must not take silence for an answer.
+/// Serves blocks and snapshot pieces to peers. Small requests cause large replies, so each peer is rate-limited. Excess requests wait in a
+/// bounded queue, because a fast honest peer would treat dropped ones as failures.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BlockServerActor : UntypedActor, IWithTimers
@@ -99,7 +99,7 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
         _ => throw new ArgumentException($"nothing to hand out for {request}", nameof(request)),
     };
 
-    // The transport of who asks drops a frame that is longer than the largest block of its epoch, of which the first one is, makes it.
+    // The requester drops frames above its epoch's block limit, so use the limit of the first block's epoch.
     private int BudgetFor(Block? first, int wanted)
     {
         var limits = _setup.LimitsIn(first?.Epoch ?? Epoch.Genesis);
@@ -131,7 +131,7 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
     private RangeResponse Answer(RangeRequest request, UInt128 token)
     {
         var blocks = new List<Unverified<Block>>();
-        // The justify of the next one certifies the last one sent.
+        // The next block's QC certifies the last block sent.
         var next = _setup.Store.FindCommitted(request.First);
         var budget = BudgetFor(next, request.MaxBytes);
         Block? child = null;
@@ -143,8 +143,7 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
             next = child;
         }
 
-        // What a new epoch opens with certifies nothing, and neither do statuses: the block before is left to those who ask for it by its
-        // hash.
+        // A block that opens an epoch or is justified by statuses does not certify its parent, which must be fetched by hash.
         while (blocks.Count > 0 && next is { IsOpening: true } or { Justify.Statement.Phase: Phase.Status })
         {
             blocks.RemoveAt(blocks.Count - 1);
@@ -158,7 +157,8 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
     private SnapshotResponse Answer(SnapshotRequest request, UInt128 token)
     {
         if (!request.OfManifest)
-            return new SnapshotResponse(token, _setup.Self, request.Request, _setup.Store.Snapshots.ReadChunk(request.Snapshot, request.Piece), 0);
+            return new SnapshotResponse(
+                token, _setup.Self, request.Request, _setup.Store.Snapshots.ReadChunk(request.Snapshot, request.Piece), 0);
         if (_setup.Store.Snapshots.All.FirstOrDefault(snapshot => snapshot.Manifest.Digest == request.Snapshot)?.Manifest is not { } asked)
             return new SnapshotResponse(token, _setup.Self, request.Request, default, 0);
         var (manifest, size) = (asked.Encode(), asked.ChunkBytes);
@@ -167,7 +167,7 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
         return new SnapshotResponse(token, _setup.Self, request.Request, piece, piece.IsEmpty ? 0 : manifest.Length);
     }
 
-    /// <summary>What one peer has had in this interval, and what it waits for. The peers are the validators, so that these are few.</summary>
+    /// <summary>Rate limit state of one peer. Only validators are peers, so there are few.</summary>
     private sealed class Turn
     {
         public int Answered { get; set; }

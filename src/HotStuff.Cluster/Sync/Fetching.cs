@@ -6,12 +6,12 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
-/// <summary>What the <see cref="SyncActor"/> fetches for the protocol, on its thread: one head at a time.</summary>
+/// <summary>Fetches missing blocks on the thread of the <see cref="SyncActor"/>, one head at a time.</summary>
 /// <remarks>
-/// A fetch goes from a certified head downwards, each block proven by the hash in its child, into the store and not into memory; when it has reached what the
-/// protocol has, the blocks are fed to the protocol oldest first, a chunk at a time. When much is missing, the committed blocks in between come from several peers at once before it goes on
-/// (<see cref="RangeFetch"/>); when peers have them no more, a snapshot comes instead (<see cref="SnapshotFetch"/>). The protocol asks again while it misses something, so a fetch that fails
-/// is simply given up after every peer was asked.
+/// A fetch descends from a certified head, and each block is proven by the hash in its child. Blocks go into the store, not into memory.
+/// Once the gap is closed, the protocol gets them in chunks, oldest first. Large gaps are filled from several peers
+/// (<see cref="RangeFetch"/>), and pruned blocks by a snapshot (<see cref="SnapshotFetch"/>). A fetch gives up after asking every peer,
+/// because the protocol retries.
 /// </remarks>
 internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILoggingAdapter log) : IDisposable
 {
@@ -20,29 +20,27 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
     private SnapshotFetch? _snapshot;
     private Height _given;
 
-    /// <summary>The protocol misses blocks. One fetch at a time; it asks again for what it still misses.</summary>
+    /// <summary>Starts a fetch unless one is running.</summary>
     public void Start(IActorRef client, Effect.FetchBlocks wanted)
     {
-        // It asks many times while a snapshot comes. A request from before it took that in would bring another one.
+        // The protocol keeps retrying during a snapshot download. A stale request would fetch another snapshot.
         if (_fetch is null && wanted.Above >= _given)
             Continue(_fetch = new BlockFetch(client, wanted.Head, wanted.Above));
     }
 
-    /// <summary>The executor misses the state below the blocks that are in the store.</summary>
+    /// <summary>Fetches a snapshot for an executor that lacks the state below the stored blocks.</summary>
     public void StartState(IActorRef client, BlockId missing)
     {
         if (_fetch is null)
             Continue(_fetch = new BlockFetch(client, missing, Height.Genesis) { IsForState = true });
     }
 
-    /// <summary>The protocol has taken what it was fed.</summary>
     public void OnChunkTaken()
     {
         if (_fetch is { } fetch)
             Feed(fetch);
     }
 
-    /// <summary>A request was not answered in time.</summary>
     public void OnExpired(object? purpose)
     {
         switch (purpose)
@@ -70,7 +68,7 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
         (_fetch, _ranges, _snapshot) = (null, null, null);
     }
 
-    /// <summary>Takes from the store what is there, and asks for the first block that is not; feeds the protocol when nothing is missing.</summary>
+    /// <summary>Requests the first block missing from the store, or feeds the protocol if none is missing.</summary>
     private void Continue(BlockFetch fetch)
     {
         if (fetch.Walk(setup.Store))
@@ -80,7 +78,8 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
         }
         else if (fetch.Found >= setup.Settings.MaxBlocks)
         {
-            log.Warning("more than {0} blocks are missing: hotstuff.sync.max-blocks does not allow to fetch so many", setup.Settings.MaxBlocks);
+            log.Warning(
+                "more than {0} blocks are missing: hotstuff.sync.max-blocks does not allow to fetch so many", setup.Settings.MaxBlocks);
             End();
         }
         else if (_ranges is null && fetch.Gap is var (first, last) && last.Number - first.Number >= RangeFetch.Least)
@@ -107,7 +106,6 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
             ranked[0].Own, setup.Self, number, fetch.Missing, fetch.Above, setup.Settings.MaxResponseBytes)));
     }
 
-    /// <summary>Blocks came, from a certified one downwards.</summary>
     public void OnResponse(object? purpose, BlockResponse response)
     {
         if (purpose is not DownwardRequest || _fetch is not { } fetch)
@@ -116,7 +114,7 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
         {
             if (VerifierOf(checkpoint.Value.Statement.Epoch) is not { } verifier)
             {
-                // Of an epoch that this replica will soon hear of.
+                // The checkpoint's epoch is not known here yet.
                 requests.HasNot(response.From);
                 AskNext(fetch);
                 return;
@@ -148,7 +146,7 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
         {
             requests.Scores.StayOn();
             Keep(chain);
-            // The store takes no blocks below the last committed one: a snapshot came meanwhile. The protocol asks for what is above it.
+            // The store ignores blocks below the committed height, so a snapshot overtook this fetch. The protocol will ask again.
             if (setup.Store.Find(fetch.Missing) is null)
                 End();
             else
@@ -179,7 +177,6 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
             Continue(fetch);
     }
 
-    /// <summary>Blocks came, by their heights.</summary>
     public void OnResponse(object? purpose, RangeResponse response)
     {
         if (purpose is not RangeFetch.Range range || _fetch is not { } fetch || _ranges is not { } ranges)
@@ -213,14 +210,13 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
                 peer.Own, setup.Self, number, snapshot.Snapshot, piece.OfManifest, piece.Index)));
         }
 
-        // Perhaps nobody but the one who named the checkpoint ever had its snapshot, or not any more.
+        // The peer that named the checkpoint may be the only one that ever had its snapshot.
         if (snapshot.IsHopeless)
             requests.HasNot(snapshot.NamedBy);
         if (snapshot.IsHopeless || snapshot.IsIdle)
             End();
     }
 
-    /// <summary>A piece of a snapshot came.</summary>
     public void OnResponse(object? purpose, SnapshotResponse response)
     {
         if (purpose is not SnapshotFetch.Piece piece || _fetch is not { } fetch || _snapshot is not { } snapshot)
@@ -252,7 +248,7 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
     {
         var ids = fetch.TakeChunk();
         var blocks = ids.Select(setup.Store.Find).OfType<Block>().ToList();
-        // Nothing left; or a block that the store has dropped meanwhile: the protocol has gone past it.
+        // The fetch is complete, or the protocol has advanced and the store has dropped a block.
         if (ids.Count == 0 || blocks.Count < ids.Count || MessageVerifier.VerifyChain(ids[0], blocks) is not { } chain)
             End();
         else

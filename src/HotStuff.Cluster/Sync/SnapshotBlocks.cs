@@ -7,9 +7,7 @@ namespace HotStuff.Cluster;
 /// <summary>The blocks that snapshots begin with.</summary>
 internal static class SnapshotBlocks
 {
-    /// <summary>
-    /// The last block that is in a snapshot; null when the snapshot is not here, is damaged there, or is none of this chain.
-    /// </summary>
+    /// <summary>A snapshot's last executed block; null if the snapshot is missing, damaged or from another chain.</summary>
     public static Block? LastBlockOf(this ISnapshotStore snapshots, Digest snapshot, ProtocolLimits limits, ChainId chain)
     {
         using var contents = snapshots.Open(snapshot);

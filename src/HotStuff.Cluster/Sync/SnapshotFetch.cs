@@ -5,18 +5,13 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// A snapshot that is fetched because the blocks below it are gone: first its manifest, piece by piece from one peer, then the contents from several at once, each piece checked by its digest. What has
-/// come is on the disk, so a fetch goes on after a restart. Used on the sync actor's thread.
+/// Downloads a snapshot that replaces pruned blocks, on the sync actor's thread. The manifest comes from one peer. The contents come from
+/// several, and each piece is checked by its digest. Pieces are stored, so the download resumes after a restart.
 /// </summary>
-/// <param name="certificate">What it must be.</param>
-/// <param name="namedBy">Who named the checkpoint.</param>
-/// <param name="store">Where it goes.</param>
-/// <param name="chain">The chain.</param>
-/// <param name="limits">The limits of its epoch.</param>
 internal sealed class SnapshotFetch(
     Verified<CheckpointCertificate> certificate, ReplicaId namedBy, IReplicaStore store, ChainId chain, ProtocolLimits limits) : IDisposable
 {
-    // How often in a row pieces may fail before the fetch is given up; the protocol asks again.
+    // Consecutive failures before giving up. The protocol retries.
     private const int MostFailures = 16;
 
     private readonly MemoryStream _manifest = new();
@@ -26,26 +21,21 @@ internal sealed class SnapshotFetch(
     private int _total;
     private int _failures;
 
-    /// <summary>Who named the checkpoint.</summary>
+    /// <summary>The peer that offered the checkpoint.</summary>
     public ReplicaId NamedBy => namedBy;
 
-    /// <summary>The snapshot's height.</summary>
     public Height Height => certificate.Value.Height;
 
     /// <summary>The digest of its manifest.</summary>
     public Digest Snapshot => certificate.Value.Statement.Snapshot;
 
-    /// <summary>Whether too much has failed.</summary>
     public bool IsHopeless => _failures >= MostFailures;
 
-    /// <summary>Whether nothing is under way.</summary>
     public bool IsIdle => _underWay.Count == 0;
 
     private CheckpointStatement Statement => certificate.Value.Statement;
 
-    /// <summary>The next piece to ask for, and whom; null for none now.</summary>
-    /// <param name="best">Whom to ask, if it is open.</param>
-    /// <param name="most">How many pieces may be under way.</param>
+    /// <summary>The next piece to request and its peer, with at most <paramref name="most"/> in flight.</summary>
     public (PeerLink Peer, Piece Piece)? Next(PeerLink best, int most)
     {
         if (IsHopeless || _underWay.Count >= most)
@@ -61,7 +51,7 @@ internal sealed class SnapshotFetch(
             return null;
         }
 
-        // Pieces of a manifest prove nothing by themselves: all come from one peer, one after the other, so that it is known who lied.
+        // Manifest pieces cannot be verified singly. Fetching them in order from one peer identifies a liar.
         if (_underWay.Count > 0)
             return null;
         _source ??= best;
@@ -70,7 +60,7 @@ internal sealed class SnapshotFetch(
         return (_source, new Piece(true, next));
     }
 
-    /// <summary>Takes a piece. False when it shows that the peer lied or has not got it; then somebody else is asked.</summary>
+    /// <summary>Accepts a piece. False if it is invalid or empty; another peer is then asked.</summary>
     public bool Take(Piece piece, ReadOnlySpan<byte> bytes, int total)
     {
         _underWay.Remove(piece.Index);
@@ -79,7 +69,6 @@ internal sealed class SnapshotFetch(
         return taken;
     }
 
-    /// <summary>A piece did not come.</summary>
     public void Fail(Piece piece)
     {
         _underWay.Remove(piece.Index);
@@ -88,7 +77,7 @@ internal sealed class SnapshotFetch(
             StartOver();
     }
 
-    /// <summary>With all pieces here: keeps the snapshot and returns its last block, proven; null while pieces are missing, or when the certified snapshot is none of this chain.</summary>
+    /// <summary>Finishes the snapshot and returns its verified last block; null if it is incomplete or from another chain.</summary>
     public Verified<Block>? Complete()
     {
         if (_partial is null || _partial.Missing.Any())
@@ -106,7 +95,7 @@ internal sealed class SnapshotFetch(
 
     private bool TakeManifest(ReadOnlySpan<byte> bytes, int total)
     {
-        // The first piece says how long the manifest is, at most as long as that of the largest snapshot; memory is taken for what comes.
+        // The first piece claims the manifest's length, which is bounded. Memory is allocated only for received bytes.
         if (_manifest.Length == 0)
             _total = total;
         if (bytes.IsEmpty || total != _total || total > SnapshotManifest.MaxEncodedBytes(limits) || _manifest.Length + bytes.Length > total)

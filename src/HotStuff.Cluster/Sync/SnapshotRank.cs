@@ -4,9 +4,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Which snapshots come first. When writing a large state takes longer than it is to the next snapshot, replicas that left out whatever
-/// came meanwhile would leave out different ones, and none would have a quorum. So all prefer the same ones: a snapshot's rank is r with a
-/// chance of one in 2^(r+1), and one that begins ends those of lower rank.
+/// Snapshot priority, equal on all replicas. When writing outlasts the snapshot interval, replicas must skip the same snapshots, or none
+/// gets a quorum. Rank r has probability 1/2^(r+1). A new snapshot aborts a running one of lower rank.
 /// </summary>
 internal static class SnapshotRank
 {
@@ -18,9 +17,7 @@ internal static class SnapshotRank
         return (int)ulong.TrailingZeroCount(BinaryPrimitives.ReadUInt64BigEndian(hash[^8..]));
     }
 
-    /// <summary>
-    /// Which of several, the latest last, is to go: never the latest, of the others the one of the lowest rank, and of those the oldest.
-    /// </summary>
+    /// <summary>Picks the snapshot to evict from an oldest-first list: the oldest of the lowest rank, but never the newest.</summary>
     public static T LeastOf<T>(IEnumerable<T> snapshots, Func<T, BlockId> block) =>
         snapshots.SkipLast(1).MinBy(snapshot => Of(block(snapshot)))!;
 }

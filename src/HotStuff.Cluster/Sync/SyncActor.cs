@@ -7,10 +7,9 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// The messages between replicas that carry no signature: fetches what the protocol misses, and has others' requests answered.
-/// </summary>
-[System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "An actor ends in PostStop.")]
+/// <summary>Handles the unsigned catch-up messages: fetches missing blocks and snapshots, and serves peers' requests.</summary>
+[System.Diagnostics.CodeAnalysis.SuppressMessage(
+    "Design", "CA1001:Types that own disposable fields should be disposable", Justification = "An actor ends in PostStop.")]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SyncActor : UntypedActor, IWithTimers
 {
@@ -26,15 +25,15 @@ public sealed class SyncActor : UntypedActor, IWithTimers
         _server = Context.ActorOf(BlockServerActor.Props(setup).WithDispatcher(Context.Props.Dispatcher), "blocks");
     }
 
-    /// <summary>What the actor needs.</summary>
-    /// <param name="Self">Which replica this is.</param>
+    /// <summary>The actor's dependencies.</summary>
+    /// <param name="Self">This replica's id.</param>
     /// <param name="Chain">The chain.</param>
-    /// <param name="Store">Where blocks and snapshots are kept.</param>
-    /// <param name="Verifier">Checks the certificates of what is fetched.</param>
+    /// <param name="Store">Holds blocks and snapshots.</param>
+    /// <param name="Verifier">Verifies fetched certificates.</param>
     /// <param name="Limits">The limits of epoch 0.</param>
-    /// <param name="Settings">How blocks are fetched and handed out.</param>
+    /// <param name="Settings">Limits for fetching and serving.</param>
     /// <param name="Peers">The peers actor.</param>
-    /// <param name="Counters">Where refusals are counted.</param>
+    /// <param name="Counters">Counts refusals and fetches.</param>
     public sealed record Setup(
         ReplicaId Self,
         ChainId Chain,
@@ -45,10 +44,9 @@ public sealed class SyncActor : UntypedActor, IWithTimers
         IActorRef Peers,
         NodeCounters Counters)
     {
-        /// <summary>Checks what was certified in an epoch, which may be over; null for one that is not known.</summary>
+        /// <summary>Finds the verifier of any known epoch; returns null for others.</summary>
         public Func<Epoch, MessageVerifier?>? VerifierOf { get; init; }
 
-        /// <summary>Which limits hold in an epoch; those of epoch 0 unless it is set.</summary>
         internal Func<Epoch, ProtocolLimits> LimitsIn { get; init; } = _ => Limits;
     }
 
@@ -120,7 +118,7 @@ public sealed class SyncActor : UntypedActor, IWithTimers
     /// <summary>The protocol has taken a chunk of blocks.</summary>
     public sealed class ChunkTaken
     {
-        /// <summary>The one there is.</summary>
+        /// <summary>The singleton.</summary>
         public static readonly ChunkTaken Instance = new();
 
         private ChunkTaken()

@@ -1,4 +1,4 @@
 namespace HotStuff.Cluster;
 
-/// <summary>A text is not HOCON. The message is a few words with the number of the line, on one line whatever names it repeats.</summary>
+/// <summary>A HOCON error. Its message is always one line and names the line number.</summary>
 internal sealed class HoconException(string message) : Exception(message.ReplaceLineEndings(" "));

@@ -7,19 +7,16 @@ namespace HotStuff.Cluster;
 /// <summary>A file that another one includes.</summary>
 /// <param name="File">Its name, with or without <c>.conf</c> or <c>.json</c>.</param>
 /// <param name="IsRequired">Whether it must be there.</param>
-/// <param name="Place">The key under which its keys are; empty: none.</param>
+/// <param name="Place">The key that contains the include; empty at the root.</param>
 internal sealed record HoconInclusion(string File, bool IsRequired, string Place);
 
-/// <summary>A HOCON file with those that it includes.</summary>
+/// <summary>Reads a HOCON file and its includes.</summary>
 internal static class HoconFile
 {
     private const int MaxInclusions = 10;
     private static readonly string[] Extensions = [".conf", ".json"];
 
-    /// <summary>Reads the file and makes its substitutions.</summary>
-    /// <param name="path">The file.</param>
-    /// <param name="defaults">The keys that exist without the file.</param>
-    /// <param name="variable">The value of an environment variable; null when it is not set.</param>
+    /// <summary>Reads the file and resolves substitutions. <paramref name="variable"/> looks up environment variables.</summary>
     /// <exception cref="SettingsException">A file cannot be read or is not HOCON.</exception>
     public static Config Read(string path, Config defaults, Func<string, string?> variable)
     {
@@ -68,7 +65,7 @@ internal static class HoconFile
         return File.Exists(file) || inclusion.IsRequired ? Read(file, depth + 1, inclusion.Place) : new HoconFields();
     }
 
-    /// <summary>The fields with the reference's names: the <c>appsettings.json</c> of a .NET host spells them otherwise.</summary>
+    /// <summary>Normalizes key names, which a .NET host's <c>appsettings.json</c> spells differently.</summary>
     private static HoconFields Spelled(HoconFields fields, HoconObject reference)
     {
         var spelled = new HoconFields();

@@ -18,7 +18,7 @@ internal sealed class HoconReference(string path, bool isOptional, int line) : H
 {
     public string Path { get; } = path;
 
-    /// <summary>The key under which the file is included that has it: the path may begin there; empty: none.</summary>
+    /// <summary>The key that contains this file's include, or empty. The path may be relative to it.</summary>
     public string Place { get; init; } = "";
 
     public bool IsOptional { get; } = isOptional;
@@ -26,10 +26,10 @@ internal sealed class HoconReference(string path, bool isOptional, int line) : H
     public int Line { get; } = line;
 }
 
-/// <summary>What the same key was before, for <c>key += element</c>.</summary>
+/// <summary>The key's previous value, for <c>key += element</c>.</summary>
 internal sealed class HoconEarlier : HoconNode;
 
-/// <summary>The word null: the key has no value, whatever it had before.</summary>
+/// <summary>The literal null, which unsets a key.</summary>
 internal sealed class HoconNull : HoconNode;
 
 /// <summary>A list.</summary>
@@ -38,7 +38,7 @@ internal sealed class HoconItems(IReadOnlyList<HoconNode> items) : HoconNode
     public IReadOnlyList<HoconNode> Items { get; } = items;
 }
 
-/// <summary>Parts that stand side by side and make one value.</summary>
+/// <summary>A value concatenation.</summary>
 internal sealed class HoconParts(IReadOnlyList<HoconNode> parts, int line) : HoconNode
 {
     public IReadOnlyList<HoconNode> Parts { get; } = parts;
@@ -46,14 +46,13 @@ internal sealed class HoconParts(IReadOnlyList<HoconNode> parts, int line) : Hoc
     public int Line { get; } = line;
 }
 
-/// <summary>An object with all values that its keys were given, in order. The last one counts, unless it stands for nothing.</summary>
+/// <summary>An object with all assignments to its keys, in order. The last one that resolves wins.</summary>
 internal sealed class HoconFields : HoconNode
 {
     private readonly Dictionary<string, List<HoconNode>> _fields = new(StringComparer.Ordinal);
 
     public IReadOnlyDictionary<string, List<HoconNode>> Fields => _fields;
 
-    /// <summary>Gives the key at the end of a path one more value.</summary>
     public void Add(ReadOnlySpan<string> path, HoconNode value)
     {
         if (path.Length > 1)
@@ -68,7 +67,7 @@ internal sealed class HoconFields : HoconNode
         values.Add(value);
     }
 
-    /// <summary>Takes over all fields of another object, as values that come later.</summary>
+    /// <summary>Appends another object's fields as later assignments.</summary>
     public void Add(HoconFields others)
     {
         foreach (var (key, values) in others._fields)

@@ -5,8 +5,8 @@ using System.Text.RegularExpressions;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Reads HOCON. Akka's own parser never ends for some texts with mistakes, misreads others, and has no optional substitutions, no
-/// environment and no included files.
+/// Parses HOCON. Akka's parser hangs on some invalid input and misreads other input. It also lacks optional substitutions, environment
+/// variables and includes.
 /// </summary>
 /// <param name="text">The text.</param>
 /// <param name="include">Reads a file that the text includes.</param>
@@ -200,7 +200,7 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
         return new HoconText(text[start.._at], isBlank: true);
     }
 
-    /// <summary>Text without quotes. A colon inside, as in host:port and addresses of the web, can mean nothing else.</summary>
+    /// <summary>Reads unquoted text. An inner colon, as in host:port or a URL, is unambiguous and allowed.</summary>
     private HoconText ReadUnquoted()
     {
         var start = _at;
@@ -233,7 +233,7 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
         return result.ToString();
     }
 
-    /// <summary>Text between three quotes: as it stands, over any number of lines.</summary>
+    /// <summary>Reads triple-quoted text verbatim.</summary>
     private string ReadRaw()
     {
         var start = _at + Three.Length;
@@ -245,7 +245,7 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
         return text[start..end];
     }
 
-    /// <summary>The character that an escape stands for; the last character of the escape is the current one then.</summary>
+    /// <summary>Decodes an escape and stops on its last character.</summary>
     private char ReadEscape()
     {
         _at++;

@@ -3,23 +3,17 @@ using Akka.Configuration.Hocon;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Makes the substitutions of a HOCON text: another key of the text, a default, or else a variable of the environment.</summary>
-/// <param name="text">The text.</param>
-/// <param name="defaults">The keys that exist without the text.</param>
-/// <param name="variable">The value of an environment variable; null when it is not set.</param>
+/// <summary>Resolves HOCON substitutions from the text, then the defaults, then environment variables.</summary>
 internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<string, string?> variable)
 {
     private readonly HashSet<HoconNode> _underWay = new(ReferenceEqualityComparer.Instance);
     private IReadOnlyList<HoconNode> _earlier = [];
 
-    /// <summary>The whole text as Akka has configurations.</summary>
-    /// <exception cref="HoconException">Something is not set, or parts do not make one value.</exception>
+    /// <exception cref="HoconException">A substitution is unresolved, or a concatenation mixes types.</exception>
     public Config Make() => new(new HoconRoot(Of(ObjectOf(text))));
 
-    /// <summary>A value that is text.</summary>
     public static HoconValue Of(string text) => Of(new HoconLiteral { Value = text });
 
-    /// <summary>A value that is an object.</summary>
     public static HoconValue Of(HoconObject fields) => Of((IHoconElement)fields);
 
     private static HoconValue Of(IHoconElement element)
@@ -41,7 +35,7 @@ internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<
         return result;
     }
 
-    /// <summary>The last of a key's values that is something; objects that follow each other are one.</summary>
+    /// <summary>A key's last value that resolves. Consecutive objects are merged.</summary>
     private HoconValue? LastOf(IReadOnlyList<HoconNode> values)
     {
         HoconObject? later = null;
@@ -104,7 +98,7 @@ internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<
                 + $"${{?{reference.Path}}} may be unset");
     }
 
-    /// <summary>All values that the text gives a key; for one that is under way, those before it (<c>path = ${path}:more</c>).</summary>
+    /// <summary>All assignments to a key. A self-reference (<c>path = ${path}:more</c>) sees only the earlier ones.</summary>
     private List<HoconNode> Find(string path)
     {
         List<HoconNode> found = [text];
@@ -124,7 +118,7 @@ internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<
         if (solid.TrueForAll(value => value.IsArray()))
             return Of(ListOf(solid.SelectMany(value => value.GetArray())));
         return solid.TrueForAll(value => !value.IsObject() && !value.IsArray())
-            // Akka trims what it is asked for.
+            // Akka's GetString trims white space.
             ? Of(string.Concat(values.Select(part => part.Part is HoconText plain ? plain.Text : part.Value!.GetString())))
             : throw new HoconException($"the value in line {parts.Line} is text, a list and an object in one; allowed: one of them");
     }
