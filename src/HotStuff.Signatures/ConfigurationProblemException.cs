@@ -1,18 +1,15 @@
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// Something that the operator wrote (a file, a name, a number) cannot be used. The message is one line for people: which file, which key,
-/// what was given, what is allowed. It never contains a secret.
-/// </summary>
+/// <summary>Invalid operator input. The one-line message names file, key, given and allowed values, but never a secret.</summary>
 public sealed class ConfigurationProblemException : HotStuffException
 {
-    /// <summary>A problem that <paramref name="message"/> describes in one line.</summary>
+    /// <summary>Takes a one-line message.</summary>
     public ConfigurationProblemException(string message)
         : base(message)
     {
     }
 
-    /// <summary>A problem that <paramref name="message"/> describes in one line, and what it came from.</summary>
+    /// <summary>Takes a one-line message and its cause.</summary>
     public ConfigurationProblemException(string message, Exception innerException)
         : base(message, innerException)
     {

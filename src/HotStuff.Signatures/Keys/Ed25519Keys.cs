@@ -2,7 +2,7 @@ using NSec.Cryptography;
 
 namespace HotStuff.Crypto;
 
-/// <summary>An Ed25519 key from its 32 secret bytes, and its public key as files have it.</summary>
+/// <summary>Imports Ed25519 secrets and formats their public keys.</summary>
 internal static class Ed25519Keys
 {
     public const int SecretSize = 32;

@@ -4,7 +4,7 @@ using NSec.Cryptography;
 
 namespace HotStuff.Crypto;
 
-/// <summary>The validators' Ed25519 public keys of one kind, of which each is prepared once.</summary>
+/// <summary>One precomputed Ed25519 verifier per validator.</summary>
 internal sealed class Ed25519PublicKeys
 {
     public const int KeySize = Ed25519Verifier.KeySize;
@@ -14,7 +14,7 @@ internal sealed class Ed25519PublicKeys
     private readonly Committee _committee;
     private readonly Ed25519Verifier[] _keys;
 
-    /// <summary>Takes the validators' keys, in their order, of which <see cref="IsKey"/> holds.</summary>
+    /// <summary>Takes keys that passed <see cref="IsKey"/>, in validator order.</summary>
     public Ed25519PublicKeys(Committee committee, IEnumerable<string> keys)
     {
         _committee = committee;
@@ -25,11 +25,11 @@ internal sealed class Ed25519PublicKeys
 
     public static bool IsKey(string key) => TryRead(key) is not null;
 
-    /// <summary>Whether the signature is the replica's over the message. False for any replica, length and content that is not.</summary>
+    /// <summary>Returns false for unknown replicas and malformed signatures, too.</summary>
     public bool Verify(ReplicaId replica, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature) =>
         _committee.PositionOf(replica) is var position and >= 0 && _keys[position].Verify(message, signature);
 
-    /// <summary>Which of several signatures over one message are their signers'; cheaper than one by one.</summary>
+    /// <summary>Verifies signatures over one message, sharing one field inversion.</summary>
     public bool[] VerifyEach(ReadOnlySpan<byte> message, IReadOnlyList<SignatureShare> shares)
     {
         var expected = new EdwardsPoint[shares.Count];
@@ -50,5 +50,8 @@ internal sealed class Ed25519PublicKeys
     }
 
     private static byte[]? TryRead(string key) =>
-        Hexadecimal.TryRead(key, KeySize) is { } bytes && PublicKey.TryImport(SignatureAlgorithm.Ed25519, bytes, KeyBlobFormat.RawPublicKey, out _) ? bytes : null;
+        Hexadecimal.TryRead(key, KeySize) is { } bytes
+        && PublicKey.TryImport(SignatureAlgorithm.Ed25519, bytes, KeyBlobFormat.RawPublicKey, out _)
+            ? bytes
+            : null;
 }

@@ -3,17 +3,14 @@ using HotStuff.Curves;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// The verifiers of validators' keys that are in use in this process. Many clients of one process know the same replicas, and each key's
-/// table takes 52 KiB and 0.25 ms.
-/// </summary>
+/// <summary>Process-wide verifier cache. Many clients use the same validator keys, and each table costs 52 KiB and 0.25 ms.</summary>
 internal static class SharedVerifiers
 {
     private static readonly Lock Locked = new();
     private static readonly Dictionary<Digest, WeakReference<Ed25519Verifier>> Known = [];
     private static int _most = 64;
 
-    /// <summary>The verifier of a key of 32 bytes.</summary>
+    /// <summary>Takes a 32-byte key.</summary>
     public static Ed25519Verifier Of(ReadOnlySpan<byte> key)
     {
         var name = new Digest(key);

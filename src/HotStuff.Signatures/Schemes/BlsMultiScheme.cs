@@ -3,11 +3,9 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// A certificate says who signed and holds the sum of their BLS12-381 signatures: a <see cref="SignerBitmap"/> of exactly a quorum, then 48 bytes.
-/// </summary>
+/// <summary>Certificates are a <see cref="SignerBitmap"/> of exactly a quorum, then the 48-byte aggregate BLS12-381 signature.</summary>
 /// <param name="committee">The validators; validator i is participant i + 1.</param>
-/// <param name="keys">Theirs, whose possession was proven, with the committee's quorum as threshold.</param>
+/// <param name="keys">Their keys, with verified proofs of possession and the quorum as threshold.</param>
 public sealed class BlsMultiScheme(Committee committee, MultiSignatureKeys keys) : BlsQuorumScheme(committee, keys)
 {
     internal const string SchemeName = "bls-multi";
@@ -26,10 +24,11 @@ public sealed class BlsMultiScheme(Committee committee, MultiSignatureKeys keys)
             && keys.Verify(Hash(statement), [.. signers.Select(ParticipantOf)], bytes[BitmapSize..]);
     }
 
-    /// <summary>For the scheme and the signers of this process: they take the same statements.</summary>
+    /// <summary>Shared with the signers, which hash the same statements.</summary>
     internal static RecentHashes Hashes { get; } = new(HashedMessage.OfAggregate);
 
     private protected override HashedMessage Hash(ReadOnlySpan<byte> statement) => Hashes.Of(statement);
 
-    private protected override byte[] CertificateOf(IEnumerable<ReplicaId> signers, byte[] combined) => [.. SignerBitmap.Of(Committee, signers), .. combined];
+    private protected override byte[] CertificateOf(IEnumerable<ReplicaId> signers, byte[] combined) =>
+        [.. SignerBitmap.Of(Committee, signers), .. combined];
 }

@@ -4,8 +4,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// Certificates as a bitmap of the signers and one BLS12-381 signature of 48 bytes. Everybody makes a key of its own: there is no dealer. A share key is the public key and
-/// the proof that its secret is known, without which a replica could choose a key that cancels the others' in a sum.
+/// BLS12-381 multi-signatures: a signer bitmap and 48 bytes. Replicas generate their keys without a dealer. Share keys include a proof of
+/// possession, which prevents rogue-key attacks.
 /// </summary>
 public sealed class BlsMultiSuite : ISignatureSuite
 {
@@ -15,7 +15,8 @@ public sealed class BlsMultiSuite : ISignatureSuite
     public string Name => BlsMultiScheme.SchemeName;
 
     /// <inheritdoc/>
-    public string ShareKeyForm => $"a point of G2 and the proof of possession of its secret, together {2 * ShareKeySize} hexadecimal digits";
+    public string ShareKeyForm =>
+        $"a point of G2 and the proof of possession of its secret, together {2 * ShareKeySize} hexadecimal digits";
 
     /// <inheritdoc/>
     public bool HasCommitments => false;
@@ -53,7 +54,8 @@ public sealed class BlsMultiSuite : ISignatureSuite
     /// <inheritdoc/>
     public IQuorumScheme CreateScheme(
         Committee committee, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments, IShareCache? known = null) =>
-        new BlsMultiScheme(committee, new MultiSignatureKeys(shareKeys.Select(key => BlsKeyText.Read(key[..(2 * BlsPublicKey.Size)])), committee.Quorum));
+        new BlsMultiScheme(
+            committee, new MultiSignatureKeys(shareKeys.Select(key => BlsKeyText.Read(key[..(2 * BlsPublicKey.Size)])), committee.Quorum));
 
     private static string ShareKeyOf(BlsSecretKey key)
     {

@@ -3,11 +3,9 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// A certificate is one BLS12-381 signature of the group: 48 bytes at any number of replicas. Any quorum of shares gives the same one.
-/// </summary>
+/// <summary>Certificates are one 48-byte BLS12-381 threshold signature, identical for every quorum.</summary>
 /// <param name="committee">The validators; validator i is participant i + 1.</param>
-/// <param name="keys">Of as many participants, with the committee's quorum as threshold.</param>
+/// <param name="keys">Their keys, with the quorum as threshold.</param>
 public sealed class BlsThresholdScheme(Committee committee, ThresholdKeys keys) : BlsQuorumScheme(committee, keys)
 {
     internal const string SchemeName = "bls";
@@ -19,7 +17,7 @@ public sealed class BlsThresholdScheme(Committee committee, ThresholdKeys keys) 
     public override bool VerifyCombined(ReadOnlySpan<byte> statement, Signature combined) =>
         combined.Bytes.Length == BlsSignature.CompressedSize && keys.Verify(Hash(statement), combined.Bytes.Span);
 
-    /// <summary>For the scheme and the signers of this process: they take the same statements.</summary>
+    /// <summary>Shared with the signers, which hash the same statements.</summary>
     internal static RecentHashes Hashes { get; } = new(HashedMessage.Of);
 
     private protected override HashedMessage Hash(ReadOnlySpan<byte> statement) => Hashes.Of(statement);

@@ -4,8 +4,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// Certificates as one BLS12-381 signature of 48 bytes, verified with one group key, at any number of replicas. Keys come from a dealer, who is trusted to forget the group's
-/// secret; its commitments let everybody check that all shares belong to one group of the right threshold, n-f.
+/// BLS12-381 threshold signatures: 48 bytes and one group key at any committee size. The dealer is trusted to erase the group secret. Its
+/// commitments prove that all shares belong to one group with threshold n-f.
 /// </summary>
 public sealed class BlsThresholdSuite : ISignatureSuite
 {

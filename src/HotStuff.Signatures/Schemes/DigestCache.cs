@@ -4,8 +4,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// A bounded set of digests in two generations: when the young one is full it becomes the old one, and the old one is forgotten. Cheaper than
-/// exact ages, and what was just added stays for at least half a capacity of additions.
+/// A bounded digest set. It evicts the older of two generations, which is cheaper than tracking ages. An entry survives at least capacity/2
+/// additions.
 /// </summary>
 internal sealed class DigestCache
 {
@@ -20,7 +20,6 @@ internal sealed class DigestCache
         _generation = capacity / 2;
     }
 
-    /// <summary>How many digests are remembered.</summary>
     public int Count
     {
         get
@@ -30,7 +29,7 @@ internal sealed class DigestCache
         }
     }
 
-    /// <summary>The digest of a statement, who signed it and the signature. Lengths are part of it: two different triples never hash the same bytes.</summary>
+    /// <summary>Hashes the triple. A length prefix makes the encoding unambiguous.</summary>
     public static Digest KeyOf(int signer, ReadOnlySpan<byte> statement, ReadOnlySpan<byte> signature)
     {
         const int Small = 512;

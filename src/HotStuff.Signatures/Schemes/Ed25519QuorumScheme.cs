@@ -2,13 +2,8 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// A certificate is the list of a quorum's Ed25519 signatures.
-/// </summary>
-/// <remarks>
-/// Combined signature: a <see cref="SignerBitmap"/> of exactly a quorum, then one signature of 64 bytes for each bit that is set, in the order of the validators. So there is
-/// one encoding for a given set of shares.
-/// </remarks>
+/// <summary>Certificates are lists of Ed25519 signatures.</summary>
+/// <remarks>Canonical encoding: a <see cref="SignerBitmap"/> of exactly a quorum, then 64 bytes per signer, in validator order.</remarks>
 public sealed class Ed25519QuorumScheme : IQuorumScheme
 {
     internal const string SchemeName = "ed25519";
@@ -20,10 +15,7 @@ public sealed class Ed25519QuorumScheme : IQuorumScheme
     private readonly IShareCache? _known;
     private long _verifications;
 
-    /// <summary>Imports the validators' keys.</summary>
-    /// <param name="committee">The validators.</param>
-    /// <param name="shareKeys">Their public share keys, each 64 hexadecimal digits, in order.</param>
-    /// <param name="known">Shares that need no second verification; none when null.</param>
+    /// <summary>Imports public share keys of 64 hex digits, in validator order. The cache is optional.</summary>
     public Ed25519QuorumScheme(Committee committee, IReadOnlyList<string> shareKeys, IShareCache? known = null)
     {
         if (shareKeys.Count != committee.Size)
@@ -39,7 +31,7 @@ public sealed class Ed25519QuorumScheme : IQuorumScheme
     /// <inheritdoc/>
     public bool CombinesAtOnce => _known is not null;
 
-    /// <summary>How many Ed25519 signatures were verified; those that were known are not among them.</summary>
+    /// <summary>Number of signature verifications, excluding cache hits.</summary>
     public long Verifications => Interlocked.Read(ref _verifications);
 
     private int BitmapSize => SignerBitmap.SizeOf(_committee);
@@ -64,7 +56,7 @@ public sealed class Ed25519QuorumScheme : IQuorumScheme
     public bool ProvesShare(ReadOnlySpan<byte> statement, SignatureShare share) => VerifyShare(statement, share);
 
     /// <inheritdoc/>
-    /// <remarks>Verifies every share, so that all bad ones are blamed at once; takes the first quorum of them in the order of the validators.</remarks>
+    /// <remarks>Reports all bad shares at once. Uses the first quorum in validator order.</remarks>
     public CombineResult Combine(ReadOnlySpan<byte> statement, IReadOnlyList<SignatureShare> shares)
     {
         var good = new ReadOnlyMemory<byte>?[_committee.Size];
@@ -92,7 +84,7 @@ public sealed class Ed25519QuorumScheme : IQuorumScheme
     }
 
     /// <inheritdoc/>
-    /// <remarks>Verifies all shares that are not known together, for that is cheaper, and remembers the good ones even when others are bad.</remarks>
+    /// <remarks>Verifies uncached shares together, which is cheaper. Caches valid shares even if others fail.</remarks>
     public bool VerifyCombined(ReadOnlySpan<byte> statement, Signature combined)
     {
         if (combined.Bytes.Length != BitmapSize + (_committee.Quorum * ShareSize))

@@ -3,7 +3,7 @@ using NSec.Cryptography;
 
 namespace HotStuff.Crypto;
 
-/// <summary>Certificates as lists of Ed25519 signatures: cheapest for small committees, and 64 bytes for each signer.</summary>
+/// <summary>Ed25519 signature lists: 64 bytes per signer, cheapest for small committees.</summary>
 public sealed class Ed25519Suite : ISignatureSuite
 {
     /// <inheritdoc/>

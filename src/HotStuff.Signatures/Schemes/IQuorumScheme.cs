@@ -2,47 +2,36 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// How a quorum of partial signatures becomes one certificate. Implementations are immutable, safe to use from several threads, and never
-/// throw on what a peer sent: a signature of the wrong length or form is just not valid.
-/// </summary>
+/// <summary>Combines signature shares into certificates. Immutable and thread-safe. Never throws on malformed peer input.</summary>
 public interface IQuorumScheme
 {
-    /// <summary>The name in the genesis file and on the command line, for example <c>ed25519</c>.</summary>
+    /// <summary>Name in the genesis file and options, such as <c>ed25519</c>.</summary>
     string Name { get; }
 
-    /// <summary>
-    /// Whether combining shares that were verified costs next to nothing, so that whoever counts them may combine them, too, instead of asking somebody whose
-    /// thread may be kept busy.
-    /// </summary>
+    /// <summary>Whether combining verified shares is cheap enough for the thread that counts votes.</summary>
     bool CombinesAtOnce { get; }
 
     /// <summary>
-    /// Whether <paramref name="share"/> may be counted: it is its signer's signature over <paramref name="statement"/>, or, in a scheme that verifies only what shares combine
-    /// to, it looks like one and its signer has not been caught with a bad one.
+    /// Whether the share may be counted. Optimistic schemes check only its form, unless its signer has sent a bad share before.
     /// </summary>
     bool VerifyShare(ReadOnlySpan<byte> statement, SignatureShare share);
 
-    /// <summary>Whether <paramref name="share"/> is its signer's signature over <paramref name="statement"/>, checked now, whatever it costs.</summary>
+    /// <summary>Verifies the share fully, even in an optimistic scheme.</summary>
     bool ProvesShare(ReadOnlySpan<byte> statement, SignatureShare share);
 
-    /// <summary>
-    /// Combines shares over one statement into a certificate's signature.
-    /// </summary>
-    /// <param name="statement">What was signed.</param>
-    /// <param name="shares">Shares of distinct signers; not fewer than a quorum.</param>
+    /// <summary>Combines shares over one statement. Requires at least a quorum of distinct signers.</summary>
     CombineResult Combine(ReadOnlySpan<byte> statement, IReadOnlyList<SignatureShare> shares);
 
-    /// <summary>Whether <paramref name="combined"/> proves that a quorum of distinct validators signed <paramref name="statement"/>.</summary>
+    /// <summary>Whether the signature proves that a quorum of distinct validators signed the statement.</summary>
     bool VerifyCombined(ReadOnlySpan<byte> statement, Signature combined);
 }
 
-/// <summary>What came of combining shares.</summary>
+/// <summary>Result of combining shares.</summary>
 public abstract record CombineResult
 {
-    /// <summary>A certificate's signature that verifies.</summary>
+    /// <summary>A valid combined signature.</summary>
     public sealed record Combined(Signature Signature) : CombineResult;
 
-    /// <summary>These signers' shares are bad; the rest may still make a quorum with others.</summary>
+    /// <summary>Signers of invalid shares. The other shares remain usable.</summary>
     public sealed record BadShares(IReadOnlyList<ReplicaId> Signers) : CombineResult;
 }

@@ -2,18 +2,15 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// Shares known to be good: verified before, or made by this replica. Safe to use from several threads. May forget, must never answer for a
-/// share that differs in any bit of statement, signer or signature.
-/// </summary>
+/// <summary>Thread-safe cache of verified and locally signed shares. It may evict entries, but must have no false positives.</summary>
 public interface IShareCache
 {
-    /// <summary>By what a share is found: two that differ in any bit of statement, signer or signature have different ones. Costs a hash, so ask once for both methods below.</summary>
+    /// <summary>Computes a cache key that covers every bit of statement, signer and signature. Reuse it: it costs a hash.</summary>
     Digest KeyOf(ReadOnlySpan<byte> statement, SignatureShare share);
 
-    /// <summary>Whether the share of this key is known to be its signer's over its statement.</summary>
+    /// <summary>Whether the share is cached as valid.</summary>
     bool Contains(Digest key);
 
-    /// <summary>Remembers a share that verified, or that this replica made, by its key.</summary>
+    /// <summary>Caches a valid share.</summary>
     void Add(Digest key);
 }

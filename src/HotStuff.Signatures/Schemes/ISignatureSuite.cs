@@ -2,70 +2,58 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// A quorum signature scheme with all that belongs to it: how its keys are made, checked and used. Without state; the scheme itself comes from <see cref="CreateScheme"/>.
-/// </summary>
+/// <summary>Generates, validates and imports the keys of a quorum signature scheme. Stateless.</summary>
 public interface ISignatureSuite
 {
-    /// <summary>The name in the genesis file and on the command line, for example <c>ed25519</c>.</summary>
+    /// <summary>Name in the genesis file and options, such as <c>ed25519</c>.</summary>
     string Name { get; }
 
-    /// <summary>What a public share key looks like, to say in an error.</summary>
+    /// <summary>Format of public share keys, for error messages.</summary>
     string ShareKeyForm { get; }
 
-    /// <summary>Whether the genesis file has, beside each validator's key, commitments of the whole group.</summary>
+    /// <summary>Whether the genesis file includes group commitments.</summary>
     bool HasCommitments { get; }
 
     /// <summary>Whether the text is a public share key.</summary>
     bool IsShareKey(string key);
 
-    /// <summary>What is wrong with the commitments, in a few words; null when the share keys belong to them.</summary>
-    /// <param name="quorum">How many shares make a certificate.</param>
-    /// <param name="shareKeys">All validators' keys, of which <see cref="IsShareKey"/> holds, in order.</param>
-    /// <param name="commitments">The group's, in lower-case hexadecimal digits; none where there are none.</param>
+    /// <summary>Describes why the commitments do not match the share keys; null if they do.</summary>
+    /// <remarks>Keys are in validator order and have passed <see cref="IsShareKey"/>. Commitments are lower-case hex.</remarks>
     string? CommitmentProblem(int quorum, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments);
 
-    /// <summary>Makes the keys of a new group.</summary>
-    /// <param name="replicas">How many.</param>
-    /// <param name="quorum">How many shares make a certificate.</param>
-    /// <param name="random">Where secrets come from, given how many bytes are needed.</param>
+    /// <summary>Generates a group's keys. <paramref name="random"/> returns the requested number of random bytes.</summary>
     QuorumKeys GenerateKeys(int replicas, int quorum, Func<int, byte[]> random);
 
-    /// <summary>Makes a private share key ready to sign.</summary>
-    /// <param name="secret">32 bytes; the caller clears them.</param>
-    /// <returns>Null when the bytes are no key.</returns>
+    /// <summary>Imports a 32-byte private share key; null if invalid. The caller wipes the bytes.</summary>
     IShareSigner? ImportShare(ReadOnlySpan<byte> secret);
 
-    /// <summary>The scheme with a group's public keys, which were checked.</summary>
-    /// <param name="committee">The validators.</param>
-    /// <param name="shareKeys">Their public share keys, in order.</param>
-    /// <param name="commitments">The group's.</param>
-    /// <param name="known">Shares that need no second verification; none when null.</param>
-    IQuorumScheme CreateScheme(Committee committee, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments, IShareCache? known = null);
+    /// <summary>Creates the scheme from validated public keys in validator order. The cache is optional.</summary>
+    IQuorumScheme CreateScheme(
+        Committee committee, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments, IShareCache? known = null);
 }
 
 /// <summary>The keys of a new group.</summary>
 /// <param name="Secrets">Each replica's private share key, 32 bytes.</param>
-/// <param name="ShareKeys">Each replica's public one, in lower-case hexadecimal digits.</param>
-/// <param name="Commitments">What else is public of the group; none where a scheme has none.</param>
+/// <param name="ShareKeys">The public keys, in lower-case hex.</param>
+/// <param name="Commitments">Group commitments, if the scheme has any.</param>
 public sealed record QuorumKeys(IReadOnlyList<byte[]> Secrets, IReadOnlyList<string> ShareKeys, IReadOnlyList<string> Commitments);
 
-/// <summary>Signs shares of certificates. Safe to use from several threads; disposing wipes the key.</summary>
+/// <summary>Signs certificate shares. Thread-safe; disposing wipes the key.</summary>
 public interface IShareSigner : IDisposable
 {
-    /// <summary>The public key, in lower-case hexadecimal digits.</summary>
+    /// <summary>The public key, in lower-case hex.</summary>
     string ShareKey { get; }
 
-    /// <summary>Signs. The same statement gives the same signature.</summary>
+    /// <summary>Signs deterministically.</summary>
     Signature Sign(ReadOnlySpan<byte> statement);
 }
 
-/// <summary>The signature suites by name. A new one is one class and one line here.</summary>
+/// <summary>Registry of signature suites. Add new ones here.</summary>
 public static class SignatureSuites
 {
     private static readonly ISignatureSuite[] All = [new Ed25519Suite(), new BlsThresholdSuite(), new BlsMultiSuite()];
 
-    /// <summary>All names, as in the genesis file and on the command line.</summary>
+    /// <summary>All suite names.</summary>
     public static IReadOnlyCollection<string> Names { get; } = [.. All.Select(suite => suite.Name)];
 
     /// <summary>The suite of that name.</summary>

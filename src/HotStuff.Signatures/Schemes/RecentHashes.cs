@@ -3,10 +3,8 @@ using HotStuff.Bls12381;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// The latest statements as points of the curve. A replica signs a statement, combines its shares and verifies the certificate, and hashing
-/// to the curve is a tenth of each. Safe to use from several threads.
+/// Thread-safe hash-to-curve cache. Signing, combining and verifying each spend a tenth of their time hashing the same statement.
 /// </summary>
-/// <param name="hash">Hashes a statement.</param>
 internal sealed class RecentHashes(Func<ReadOnlySpan<byte>, HashedMessage> hash)
 {
     private const int Kept = 16;
@@ -15,7 +13,6 @@ internal sealed class RecentHashes(Func<ReadOnlySpan<byte>, HashedMessage> hash)
     private readonly (byte[] Statement, HashedMessage Hash)?[] _recent = new (byte[], HashedMessage)?[Kept];
     private int _next;
 
-    /// <summary>The statement as a point.</summary>
     public HashedMessage Of(ReadOnlySpan<byte> statement)
     {
         lock (_lock)

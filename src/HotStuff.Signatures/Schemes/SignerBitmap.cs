@@ -3,15 +3,13 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// Who signed, in ceil(n/8) bytes: bit i, least significant first, stands for the validator at position i. Exactly a quorum of bits is set
-/// and none at n or above. So there is one encoding for a given set of signers, and signers are distinct because a bit cannot be set twice.
+/// A signer set in ceil(n/8) bytes. Bit i, least significant first, is validator position i. Exactly a quorum of bits is set, all below n.
+/// The encoding is thus canonical and excludes duplicate signers.
 /// </summary>
 internal static class SignerBitmap
 {
-    /// <summary>Bytes of a bitmap.</summary>
     public static int SizeOf(Committee committee) => (committee.Size + 7) / 8;
 
-    /// <summary>The bitmap of a quorum.</summary>
     public static byte[] Of(Committee committee, IEnumerable<ReplicaId> signers)
     {
         var bitmap = new byte[SizeOf(committee)];
@@ -24,9 +22,7 @@ internal static class SignerBitmap
         return bitmap;
     }
 
-    /// <summary>The signers in the order of the validators; null unless the bits are those of a quorum.</summary>
-    /// <param name="committee">The validators.</param>
-    /// <param name="bitmap">Of as many bytes as there must be.</param>
+    /// <summary>Returns the signers in validator order; null unless exactly a quorum. The caller checks the length.</summary>
     public static IReadOnlyList<ReplicaId>? TryRead(Committee committee, ReadOnlySpan<byte> bitmap)
     {
         var signers = new List<ReplicaId>(committee.Quorum);
