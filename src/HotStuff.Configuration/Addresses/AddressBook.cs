@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>The latest notice of each replica that gave one. Safe to use from several threads.</summary>
+/// <summary>The latest address notice of each replica. Thread-safe.</summary>
 public sealed class AddressBook
 {
     private ImmutableDictionary<ReplicaId, AddressNotice> _notices = ImmutableDictionary<ReplicaId, AddressNotice>.Empty;
@@ -11,14 +11,13 @@ public sealed class AddressBook
     /// <summary>All notices.</summary>
     public IEnumerable<AddressNotice> Notices => Volatile.Read(ref _notices).Values;
 
-    /// <summary>A validator with the address at which it says to be.</summary>
+    /// <summary>Returns the validator with its announced address, if any.</summary>
     public Validator Present(Validator validator) =>
         Volatile.Read(ref _notices).TryGetValue(validator.Replica, out var notice)
             ? validator with { Address = notice.Address }
             : validator;
 
-    /// <summary>Takes a notice whose signature was checked.</summary>
-    /// <returns>Whether it is later than the one before.</returns>
+    /// <summary>Stores a verified notice; false unless it is the replica's newest.</summary>
     public bool Take(AddressNotice notice)
     {
         var isLater = false;

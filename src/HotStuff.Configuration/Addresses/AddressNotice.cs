@@ -4,16 +4,16 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// Where a replica is, by its own word: it signed this with its identity key, so it does not matter who hands it on. Of two notices the
-/// later one holds, and any of them before what the genesis file or an epoch says.
+/// A replica's address, signed with its identity key so that any peer may forward it. The latest notice overrides the genesis file and the
+/// epoch configuration.
 /// </summary>
-/// <param name="Replica">Which replica.</param>
-/// <param name="Address">Where it is.</param>
-/// <param name="Number">When it said so, in milliseconds since 1970: a later notice has a higher one.</param>
+/// <param name="Replica">The signer.</param>
+/// <param name="Address">Its address.</param>
+/// <param name="Number">Signing time in Unix milliseconds, which orders notices.</param>
 /// <param name="Signature">Its signature over <see cref="SignedBytes.Address"/>.</param>
 /// <remarks>
-/// Encoded with integers big-endian: replica (4), number (8), ports for consensus, clients, operators, HTTP and commands (2 each), length
-/// of the host (1), host in ASCII; then the signature (64).
+/// Encoding, big-endian: replica (4), number (8), consensus, client, management, HTTP and command ports (2 each), host length (1), ASCII
+/// host, signature (64).
 /// </remarks>
 public sealed record AddressNotice(ReplicaId Replica, ReplicaAddress Address, long Number, Signature Signature)
 {
@@ -22,7 +22,7 @@ public sealed record AddressNotice(ReplicaId Replica, ReplicaAddress Address, lo
 
     private const int Header = 4 + 8 + (5 * 2) + 1;
 
-    /// <summary>What a replica says of itself.</summary>
+    /// <summary>Creates a signed notice.</summary>
     public static AddressNotice Create(IReplicaSigner signer, ChainId chain, ReplicaAddress address, DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(signer);
@@ -30,10 +30,10 @@ public sealed record AddressNotice(ReplicaId Replica, ReplicaAddress Address, lo
         return notice with { Signature = signer.Sign(notice.Statement(chain)) };
     }
 
-    /// <summary>Encodes it.</summary>
+    /// <summary>Encodes the notice.</summary>
     public byte[] Encode() => [.. Content(), .. Signature.Bytes.Span];
 
-    /// <summary>Decodes bytes that may be anything; null unless they are a notice. Nobody has checked the signature yet.</summary>
+    /// <summary>Decodes untrusted bytes without verifying the signature; null if malformed.</summary>
     public static AddressNotice? TryDecode(ReadOnlyMemory<byte> encoded)
     {
         var reader = new CanonicalReader(encoded.Span);
@@ -45,19 +45,18 @@ public sealed record AddressNotice(ReplicaId Replica, ReplicaAddress Address, lo
         if (!reader.AtEnd || number < 0 || !HostNames.TryParse(host, out var parsed, out _) || parsed != host)
             return null;
         var ports = new ReplicaPorts { Consensus = consensus, Client = client, Ops = ops, Http = http, Command = command };
-        return new AddressNotice(replica, new ReplicaAddress(host, ports), number, new Signature(encoded[^Ed25519PublicKeys.SignatureSize..]));
+        return new AddressNotice(
+            replica, new ReplicaAddress(host, ports), number, new Signature(encoded[^Ed25519PublicKeys.SignatureSize..]));
     }
 
-    /// <summary>Whether the replica signed it.</summary>
-    /// <param name="chain">The chain.</param>
-    /// <param name="keys">The replicas' identity keys.</param>
+    /// <summary>Verifies the signature.</summary>
     public bool IsSigned(ChainId chain, IIdentityKeys keys)
     {
         ArgumentNullException.ThrowIfNull(keys);
         return keys.Verify(Replica, Statement(chain), Signature);
     }
 
-    /// <summary>What the replica signs.</summary>
+    /// <summary>Returns the signed bytes.</summary>
     public byte[] Statement(ChainId chain) => SignedBytes.Address(chain, Content());
 
     private byte[] Content()

@@ -4,18 +4,14 @@ using System.Net.Sockets;
 
 namespace HotStuff.Crypto;
 
-/// <summary>Names and addresses of machines. An IPv6 address has brackets where a port follows it, and none elsewhere.</summary>
+/// <summary>Parses and formats hosts. IPv6 addresses have brackets only before a port.</summary>
 internal static class HostNames
 {
-    /// <summary>What a host may be.</summary>
     public const string Allowed = "a host name or an IP address";
 
     private static readonly char[] Separators = [',', ';', ' ', '\t', '\r', '\n', '"', '\''];
 
-    /// <summary>Reads a host.</summary>
-    /// <param name="text">What somebody wrote.</param>
-    /// <param name="host">The host; an IPv6 address in its shortest form.</param>
-    /// <param name="problem">What is wrong with it, as a relative clause; null when that is plain.</param>
+    /// <summary>Parses a host and shortens IPv6 addresses. The problem is a relative clause, or null if obvious.</summary>
     public static bool TryParse(string text, out string host, out string? problem)
     {
         host = text.Trim();
@@ -29,7 +25,7 @@ internal static class HostNames
         var bare = host is ['[', .., ']'] ? host[1..^1] : host;
         if (bare.Contains(':', StringComparison.Ordinal))
         {
-            // With a bracket it may be an address and a port, which .NET takes for an address.
+            // .NET would also accept [address]:port as an address.
             if (!bare.Contains('[', StringComparison.Ordinal)
                 && IPAddress.TryParse(bare, out var address) && address.AddressFamily == AddressFamily.InterNetworkV6)
             {
@@ -41,7 +37,7 @@ internal static class HostNames
             return false;
         }
 
-        // No name ends with a number: somebody mistyped an address.
+        // Host names never end in a numeric label.
         var end = host.TrimEnd('.').Split('.')[^1];
         if (end.Length > 0 && end.All(char.IsAsciiDigit) && !IPAddress.TryParse(host, out _))
         {
@@ -52,11 +48,7 @@ internal static class HostNames
         return Uri.CheckHostName(host) != UriHostNameType.Unknown;
     }
 
-    /// <summary>Reads host:port, also as Akka writes it (<c>akka.tcp://system@host:port</c>).</summary>
-    /// <param name="text">What somebody wrote.</param>
-    /// <param name="host">The host, without brackets.</param>
-    /// <param name="port">The port.</param>
-    /// <param name="problem">What is wrong with it, as a relative clause; null when that is plain.</param>
+    /// <summary>Parses <c>host:port</c> or <c>akka.tcp://system@host:port</c>, and strips the host's brackets.</summary>
     public static bool TryParseEndPoint(string text, out string host, out int port, out string? problem)
     {
         (host, port, problem) = ("", 0, null);
@@ -76,10 +68,7 @@ internal static class HostNames
         return TryParse(text[..colon], out host, out problem);
     }
 
-    /// <summary>
-    /// The elements of a list in one text. No host or port has a comma, a semicolon, a space or a quote in it, and brackets around all are
-    /// those of a list.
-    /// </summary>
+    /// <summary>Splits an optionally bracketed list. The separators cannot occur in hosts or ports.</summary>
     public static string[] Split(string list)
     {
         list = list.Trim();
@@ -88,13 +77,12 @@ internal static class HostNames
         return list.Split(Separators, StringSplitOptions.RemoveEmptyEntries);
     }
 
-    /// <summary>Whether a host stands for all addresses of a machine: an address to listen on, and none to connect to.</summary>
+    /// <summary>Whether the host is a wildcard address, usable only for listening.</summary>
     public static bool IsAnyAddress(string? host) =>
         IPAddress.TryParse(host, out var address) && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any));
 
-    /// <summary>A host as it stands in URLs and addresses of Akka.</summary>
+    /// <summary>Formats a host for URLs and Akka addresses.</summary>
     public static string InAddress(string host) => host.Contains(':', StringComparison.Ordinal) && host[0] != '[' ? $"[{host}]" : host;
 
-    /// <summary>host:port.</summary>
     public static string WithPort(string host, int port) => string.Create(CultureInfo.InvariantCulture, $"{InAddress(host)}:{port}");
 }

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>What was said: messages by round, whose they are, and that all operators rest on the same.</summary>
+/// <summary>Collects and authenticates messages, and detects equivocation.</summary>
 public sealed partial class Ceremony
 {
     private readonly Dictionary<CeremonyRound, SortedDictionary<ReplicaId, CeremonyMessage>> _messages = [];
@@ -12,9 +12,12 @@ public sealed partial class Ceremony
 
     private Roster Roster => _roster!;
 
-    /// <summary>What a replica said; asked once the round is complete.</summary>
+    /// <summary>Returns a replica's message of a completed round.</summary>
     private T Said<T>(ReplicaId replica)
-        where T : CeremonyBody => _messages.Values.SelectMany(round => round.TryGetValue(replica, out var message) ? [message.Body] : Array.Empty<CeremonyBody>()).OfType<T>().First();
+        where T : CeremonyBody =>
+        _messages.Values.SelectMany(round => round.TryGetValue(replica, out var message) ? [message.Body] : Array.Empty<CeremonyBody>())
+            .OfType<T>()
+            .First();
 
     private CeremonyStep.Wait? GatherRoster()
     {
@@ -34,7 +37,7 @@ public sealed partial class Ceremony
     }
 
     /// <summary>
-    /// Publishes this operator's message when it is its turn, collects those of the others, and compares what they rest on. Null when the round is complete.
+    /// Publishes this operator's message if due, then collects and cross-checks the others. Null once the round is complete.
     /// </summary>
     private CeremonyStep? Gather(CeremonyRound round, IReadOnlyCollection<ReplicaId> senders, Func<CeremonyBody> body)
     {
@@ -68,7 +71,7 @@ public sealed partial class Ceremony
         return message;
     }
 
-    /// <summary>A message; for this operator's own, the one that it published, which nobody may have replaced.</summary>
+    /// <summary>Reads a message. Throws if this operator's own was replaced.</summary>
     private CeremonyMessage? Read(CeremonyRound round, ReplicaId from)
     {
         var found = _board.Read(round, from);
@@ -77,23 +80,29 @@ public sealed partial class Ceremony
         var own = _state.Published.GetValueOrDefault(round);
         return found is null || (own is not null && found.Digest == own.Digest)
             ? own
-            : throw new ConfigurationProblemException($"{_board.NameOf(round, from)}: the message is not the one that this operator published as {from}; is the index taken, or the state file an old one?");
+            : throw new ConfigurationProblemException(
+                $"{_board.NameOf(round, from)}: the message is not the one that this operator published as {from}; "
+                + "is the index taken, or the state file an old one?");
     }
 
-    private static CeremonyStep.Wait? Missing(CeremonyRound round, SortedDictionary<ReplicaId, CeremonyMessage> present, IEnumerable<ReplicaId> senders) =>
-        senders.Where(replica => !present.ContainsKey(replica)).ToImmutableArray() is { Length: > 0 } missing ? new CeremonyStep.Wait(round, missing) : null;
+    private static CeremonyStep.Wait? Missing(
+        CeremonyRound round, SortedDictionary<ReplicaId, CeremonyMessage> present, IEnumerable<ReplicaId> senders) =>
+        senders.Where(replica => !present.ContainsKey(replica)).ToImmutableArray() is { Length: > 0 } missing
+            ? new CeremonyStep.Wait(round, missing)
+            : null;
 
-    /// <summary>By replica the digests of the round before, which this operator's message rests on; none where there is no such round in this session.</summary>
+    /// <summary>Digests of the previous round's messages, by replica.</summary>
     private ImmutableArray<string> SeenBefore(CeremonyRound round) => round is CeremonyRound.Commit or CeremonyRound.Confirm
         ? []
         : [.. Committee.Members.Select(replica => _digests.GetValueOrDefault((round - 1, replica), ""))];
 
-    /// <summary>Where a message rests on other messages than those here, one line about it. Replicas that are left out are not compared.</summary>
+    /// <summary>Describes how the sender saw the previous round differently; null if it did not. Ignores excluded replicas.</summary>
     private string? DifferentView(CeremonyRound round, CeremonyMessage message)
     {
         var expected = SeenBefore(round);
         if (message.Seen.Length != expected.Length)
-            return $"{message.From} does not say what its {CeremonyMessageFile.Word(round)} rests on; the others can go on without {message.From}";
+            return $"{message.From} does not say what its {CeremonyMessageFile.Word(round)} rests on; "
+                + $"the others can go on without {message.From}";
         for (var i = 0; i < expected.Length; i++)
         {
             if (expected[i].Length == 0 || expected[i] == message.Seen[i])

@@ -5,14 +5,15 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// Key generation without a dealer: everybody is one. The group's polynomial is the sum of those of the dealers that qualify (Pedersen, Eurocrypt 1991: joint Feldman), whose
-/// secrets nobody knows all of. As in Gennaro, Jarecki, Krawczyk and Rabin (J. Cryptology 2007), shares that are not on their dealer's polynomial are complained about, and
-/// a dealer that does not justify itself is disqualified; and so that nobody chooses a polynomial by what others chose, all commit to theirs, by a hash, before they show it.
+/// Distributed key generation by joint Feldman (Pedersen, Eurocrypt 1991). Every operator deals. The group polynomial is the sum of the
+/// qualified dealers' polynomials, so no party knows its secret. As in Gennaro, Jarecki, Krawczyk and Rabin (J. Cryptology 2007), an
+/// invalid share causes a complaint, which disqualifies the dealer unless answered. Dealers first publish hash commitments, so none can
+/// adapt its polynomial to the others.
 /// </summary>
 /// <remarks>
-/// One operator's view, computed anew from its state and the messages; it reads and decides, and the caller saves and publishes. At most f of the n operators are
-/// faulty, so that n-f honest dealers qualify and false complaints, at most f about an honest one, do not disqualify it. Messages are equal for all, or it is noticed.
-/// Everybody computes the same set of qualified dealers from them, and takes the result when a quorum signed the same: no other result has a quorum.
+/// Each step is recomputed from one operator's state and the messages; the caller saves and publishes. At most f of n operators are faulty.
+/// An honest dealer thus gets at most f complaints, too few to disqualify it, and n-f dealers qualify. Equivocation is detected, so all
+/// operators compute the same qualified set. They accept a result once a quorum signed it; no other result can have a quorum.
 /// </remarks>
 public sealed partial class Ceremony
 {
@@ -20,9 +21,7 @@ public sealed partial class Ceremony
     private readonly ICeremonyBoard _board;
     private readonly SortedDictionary<ReplicaId, string> _disqualified = [];
 
-    /// <summary>For one operator.</summary>
-    /// <param name="state">Its state; its enrolment is published.</param>
-    /// <param name="board">The messages of the others.</param>
+    /// <summary>Takes the state of an operator that has published its enrolment.</summary>
     public Ceremony(CeremonyState state, ICeremonyBoard board)
     {
         _state = state;
@@ -33,8 +32,8 @@ public sealed partial class Ceremony
 
     private Committee Committee => _state.Terms.Committee;
 
-    /// <summary>What to do next. Takes as long as the checks of all messages: a few milliseconds for each dealer's share.</summary>
-    /// <exception cref="ConfigurationProblemException">A message is not what its place says, or not of this ceremony; the message says which.</exception>
+    /// <summary>Computes the next step. Rechecks all messages, at a few milliseconds per dealer's share.</summary>
+    /// <exception cref="ConfigurationProblemException">A message has the wrong round, sender or session.</exception>
     public CeremonyStep Advance() => Next() with
     {
         Session = _roster?.Session,
@@ -58,7 +57,10 @@ public sealed partial class Ceremony
         var good = CheckDeals(dealers);
         if (TooFew(good.Count) is { } fewDeals)
             return fewDeals;
-        if (Gather(CeremonyRound.Complain, good.Keys, () => new CeremonyBody.Complaints([.. good.Keys.Where(dealer => !HasGoodShare(dealer, good[dealer]))])) is { } complaining)
+        if (Gather(
+            CeremonyRound.Complain,
+            good.Keys,
+            () => new CeremonyBody.Complaints([.. good.Keys.Where(dealer => !HasGoodShare(dealer, good[dealer]))])) is { } complaining)
             return complaining;
 
         var complaints = Complaints(good.Keys);
@@ -79,7 +81,8 @@ public sealed partial class Ceremony
         var good = new SortedDictionary<ReplicaId, FeldmanCommitments>();
         foreach (var dealer in dealers)
         {
-            var (polynomial, reason) = Dealing.Check(Roster, dealer, Said<CeremonyBody.Commitment>(dealer), Said<CeremonyBody.Deal>(dealer));
+            var (polynomial, reason) = Dealing.Check(
+                Roster, dealer, Said<CeremonyBody.Commitment>(dealer), Said<CeremonyBody.Deal>(dealer));
             if (polynomial is null)
                 _disqualified[dealer] = reason!;
             else
@@ -95,7 +98,7 @@ public sealed partial class Ceremony
         return share is not null;
     }
 
-    /// <summary>Who complained about whom. Only those whose own deals are good have a say.</summary>
+    /// <summary>Complainers by accused dealer. Only dealers with valid deals may complain.</summary>
     private SortedDictionary<ReplicaId, ImmutableArray<ReplicaId>> Complaints(IReadOnlyCollection<ReplicaId> voices)
     {
         var about = new SortedDictionary<ReplicaId, ImmutableArray<ReplicaId>>();
@@ -109,14 +112,17 @@ public sealed partial class Ceremony
         return about;
     }
 
-    /// <summary>More complaints than there can be false ones disqualify a dealer, and so does a complaint that it did not answer with the right share.</summary>
-    private void Judge(SortedDictionary<ReplicaId, FeldmanCommitments> good, SortedDictionary<ReplicaId, ImmutableArray<ReplicaId>> complaints)
+    /// <summary>Disqualifies dealers with more than f complaints, or without a valid answer to one.</summary>
+    private void Judge(
+        SortedDictionary<ReplicaId, FeldmanCommitments> good, SortedDictionary<ReplicaId, ImmutableArray<ReplicaId>> complaints)
     {
         foreach (var (dealer, by) in complaints)
         {
             if (by.Length > Committee.MaxFaulty)
-                _disqualified[dealer] = $"{by.Length} replicas complained about its shares ({string.Join(", ", by)}); {Committee.MaxFaulty} can be wrong";
-            else if (by.FirstOrDefault(receiver => !IsJustified(dealer, good[dealer], receiver), new ReplicaId(-1)) is { Index: >= 0 } receiver)
+                _disqualified[dealer] =
+                    $"{by.Length} replicas complained about its shares ({string.Join(", ", by)}); {Committee.MaxFaulty} can be wrong";
+            else if (by.FirstOrDefault(receiver => !IsJustified(dealer, good[dealer], receiver), new ReplicaId(-1))
+                is { Index: >= 0 } receiver)
                 _disqualified[dealer] = $"it did not justify itself to {receiver}";
         }
     }
@@ -148,7 +154,7 @@ public sealed partial class Ceremony
             ?? result.Finish(_state, share);
     }
 
-    /// <summary>The group's polynomial: what the dealers dealt, or the present one with new shares of the same key.</summary>
+    /// <summary>The group polynomial: the dealt sum, or the current polynomial refreshed with it.</summary>
     private FeldmanCommitments? GroupOf(FeldmanCommitments dealt) =>
         Roster.Terms.Next is { IsRefresh: true } next ? ShareRefresh.Refresh(BlsKeyText.Group(next.Terms.Commitments), dealt) : dealt;
 
@@ -160,7 +166,7 @@ public sealed partial class Ceremony
         return present is null ? null : ShareRefresh.Refresh(present, Roster.ParticipantOf(Me), dealt);
     }
 
-    /// <summary>The last round needs a quorum and not everybody: what cannot be read there is not there.</summary>
+    /// <summary>Skips unreadable confirmations, because the last round needs only a quorum.</summary>
     private SortedDictionary<ReplicaId, CeremonyBody.Confirmation> Confirmations(IEnumerable<ReplicaId> voices)
     {
         var confirmations = new SortedDictionary<ReplicaId, CeremonyBody.Confirmation>();
@@ -179,21 +185,26 @@ public sealed partial class Ceremony
         return confirmations;
     }
 
-    /// <summary>Null when a quorum confirmed the same: two quorums share an honest operator, who confirms once.</summary>
-    private CeremonyStep? Count(SortedDictionary<ReplicaId, CeremonyBody.Confirmation> confirmations, ImmutableArray<ReplicaId> voices, CeremonyResult result)
+    /// <summary>Null once a quorum confirmed this result. Two quorums share an honest operator, which confirms only once.</summary>
+    private CeremonyStep? Count(
+        SortedDictionary<ReplicaId, CeremonyBody.Confirmation> confirmations, ImmutableArray<ReplicaId> voices, CeremonyResult result)
     {
-        var others = confirmations.Where(confirmation => !result.IsConfirmedBy(confirmation.Key, confirmation.Value)).Select(confirmation => confirmation.Key).ToArray();
+        var others = confirmations.Where(confirmation => !result.IsConfirmedBy(confirmation.Key, confirmation.Value))
+            .Select(confirmation => confirmation.Key)
+            .ToArray();
         if (confirmations.Count - others.Length >= Committee.Quorum)
             return null;
         return voices.Length - others.Length >= Committee.Quorum
             ? new CeremonyStep.Wait(CeremonyRound.Confirm, [.. voices.Except(confirmations.Keys)])
-            : new CeremonyStep.Fail($"{string.Join(", ", others)} did not confirm the same keys, so that there is no quorum of {Committee.Quorum}");
+            : new CeremonyStep.Fail(
+                $"{string.Join(", ", others)} did not confirm the same keys, so that there is no quorum of {Committee.Quorum}");
     }
 
     private BlsSecretKey? SumOfShares(ImmutableSortedDictionary<ReplicaId, FeldmanCommitments> qualified)
     {
         var shares = qualified.Select(dealer =>
-            Dealing.TryOpen(Roster, dealer.Key, dealer.Value, Said<CeremonyBody.Deal>(dealer.Key), Me, _state.EncryptionSecret) ?? Revealed(dealer.Key, dealer.Value, Me)).ToArray();
+            Dealing.TryOpen(Roster, dealer.Key, dealer.Value, Said<CeremonyBody.Deal>(dealer.Key), Me, _state.EncryptionSecret)
+            ?? Revealed(dealer.Key, dealer.Value, Me)).ToArray();
         var sum = shares.Contains(null) ? null : BlsSecretKey.TrySum(shares!);
         foreach (var share in shares)
             share?.Dispose();
@@ -202,5 +213,7 @@ public sealed partial class Ceremony
 
     private CeremonyStep.Fail? TooFew(int dealers) => dealers >= Committee.Quorum
         ? null
-        : new CeremonyStep.Fail($"{dealers} of {Committee.Size} dealers are left and {Committee.Quorum} are needed; {string.Join("; ", _disqualified.Select(dealer => $"{dealer.Key}: {dealer.Value}"))}");
+        : new CeremonyStep.Fail(
+            $"{dealers} of {Committee.Size} dealers are left and {Committee.Quorum} are needed; "
+            + $"{string.Join("; ", _disqualified.Select(dealer => $"{dealer.Key}: {dealer.Value}"))}");
 }

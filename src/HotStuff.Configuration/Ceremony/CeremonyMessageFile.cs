@@ -5,8 +5,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// A message as a file: JSON, one version, no key missing and none unknown. What is signed is the same JSON without the signature, without white space and with its keys in
-/// one order; so it is written again from what was read, and how the file was laid out does not matter.
+/// Strict, versioned JSON format of messages. Signatures cover a canonical re-encoding (fixed key order, no white space, no signature), so
+/// file layout does not matter.
 /// </summary>
 internal static class CeremonyMessageFile
 {
@@ -29,8 +29,10 @@ internal static class CeremonyMessageFile
     {
         fields.Integer("version", FileVersion, FileVersion);
         var word = fields.Text("round");
-        var round = Enum.GetValues<CeremonyRound>().Select(known => (CeremonyRound?)known).FirstOrDefault(known => Word(known!.Value) == word)
-            ?? throw fields.Problem("round", $"\"{GivenText.Shown(word)}\"", string.Join(", ", Enum.GetValues<CeremonyRound>().Select(Word)));
+        var round = Enum.GetValues<CeremonyRound>().Select(known => (CeremonyRound?)known)
+            .FirstOrDefault(known => Word(known!.Value) == word)
+            ?? throw fields.Problem(
+                "round", $"\"{GivenText.Shown(word)}\"", string.Join(", ", Enum.GetValues<CeremonyRound>().Select(Word)));
         var session = fields.Text("session");
         var from = new ReplicaId(fields.Integer("replica", 0, EpochRules.MaxReplica));
         var seen = fields.Texts("seen", CeremonyTerms.MaxReplicas);
@@ -40,7 +42,6 @@ internal static class CeremonyMessageFile
         return new CeremonyMessage(session, from, [.. seen], body, signature);
     }
 
-    /// <summary>The round in files and to people.</summary>
     public static string Word(CeremonyRound round) => round.ToString().ToLowerInvariant();
 
     private static JsonObject Content(CeremonyMessage message) => new()
@@ -57,11 +58,13 @@ internal static class CeremonyMessageFile
     {
         CeremonyBody.Enrolment enrolment => Encode(enrolment),
         CeremonyBody.Commitment commitment => new JsonObject { ["hash"] = commitment.Hash },
-        CeremonyBody.Deal deal => new JsonObject { ["commitments"] = Texts(deal.Commitments), ["proof"] = deal.Proof, ["shares"] = Texts(deal.Shares) },
+        CeremonyBody.Deal deal =>
+            new JsonObject { ["commitments"] = Texts(deal.Commitments), ["proof"] = deal.Proof, ["shares"] = Texts(deal.Shares) },
         CeremonyBody.Complaints complaints => new JsonObject { ["against"] = Replicas(complaints.Against) },
         CeremonyBody.Justification justification => new JsonObject
         {
-            ["shares"] = new JsonArray([.. justification.Shares.Select(share => new JsonObject { ["replica"] = share.Receiver.Index, ["share"] = share.Share })]),
+            ["shares"] = new JsonArray(
+                [.. justification.Shares.Select(share => new JsonObject { ["replica"] = share.Receiver.Index, ["share"] = share.Share })]),
         },
         CeremonyBody.Confirmation confirmation => new JsonObject
         {
@@ -98,10 +101,13 @@ internal static class CeremonyMessageFile
             CeremonyRound.Roster => DecodeEnrolment(fields),
             CeremonyRound.Commit => new CeremonyBody.Commitment(fields.Text("hash")),
             CeremonyRound.Deal => new CeremonyBody.Deal(
-                [.. fields.Texts("commitments", CeremonyTerms.MaxReplicas)], fields.Text("proof"), [.. fields.Texts("shares", CeremonyTerms.MaxReplicas)]),
+                [.. fields.Texts("commitments", CeremonyTerms.MaxReplicas)],
+                fields.Text("proof"),
+                [.. fields.Texts("shares", CeremonyTerms.MaxReplicas)]),
             CeremonyRound.Complain => new CeremonyBody.Complaints(
                 [.. fields.Replicas("against", CeremonyTerms.MaxReplicas, EpochRules.MaxReplica)]),
-            CeremonyRound.Justify => new CeremonyBody.Justification([.. fields.Objects("shares", 0, CeremonyTerms.MaxReplicas).Select(DecodeShare)]),
+            CeremonyRound.Justify => new CeremonyBody.Justification(
+                [.. fields.Objects("shares", 0, CeremonyTerms.MaxReplicas).Select(DecodeShare)]),
             CeremonyRound.Confirm => new CeremonyBody.Confirmation(
                 fields.Text("genesis"),
                 [.. fields.Replicas("qualified", CeremonyTerms.MaxReplicas, EpochRules.MaxReplica)],
@@ -133,5 +139,6 @@ internal static class CeremonyMessageFile
 
     private static JsonArray Texts(IEnumerable<string> texts) => new([.. texts.Select(text => JsonValue.Create(text))]);
 
-    private static JsonArray Replicas(IEnumerable<ReplicaId> replicas) => new([.. replicas.Select(replica => JsonValue.Create(replica.Index))]);
+    private static JsonArray Replicas(IEnumerable<ReplicaId> replicas) =>
+        new([.. replicas.Select(replica => JsonValue.Create(replica.Index))]);
 }

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>The genesis, or the next epoch, that an operator computed, and how it and the others confirm it.</summary>
+/// <summary>The computed genesis or next epoch, and its confirmation.</summary>
 internal sealed class CeremonyResult
 {
     private readonly Roster _roster;
@@ -40,7 +40,6 @@ internal sealed class CeremonyResult
 
     private IEnumerable<string> Commitments => _group.Coefficients.Select(BlsKeyText.Of);
 
-    /// <summary>This operator's confirmation, signed with its share of the new key.</summary>
     public CeremonyBody.Confirmation Confirm(BlsSecretKey share, IEnumerable<ReplicaId> qualified)
     {
         var signature = new byte[BlsSignature.CompressedSize];
@@ -48,13 +47,12 @@ internal sealed class CeremonyResult
         return new CeremonyBody.Confirmation(_digest, [.. qualified], Convert.ToHexStringLower(signature));
     }
 
-    /// <summary>Whether a replica computed the same and has its share of the key in it.</summary>
+    /// <summary>Whether the replica computed the same result and holds its key share.</summary>
     public bool IsConfirmedBy(ReplicaId replica, CeremonyBody.Confirmation confirmation) =>
         confirmation.Genesis == _digest
         && Hexadecimal.TryRead(confirmation.Share, BlsSignature.CompressedSize) is { } signature
         && _group.ShareKey(_roster.ParticipantOf(replica)).Verify(_statement, signature);
 
-    /// <summary>The result with this operator's keys.</summary>
     public CeremonyStep Finish(CeremonyState state, BlsSecretKey share)
     {
         var keys = new ReplicaKeys(

@@ -1,23 +1,25 @@
 namespace HotStuff.Crypto;
 
-/// <summary>The rounds of a key generation without a dealer. In each a replica's operator publishes at most one message, after it has seen those of the round before.</summary>
+/// <summary>
+/// Rounds of distributed key generation. An operator publishes at most one message per round, after reading the previous round.
+/// </summary>
 public enum CeremonyRound
 {
-    /// <summary>Everybody publishes its identity key, its encryption key, its address and the terms of the chain. All together they are the session.</summary>
+    /// <summary>Operators publish identity key, encryption key, address and terms. These define the session.</summary>
     Roster,
 
-    /// <summary>Everybody as a dealer commits, by a hash, to its polynomial: nobody can choose its own after having seen another's.</summary>
+    /// <summary>Dealers publish a hash of their polynomial, so none can adapt it to the others.</summary>
     Commit,
 
-    /// <summary>Every dealer publishes its Feldman commitments, a proof that it knows its secret, and everybody's share, encrypted.</summary>
+    /// <summary>Dealers publish Feldman commitments, a proof of possession and encrypted shares.</summary>
     Deal,
 
-    /// <summary>Everybody complains about the dealers whose shares for it are not on their polynomials.</summary>
+    /// <summary>Operators report dealers that sent them invalid shares.</summary>
     Complain,
 
-    /// <summary>Dealers about whom somebody complained publish the disputed shares.</summary>
+    /// <summary>Accused dealers publish the disputed shares.</summary>
     Justify,
 
-    /// <summary>Everybody signs, with its share of the new key, the genesis that it computed.</summary>
+    /// <summary>Operators sign the computed genesis with their new key shares.</summary>
     Confirm,
 }

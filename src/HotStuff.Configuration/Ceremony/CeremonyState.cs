@@ -6,8 +6,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// What one operator keeps for itself during a ceremony: its secrets, what it has published, and whom it leaves out. Immutable. Saved before a message is published
-/// (<see cref="CeremonyStateFile"/>), so that an operator that starts again never says two different things.
+/// One operator's private, immutable ceremony state. It is saved (<see cref="CeremonyStateFile"/>) before each message is published, so a
+/// restart never causes equivocation.
 /// </summary>
 public sealed class CeremonyState
 {
@@ -29,40 +29,34 @@ public sealed class CeremonyState
         PresentShare = presentShare;
     }
 
-    /// <summary>Whose state it is.</summary>
+    /// <summary>This operator's replica.</summary>
     public ReplicaId Replica => Published[CeremonyRound.Roster].From;
 
-    /// <summary>What this operator understands that all agree on.</summary>
+    /// <summary>The terms that this operator expects.</summary>
     public CeremonyTerms Terms => Enrolment.Terms;
 
-    /// <summary>Where the replica will be reached.</summary>
+    /// <summary>The replica's address.</summary>
     public ReplicaAddress Address => Enrolment.Address;
 
-    /// <summary>
-    /// Replicas that count as faulty for this operator from now on, although they did not give themselves away: their messages are not read, their deals and complaints do
-    /// not count. They stay validators.
-    /// </summary>
+    /// <summary>Replicas treated as faulty without proof. Their messages are ignored, but they remain validators.</summary>
     public ImmutableSortedSet<ReplicaId> LeftOut { get; }
 
-    /// <summary>This operator's messages; the enrolment is always there.</summary>
+    /// <summary>This operator's messages, always including the enrolment.</summary>
     public ImmutableSortedDictionary<CeremonyRound, CeremonyMessage> Published { get; }
 
     internal byte[] IdentitySecret { get; }
 
     internal byte[] EncryptionSecret { get; }
 
-    /// <summary>The replica's share of the group key that stays; null where the group gets a new key.</summary>
+    /// <summary>The share to refresh; null if the group key changes.</summary>
     internal byte[]? PresentShare { get; }
 
     internal ReadOnlySpan<byte> PolynomialBytes => _polynomial;
 
     private CeremonyBody.Enrolment Enrolment => (CeremonyBody.Enrolment)Published[CeremonyRound.Roster].Body;
 
-    /// <summary>Draws an operator's secrets, and enrols.</summary>
-    /// <param name="terms">What all agree on.</param>
-    /// <param name="replica">Which replica this operator's is.</param>
-    /// <param name="address">Where it will be reached.</param>
-    /// <exception cref="ConfigurationProblemException">A term is not allowed, or there is no such replica; the message says which.</exception>
+    /// <summary>Generates an operator's secrets and enrolment.</summary>
+    /// <exception cref="ConfigurationProblemException">A term or the replica is invalid.</exception>
     public static CeremonyState New(CeremonyTerms terms, ReplicaId replica, ReplicaAddress address)
     {
         terms.Check("keygen");
@@ -72,13 +66,7 @@ public sealed class CeremonyState
         return New(terms, replica, address, RandomNumberGenerator.GetBytes(Ed25519Keys.SecretSize), null);
     }
 
-    /// <summary>As the other one, for the share keys of a next epoch.</summary>
-    /// <param name="next">What all agree on.</param>
-    /// <param name="replica">Which replica this operator's is.</param>
-    /// <param name="present">Its keys in the present epoch; null for a new replica.</param>
-    /// <exception cref="ConfigurationProblemException">
-    /// It is no validator of the next epoch, or the keys are not those that it needs.
-    /// </exception>
+    /// <summary>Enrols for the next epoch's share keys. <paramref name="present"/> is null for a new replica.</summary>
     internal static CeremonyState New(EpochPlan next, ReplicaId replica, ReplicaKeys? present)
     {
         var validator = next.Find(replica);
@@ -123,9 +111,9 @@ public sealed class CeremonyState
     public CeremonyState With(CeremonyMessage message) =>
         new(IdentitySecret, EncryptionSecret, _polynomial, LeftOut, Published.Add(message.Round, message), PresentShare);
 
-    /// <summary>The state once these replicas are left out too.</summary>
+    /// <summary>Excludes further replicas.</summary>
     /// <exception cref="ConfigurationProblemException">
-    /// One of them is no replica, or fewer than a quorum are left, or it is too late: this operator has confirmed keys that are another's too.
+    /// A replica is unknown, no quorum would remain, or this operator has already confirmed.
     /// </exception>
     public CeremonyState Without(IEnumerable<ReplicaId> replicas)
     {
@@ -141,13 +129,14 @@ public sealed class CeremonyState
         if (Terms.Replicas - leftOut.Count < Terms.Committee.Quorum)
         {
             throw new ConfigurationProblemException(
-                $"without {string.Join(", ", leftOut)} there are {Terms.Replicas - leftOut.Count} of {Terms.Replicas} dealers; {Terms.Committee.Quorum} are needed");
+                $"without {string.Join(", ", leftOut)} there are {Terms.Replicas - leftOut.Count} of {Terms.Replicas} dealers; "
+                + $"{Terms.Committee.Quorum} are needed");
         }
 
         return new CeremonyState(IdentitySecret, EncryptionSecret, _polynomial, leftOut, Published, PresentShare);
     }
 
-    /// <summary>Whose state this is, without the secrets.</summary>
+    /// <summary>Describes the state without its secrets.</summary>
     public override string ToString() => $"ceremony of {Replica} for {Terms.Chain}";
 
     internal SecretPolynomial Polynomial() => SecretPolynomial.TryRead(_polynomial, Terms.Coefficients, Terms.Replicas)

@@ -5,8 +5,8 @@ using HotStuff.Bls12381;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// An operator's state between the rounds: JSON, readable by its owner only (mode 0600) from the moment it is created. It holds secrets and never lies where messages are
-/// exchanged; after the ceremony nobody needs it.
+/// An operator's state as JSON, created with mode 0600. It holds secrets: keep it outside the exchange directory. It is obsolete after the
+/// ceremony.
 /// </summary>
 public static class CeremonyStateFile
 {
@@ -14,7 +14,7 @@ public static class CeremonyStateFile
     private const int MaxFileBytes = 2 * ExchangeDirectory.MaxFileBytes;
 
     /// <summary>Writes a new state file.</summary>
-    /// <exception cref="ConfigurationProblemException">There is a file already, or it cannot be written.</exception>
+    /// <exception cref="ConfigurationProblemException">The file exists or is unwritable.</exception>
     public static void Create(string path, CeremonyState state) => ConfigurationFile.CreateSecret(path, Encode(state));
 
     /// <summary>Replaces a state file.</summary>
@@ -22,7 +22,7 @@ public static class CeremonyStateFile
     public static void Replace(string path, CeremonyState state) => ConfigurationFile.ReplaceSecret(path, Encode(state));
 
     /// <summary>Reads a state file.</summary>
-    /// <exception cref="ConfigurationProblemException">The file cannot be read, others than its owner may read it (on Unix), or it is malformed.</exception>
+    /// <exception cref="ConfigurationProblemException">The file is unreadable, malformed or, on Unix, not private.</exception>
     public static CeremonyState Load(string path)
     {
         var fields = JsonFields.Parse(path, ConfigurationFile.Read(path, MaxFileBytes, secret: true));

@@ -4,7 +4,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>What the operators agree on before they make keys together: everything in the genesis file but the validators.</summary>
+/// <summary>Parameters agreed before the ceremony: the genesis without its validators.</summary>
 /// <param name="Chain">The chain's name.</param>
 /// <param name="Replicas">How many validators, 1 to <see cref="MaxReplicas"/>.</param>
 /// <param name="Protocol">One of <see cref="ProtocolRules.Names"/>.</param>
@@ -12,33 +12,26 @@ namespace HotStuff.Crypto;
 /// <param name="Limits">The protocol's bounds.</param>
 public sealed record CeremonyTerms(string Chain, int Replicas, string Protocol, string Leaders, ProtocolLimits Limits)
 {
-    /// <summary>The signature scheme whose keys are made: the one that needs a dealer otherwise.</summary>
+    /// <summary>The ceremony's signature scheme, which otherwise needs a dealer.</summary>
     public const string Signatures = BlsThresholdScheme.SchemeName;
 
-    /// <summary>The most replicas.</summary>
+    /// <summary>Maximum committee size.</summary>
     public const int MaxReplicas = ThresholdKeys.MaxParticipants;
 
-    /// <summary>The next epoch of a running chain, when the keys are for one; null for a new chain.</summary>
+    /// <summary>The planned epoch; null for a new chain.</summary>
     internal EpochPlan? Next { get; init; }
 
-    /// <summary>Who they are, how many may be faulty, how many make a quorum.</summary>
     internal Committee Committee => Next?.Committee ?? Committee.Of(Protocol, Replicas);
 
-    /// <summary>Who they are, to say in an error.</summary>
+    /// <summary>Member list for error messages.</summary>
     internal string Members => Next is null ? $"0 to {Replicas - 1}" : string.Join(", ", Committee.Members.Select(member => member.Index));
 
-    /// <summary>
-    /// How many coefficients a dealer's polynomial has: a quorum of shares determines the group's. To refresh, dealers leave out the
-    /// constant one, which is zero.
-    /// </summary>
+    /// <summary>Coefficients per polynomial, so that a quorum of shares determines it. A refresh omits the zero constant term.</summary>
     internal int Coefficients => Next is { IsRefresh: true } ? Committee.Quorum - 1 : Committee.Quorum;
 
-    /// <summary>The terms for the share keys of a next epoch.</summary>
     internal static CeremonyTerms Of(EpochPlan next) =>
         new(next.Terms.Chain, next.Terms.Validators.Length, next.Terms.Protocol, next.Terms.Leaders, next.Terms.Limits) { Next = next };
 
-    /// <summary>Throws with the first rule that is broken.</summary>
-    /// <exception cref="ConfigurationProblemException">Something is not allowed; the message says what.</exception>
     internal void Check(string source)
     {
         GenesisRules.CheckTerms(source, Chain, Protocol, Leaders, Signatures, Limits);
@@ -46,16 +39,15 @@ public sealed record CeremonyTerms(string Chain, int Replicas, string Protocol, 
             throw ConfigurationProblemException.Of(source, "replicas", $"{Replicas}", $"1 to {MaxReplicas}");
     }
 
-    /// <summary>Throws with the first term that is not that of <paramref name="agreed"/>.</summary>
-    /// <param name="source">Where these terms come from, for the error.</param>
-    /// <param name="agreed">Those of an operator's own enrolment.</param>
+    /// <summary>Compares with this operator's own terms. Errors name <paramref name="source"/>.</summary>
     /// <exception cref="ConfigurationProblemException">A term differs.</exception>
     public void CheckAgainst(string source, CeremonyTerms agreed)
     {
         foreach (var (given, expected) in Fields().Zip(agreed.Fields()))
         {
             if (given != expected)
-                throw ConfigurationProblemException.Of(source, given.Key, given.Value, $"{expected.Value}, as in this operator's own enrolment");
+                throw ConfigurationProblemException.Of(
+                    source, given.Key, given.Value, $"{expected.Value}, as in this operator's own enrolment");
         }
     }
 

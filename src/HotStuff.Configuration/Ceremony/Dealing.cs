@@ -4,12 +4,11 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>Deals as messages: how a dealer makes its own, and what everybody checks of everybody's.</summary>
+/// <summary>Creates and verifies deals.</summary>
 internal static class Dealing
 {
     private static ReadOnlySpan<byte> ProofTag => "HOTSTUFF_KEYGEN_POP_BLS12381G1_XMD:SHA-256_SSWU_RO_"u8;
 
-    /// <summary>The hash by which a dealer commits to its polynomial before it sees another's.</summary>
     public static CeremonyBody.Commitment CommitTo(Roster roster, ReplicaId dealer, FeldmanCommitments polynomial)
     {
         var buffer = new byte[128 + (polynomial.Threshold * BlsPublicKey.Size)];
@@ -23,7 +22,7 @@ internal static class Dealing
         return new CeremonyBody.Commitment(Digest.Of(buffer.AsSpan(0, writer.Length)).ToString());
     }
 
-    /// <summary>A dealer's deal; the same polynomial gives the same.</summary>
+    /// <summary>Creates a deal deterministically.</summary>
     public static CeremonyBody.Deal Deal(Roster roster, ReplicaId dealer, SecretPolynomial polynomial, ReadOnlySpan<byte> encryptionSecret)
     {
         var commitments = polynomial.Commit();
@@ -38,11 +37,13 @@ internal static class Dealing
             shares.Add(SealedShare.Seal(encryptionSecret, roster, dealer, receiver, share));
         }
 
-        return new CeremonyBody.Deal([.. commitments.Coefficients.Select(BlsKeyText.Of)], Convert.ToHexStringLower(proof), shares.MoveToImmutable());
+        return new CeremonyBody.Deal(
+            [.. commitments.Coefficients.Select(BlsKeyText.Of)], Convert.ToHexStringLower(proof), shares.MoveToImmutable());
     }
 
-    /// <summary>What everybody can check of a deal; the reason is null when it is good.</summary>
-    public static (FeldmanCommitments? Commitments, string? Reason) Check(Roster roster, ReplicaId dealer, CeremonyBody.Commitment commitment, CeremonyBody.Deal deal)
+    /// <summary>Checks the publicly verifiable parts of a deal. The reason is null on success.</summary>
+    public static (FeldmanCommitments? Commitments, string? Reason) Check(
+        Roster roster, ReplicaId dealer, CeremonyBody.Commitment commitment, CeremonyBody.Deal deal)
     {
         var (coefficients, size) = (roster.Terms.Coefficients, roster.Committee.Size);
         if (deal.Commitments.Length != coefficients || deal.Shares.Length != size)
@@ -63,22 +64,26 @@ internal static class Dealing
         return (polynomial, null);
     }
 
-    /// <summary>The share that a dealer encrypted to a receiver, if it is on the dealer's polynomial.</summary>
+    /// <summary>Decrypts a share; null unless it lies on the polynomial.</summary>
     public static BlsSecretKey? TryOpen(
-        Roster roster, ReplicaId dealer, FeldmanCommitments polynomial, CeremonyBody.Deal deal, ReplicaId receiver, ReadOnlySpan<byte> encryptionSecret) =>
+        Roster roster,
+        ReplicaId dealer,
+        FeldmanCommitments polynomial,
+        CeremonyBody.Deal deal,
+        ReplicaId receiver,
+        ReadOnlySpan<byte> encryptionSecret) =>
         IfGood(
             polynomial,
             roster.ParticipantOf(receiver),
             SealedShare.TryOpen(encryptionSecret, roster, dealer, receiver, deal.Shares[roster.Committee.PositionOf(receiver)]));
 
-    /// <summary>The share of a receiver that its dealer published, if it is on the dealer's polynomial.</summary>
+    /// <summary>Parses a revealed share; null unless it lies on the polynomial.</summary>
     public static BlsSecretKey? TryRead(Roster roster, FeldmanCommitments polynomial, RevealedShare share) =>
         IfGood(
             polynomial,
             roster.ParticipantOf(share.Receiver),
             Hexadecimal.TryRead(share.Share, BlsSecretKey.Size) is { } bytes ? BlsSecretKey.TryRead(bytes) : null);
 
-    /// <summary>A dealer's share for a receiver, in plain.</summary>
     public static RevealedShare Reveal(Roster roster, SecretPolynomial polynomial, ReplicaId receiver)
     {
         using var share = polynomial.Share(roster.ParticipantOf(receiver));

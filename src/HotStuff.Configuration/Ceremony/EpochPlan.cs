@@ -4,28 +4,18 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// The next epoch of a running chain before its operators make the share keys: the file of an epoch without share keys and approvals. New
-/// replicas have no identity key yet, either.
+/// The next epoch before its key ceremony. It lacks share keys, approvals and new replicas' identity keys. If it has the current
+/// commitments, the same replicas refresh their shares; otherwise the group gets a new key.
 /// </summary>
-/// <param name="Terms">
-/// What is to hold. With the commitments of the present group the same replicas get new shares of the same key; without commitments they
-/// get a new key.
-/// </param>
 internal sealed record EpochPlan(EpochTerms Terms)
 {
-    /// <summary>Whether the group key stays, and only its shares are new.</summary>
     public bool IsRefresh => !Terms.Commitments.IsEmpty;
 
-    /// <summary>Who gets shares.</summary>
     public Committee Committee { get; } = new(default, Terms.Epoch, [.. Terms.Validators.Select(validator => validator.Replica)]);
 
-    /// <summary>The digest of all of it.</summary>
     public Digest Digest => Digest.Of(GenesisFile.ToBytes(Encode()));
 
-    /// <summary>The plan for an epoch that is as <paramref name="draft"/>, but for the keys.</summary>
-    /// <param name="draft">The draft with keys that nobody will use.</param>
-    /// <param name="joining">Who makes an identity key of its own.</param>
-    /// <param name="refresh">Whether the group key stays.</param>
+    /// <summary>Strips a draft's placeholder keys. Joining replicas generate their own identity keys.</summary>
     public static EpochPlan Of(EpochConfiguration draft, IReadOnlyCollection<ReplicaId> joining, bool refresh) => new(draft.Terms with
     {
         Validators =
@@ -39,8 +29,7 @@ internal sealed record EpochPlan(EpochTerms Terms)
         Commitments = refresh ? draft.Commitments : [],
     });
 
-    /// <summary>Reads the file; null when it is that of an epoch whose keys are made.</summary>
-    /// <exception cref="ConfigurationProblemException">The file cannot be read or breaks a rule; the message says which.</exception>
+    /// <summary>Reads and validates a plan; null if the file already has share keys.</summary>
     public static EpochPlan? Load(string path)
     {
         var fields = JsonFields.Parse(path, ConfigurationFile.Read(path, NextEpoch.MaxFileBytes));
@@ -52,8 +41,7 @@ internal sealed record EpochPlan(EpochTerms Terms)
     }
 
     /// <summary>
-    /// Reads what <see cref="Encode"/> wrote. Whether its keys, addresses and limits are allowed is checked by <see cref="Load"/>: of
-    /// others' plans only the same one counts.
+    /// Decodes without the validation of <see cref="Load"/>: other operators' plans count only if they equal the local one.
     /// </summary>
     public static EpochPlan Decode(JsonFields fields)
     {
@@ -69,7 +57,6 @@ internal sealed record EpochPlan(EpochTerms Terms)
         return new EpochPlan(terms);
     }
 
-    /// <summary>The plan as JSON.</summary>
     public JsonObject Encode()
     {
         var json = EpochFile.Encode(Terms);
@@ -77,12 +64,8 @@ internal sealed record EpochPlan(EpochTerms Terms)
         return json;
     }
 
-    /// <summary>Writes the file, replacing one that is there.</summary>
-    /// <exception cref="ConfigurationProblemException">The file cannot be written.</exception>
     public void Save(string path) => ConfigurationFile.Replace(path, GenesisFile.ToBytes(Encode()));
 
-    /// <summary>The validator with that number, as far as it is known.</summary>
-    /// <exception cref="ConfigurationProblemException">It is not to be one.</exception>
     public Validator Find(ReplicaId replica) => Committee.PositionOf(replica) is var position and >= 0
         ? Terms.Validators[position]
         : throw new ConfigurationProblemException(

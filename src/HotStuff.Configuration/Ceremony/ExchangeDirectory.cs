@@ -2,12 +2,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// A directory of messages as files, for example <c>2-deal.replica-3.json</c>. All operators may share it, or each may have one of its own and copy its files to the others'.
-/// </summary>
+/// <summary>A directory of message files, such as <c>2-deal.replica-3.json</c>. Operators share it or exchange copies.</summary>
 public sealed class ExchangeDirectory(string path) : ICeremonyBoard
 {
-    /// <summary>The longest file that is read, in bytes.</summary>
+    /// <summary>Maximum file size in bytes.</summary>
     public const int MaxFileBytes = 1024 * 1024;
 
     /// <inheritdoc/>
@@ -21,8 +19,7 @@ public sealed class ExchangeDirectory(string path) : ICeremonyBoard
     public string NameOf(CeremonyRound round, ReplicaId from) =>
         Path.Combine(path, $"{(int)round}-{CeremonyMessageFile.Word(round)}.replica-{from.Index}.json");
 
-    /// <summary>Writes a message, unless there is a file in its place already.</summary>
-    /// <returns>The file when it was written; null when there was one.</returns>
+    /// <summary>Writes a message and returns its path; null if the file exists.</summary>
     /// <exception cref="ConfigurationProblemException">It cannot be written.</exception>
     public string? Publish(CeremonyMessage message)
     {

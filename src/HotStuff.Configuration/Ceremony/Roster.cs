@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>Who takes part in a ceremony, on which terms: all enrolments, and the session that is their digest. Immutable.</summary>
+/// <summary>All enrolments of a ceremony. Immutable.</summary>
 internal sealed class Roster
 {
     private Roster(CeremonyTerms terms, string session, ImmutableArray<CeremonyBody.Enrolment> members)
@@ -17,25 +17,24 @@ internal sealed class Roster
 
     public Committee Committee => Terms.Committee;
 
-    /// <summary>SHA-256 over all enrolments, 64 hexadecimal digits. Whoever changed a key or an address on the way to somebody changed it.</summary>
+    /// <summary>SHA-256 over all enrolments, in hex. Tampering with any key or address changes it.</summary>
     public string Session { get; }
 
-    /// <summary>In the order of the replicas.</summary>
+    /// <summary>Enrolments in replica order.</summary>
     public ImmutableArray<CeremonyBody.Enrolment> Members { get; }
 
-    /// <summary>A replica's enrolment.</summary>
     public CeremonyBody.Enrolment MemberOf(ReplicaId replica) => Members[Committee.PositionOf(replica)];
 
-    /// <summary>Where a replica's share lies on the polynomials: from 1 on.</summary>
+    /// <summary>The replica's evaluation point on the polynomials.</summary>
     public int ParticipantOf(ReplicaId replica) => Committee.PositionOf(replica) + 1;
 
-    /// <summary>The session's 32 bytes.</summary>
     public Digest SessionDigest => new(Convert.FromHexString(Session));
 
-    /// <summary>Throws unless the message is an enrolment of <paramref name="from"/> on the terms that were agreed, signed with the key in it.</summary>
+    /// <summary>Requires a self-signed enrolment of <paramref name="from"/> on the agreed terms.</summary>
     public static void CheckOne(string source, CeremonyMessage message, ReplicaId from, CeremonyTerms agreed)
     {
-        if (message.Body is not CeremonyBody.Enrolment enrolment || message.From != from || message.Session.Length > 0 || message.Seen.Length > 0)
+        if (message.Body is not CeremonyBody.Enrolment enrolment
+            || message.From != from || message.Session.Length > 0 || message.Seen.Length > 0)
             throw new ConfigurationProblemException($"{source}: the message is not the enrolment of {from}");
         if (!message.IsSignedWith(enrolment.IdentityKey))
             throw new ConfigurationProblemException($"{source}: the signature is not that of {from}");
@@ -43,10 +42,14 @@ internal sealed class Roster
         if (agreed.Next?.Find(from) is { } known)
             CheckKnown(source, enrolment, known);
         if (!SealedShare.IsEncryptionKey(enrolment.EncryptionKey))
-            throw ConfigurationProblemException.Of(source, "body.encryptionKey", $"\"{GivenText.Shown(enrolment.EncryptionKey)}\"", "an X25519 public key, 64 hexadecimal digits");
+            throw ConfigurationProblemException.Of(
+                source,
+                "body.encryptionKey",
+                $"\"{GivenText.Shown(enrolment.EncryptionKey)}\"",
+                "an X25519 public key, 64 hexadecimal digits");
     }
 
-    /// <summary>A replica of a running chain is known by its identity key, and all of them by their addresses.</summary>
+    /// <summary>Requires the planned address and, for an existing replica, its identity key.</summary>
     private static void CheckKnown(string source, CeremonyBody.Enrolment enrolment, Validator known)
     {
         if (known.IdentityKey.Length > 0 && enrolment.IdentityKey != known.IdentityKey)
@@ -58,10 +61,7 @@ internal sealed class Roster
         static string Shown(ReplicaAddress address) => address.At(address.Ports.Consensus);
     }
 
-    /// <summary>The roster of enrolments that were checked one by one, in the order of the replicas.</summary>
-    /// <param name="enrolments">Of all replicas.</param>
-    /// <param name="sourceOf">Where a replica's enrolment comes from, for errors.</param>
-    /// <exception cref="ConfigurationProblemException">Two replicas have the same key or port, or a key or host is none.</exception>
+    /// <summary>Takes all enrolments, individually checked and in replica order. Rejects invalid or duplicate keys and endpoints.</summary>
     public static Roster Of(IReadOnlyList<CeremonyMessage> enrolments, Func<ReplicaId, string> sourceOf)
     {
         var members = enrolments.Select(message => (CeremonyBody.Enrolment)message.Body).ToImmutableArray();
@@ -83,15 +83,16 @@ internal sealed class Roster
         return new Roster(members[0].Terms, Digest.Of(buffer.AsSpan(0, writer.Length)).ToString(), members);
     }
 
-    /// <summary>Throws unless the message is one of <paramref name="from"/> in that round of this session.</summary>
     public void Check(string source, CeremonyMessage message, CeremonyRound round, ReplicaId from)
     {
         if (message.Session != Session)
-            throw ConfigurationProblemException.Of(source, "session", $"\"{GivenText.Shown(message.Session)}\"", $"{Session}, that of this roster");
+            throw ConfigurationProblemException.Of(
+                source, "session", $"\"{GivenText.Shown(message.Session)}\"", $"{Session}, that of this roster");
         if (message.Round != round || message.From != from)
         {
             throw new ConfigurationProblemException(
-                $"{source}: the message is {CeremonyMessageFile.Word(message.Round)} of {message.From}; allowed: {CeremonyMessageFile.Word(round)} of {from}");
+                $"{source}: the message is {CeremonyMessageFile.Word(message.Round)} of {message.From}; "
+                + $"allowed: {CeremonyMessageFile.Word(round)} of {from}");
         }
 
         if (!message.IsSignedWith(MemberOf(from).IdentityKey))

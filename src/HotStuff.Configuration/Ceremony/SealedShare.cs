@@ -6,11 +6,11 @@ using NSec.Cryptography;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// A share on its way from a dealer to its receiver: ChaCha20-Poly1305 under a key from both sides' X25519 keys by HKDF-SHA-256, with session, dealer and receiver as context.
+/// Encrypts shares with ChaCha20-Poly1305. The key derives from X25519 by HKDF-SHA-256, with session, dealer and receiver as context.
 /// </summary>
 /// <remarks>
-/// Encryption keys serve one ceremony, and the context makes the key that of one dealer and one receiver, so a key encrypts one share only and the nonce is zero. The
-/// same share gives the same bytes, so that a dealer that starts again publishes what it published before.
+/// A zero nonce is safe: each key is bound to one ceremony, dealer and receiver, so it encrypts only one share. Encryption is
+/// deterministic, so a restarted dealer publishes the same bytes.
 /// </remarks>
 internal static class SealedShare
 {
@@ -22,14 +22,13 @@ internal static class SealedShare
     private static readonly AeadAlgorithm Cipher = AeadAlgorithm.ChaCha20Poly1305;
     private static readonly byte[] Nonce = new byte[12];
 
-    /// <summary>The public encryption key of a secret one.</summary>
     public static string PublicKeyOf(ReadOnlySpan<byte> secret)
     {
         using var key = Key.Import(Agreement, secret, KeyBlobFormat.RawPrivateKey);
         return Convert.ToHexStringLower(key.PublicKey.Export(KeyBlobFormat.RawPublicKey));
     }
 
-    /// <summary>Whether the text is a key with which others can agree: points of small order are none.</summary>
+    /// <summary>Rejects malformed keys and points of small order.</summary>
     public static bool IsEncryptionKey(string text)
     {
         if (TryImport(text) is not { } key)
@@ -51,7 +50,7 @@ internal static class SealedShare
         return Convert.ToHexStringLower(encrypted);
     }
 
-    /// <summary>Decrypts, with the receiver's secret; null when it is not what this dealer encrypted to this receiver, or no share.</summary>
+    /// <summary>Decrypts with the receiver's secret; null if authentication fails or the share is malformed.</summary>
     public static BlsSecretKey? TryOpen(ReadOnlySpan<byte> secret, Roster roster, ReplicaId dealer, ReplicaId receiver, string encrypted)
     {
         if (Hexadecimal.TryRead(encrypted, Size) is not { } bytes)
@@ -68,12 +67,15 @@ internal static class SealedShare
     private static Key Agree(ReadOnlySpan<byte> secret, string other, Roster roster, ReadOnlySpan<byte> context)
     {
         using var own = Key.Import(Agreement, secret, KeyBlobFormat.RawPrivateKey);
-        using var agreed = Agreement.Agree(own, TryImport(other)!) ?? throw new ArgumentException("the roster checked that keys agree", nameof(other));
+        using var agreed = Agreement.Agree(own, TryImport(other)!)
+            ?? throw new ArgumentException("the roster checked that keys agree", nameof(other));
         return KeyDerivationAlgorithm.HkdfSha256.DeriveKey(agreed, roster.SessionDigest.ToArray(), context, Cipher);
     }
 
     private static PublicKey? TryImport(string text) =>
-        Hexadecimal.TryRead(text, KeySize) is { } bytes && PublicKey.TryImport(Agreement, bytes, KeyBlobFormat.RawPublicKey, out var key) ? key : null;
+        Hexadecimal.TryRead(text, KeySize) is { } bytes && PublicKey.TryImport(Agreement, bytes, KeyBlobFormat.RawPublicKey, out var key)
+            ? key
+            : null;
 
     private static byte[] Context(Roster roster, ReplicaId dealer, ReplicaId receiver)
     {

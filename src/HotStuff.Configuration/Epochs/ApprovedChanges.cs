@@ -2,12 +2,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>Changes of an epoch as operators make them: allowed by <see cref="NextEpoch.Problem"/>.</summary>
-/// <param name="current">The epoch that is changed.</param>
-/// <param name="latestVersion">
-/// The latest version of the state machine's rules that this program knows. Without a vote of who would have to stop, no epoch begins that
-/// a quorum cannot serve.
-/// </param>
+/// <summary>
+/// Accepts epoch changes that pass <see cref="NextEpoch.Problem"/> and need at most state machine version <paramref name="latestVersion"/>.
+/// Outdated replicas thus withhold their votes, and no epoch begins that a quorum cannot serve.
+/// </summary>
 internal sealed class ApprovedChanges(EpochConfiguration current, int latestVersion) : IEpochChanges
 {
     /// <inheritdoc/>

@@ -3,14 +3,12 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>The members of a next epoch, before it is approved.</summary>
-/// <param name="Keys">Their keys; null when they stay as they are.</param>
-/// <param name="Renewed">The replicas that are new or get all keys anew.</param>
-/// <param name="Rotated">Those of them that are validators already.</param>
+/// <param name="Keys">Their keys; null if unchanged.</param>
+/// <param name="Renewed">New and rotated replicas.</param>
+/// <param name="Rotated">Existing validators with new keys.</param>
 internal sealed record DraftedMembers(MemberKeys? Keys, IReadOnlyList<ReplicaId> Renewed, IReadOnlyList<ReplicaId> Rotated)
 {
-    /// <summary>Writes the file of the next epoch, and the new keys beside it.</summary>
-    /// <returns>What was written, a line for each file.</returns>
-    /// <exception cref="ConfigurationProblemException">A file cannot be written. Nothing is where a key file exists.</exception>
+    /// <summary>Writes the epoch file and new key files, and returns report lines. Writes nothing if a key file exists.</summary>
     public IReadOnlyList<string> Save(string file, NextEpoch next)
     {
         var keys = (Keys?.Keys ?? []).Select(keys => (Path: KeyFileOf(file, keys.Replica), Keys: keys)).ToList();
@@ -32,8 +30,7 @@ internal sealed record DraftedMembers(MemberKeys? Keys, IReadOnlyList<ReplicaId>
         ];
     }
 
-    /// <summary>Where the draft expects the replicas that are new, a line for each.</summary>
-    /// <param name="validators">Those of the next epoch.</param>
+    /// <summary>Describes the new replicas' addresses, one line each.</summary>
     public IEnumerable<string> Addresses(IEnumerable<Validator> validators) =>
         from validator in validators
         where Renewed.Contains(validator.Replica) && !Rotated.Contains(validator.Replica)
@@ -47,12 +44,12 @@ internal sealed record DraftedMembers(MemberKeys? Keys, IReadOnlyList<ReplicaId>
         return Rotated.Contains(replica) ? RenewedKeyFile.NameOf(path) : path;
     }
 
-    /// <summary>A draft that was given up leaves its keys behind.</summary>
+    /// <summary>Refuses to overwrite keys, which an abandoned draft may have left.</summary>
     private static void RequireNew(string path)
     {
         if (!File.Exists(path))
             return;
-        // New keys of a replica that stays wait there until its node takes them.
+        // Rotated keys stay in this file until the node adopts them.
         var whatToDo = path == RenewedKeyFile.NameOf(Path.ChangeExtension(path, null))
             ? RenewedKeyFile.WhatToDo
             : "delete it if its epoch never began";

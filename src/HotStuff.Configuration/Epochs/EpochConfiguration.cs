@@ -4,9 +4,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// What the replicas of one epoch agree on: who the validators are, which protocol they speak and within which bounds. That of epoch 0 is
-/// the genesis file's, each later one was approved by replicas of the epoch before (<see cref="NextEpoch"/>). Immutable, and valid by
-/// construction.
+/// Validators, protocol and limits of one epoch. Epoch 0 comes from the genesis file; each later one was approved in its predecessor
+/// (<see cref="NextEpoch"/>). Immutable and valid by construction.
 /// </summary>
 public sealed class EpochConfiguration
 {
@@ -25,7 +24,7 @@ public sealed class EpochConfiguration
     /// <summary>The chain's name.</summary>
     public string Chain => Terms.Chain;
 
-    /// <summary>The chain, which stays the same in all epochs.</summary>
+    /// <summary>The chain id, constant across epochs.</summary>
     public ChainId ChainId => Terms.ChainId;
 
     /// <summary>The epoch.</summary>
@@ -34,28 +33,28 @@ public sealed class EpochConfiguration
     /// <summary>The protocol variant, one of <see cref="ProtocolRules.Names"/>.</summary>
     public string Protocol => Terms.Protocol;
 
-    /// <summary>How leaders are chosen, one of <see cref="LeaderElections.Names"/>.</summary>
+    /// <summary>Leader election, one of <see cref="LeaderElections.Names"/>.</summary>
     public string Leaders => Terms.Leaders;
 
     /// <summary>The quorum signature scheme, one of <see cref="SignatureSuites.Names"/>.</summary>
     public string Signatures => Terms.Signatures;
 
-    /// <summary>The bounds on which replicas must agree.</summary>
+    /// <summary>The protocol limits.</summary>
     public ProtocolLimits Limits => Terms.Limits;
 
-    /// <summary>Which version of the state machine's rules holds, 1 at first.</summary>
+    /// <summary>State machine version, initially 1.</summary>
     public int StateMachineVersion => Terms.StateMachineVersion;
 
-    /// <summary>The lowest number that no replica of this chain ever had: numbers are not given twice.</summary>
+    /// <summary>The next free replica number. Numbers are never reused.</summary>
     public int NextReplica => Terms.NextReplica;
 
     /// <summary>The validators, in rising order.</summary>
     public ImmutableArray<Validator> Validators => Terms.Validators;
 
-    /// <summary>What is public of the validators' group beside their keys, as in the genesis file.</summary>
+    /// <summary>Group commitments, as in the genesis file.</summary>
     public ImmutableArray<string> Commitments => Terms.Commitments;
 
-    /// <summary>From where the chain went on, when operators decided that; null when it did by itself.</summary>
+    /// <summary>Restart point chosen by the operators; null after a regular epoch change.</summary>
     public Salvage? Salvage => Terms.Salvage;
 
     /// <summary>The validator set.</summary>
@@ -63,7 +62,7 @@ public sealed class EpochConfiguration
 
     internal EpochTerms Terms { get; }
 
-    /// <summary>What the genesis file says of epoch 0.</summary>
+    /// <summary>Returns the configuration of epoch 0.</summary>
     public static EpochConfiguration Of(Genesis genesis) => new(new EpochTerms
     {
         Chain = genesis.Chain,
@@ -79,21 +78,19 @@ public sealed class EpochConfiguration
         Commitments = genesis.Commitments,
     });
 
-    /// <summary>The validator with that number; null for a replica that is none.</summary>
+    /// <summary>Finds a validator; null for non-members.</summary>
     public Validator? Find(ReplicaId replica) => Committee.PositionOf(replica) is var position and >= 0 ? Validators[position] : null;
 
-    /// <summary>The quorum signature scheme with the validators' share keys.</summary>
-    /// <param name="known">Shares that need no second verification; none when null.</param>
+    /// <summary>Creates the validators' quorum signature scheme. The cache is optional.</summary>
     public IQuorumScheme CreateScheme(IShareCache? known = null) =>
-        SignatureSuites.Get(Signatures).CreateScheme(Committee, [.. Validators.Select(validator => validator.ShareKey)], Commitments, known);
+        SignatureSuites.Get(Signatures)
+            .CreateScheme(Committee, [.. Validators.Select(validator => validator.ShareKey)], Commitments, known);
 
     /// <summary>The validators' identity keys.</summary>
     public IIdentityKeys Identities => _identities;
 
-    /// <summary>Writes the file that tells clients where the replicas of a later epoch are.</summary>
-    /// <exception cref="ConfigurationProblemException">
-    /// The file cannot be written, or this is epoch 0, which the genesis file describes.
-    /// </exception>
+    /// <summary>Writes the epoch file, from which clients learn replica addresses.</summary>
+    /// <exception cref="ConfigurationProblemException">The file is unwritable, or this is epoch 0.</exception>
     public void Save(string path)
     {
         if (Epoch == Epoch.Genesis)
@@ -104,7 +101,6 @@ public sealed class EpochConfiguration
     /// <inheritdoc/>
     public override string ToString() => $"{Chain} ({ChainId}), epoch {Epoch.Number}, {Validators.Length} validators";
 
-    /// <exception cref="ConfigurationProblemException">Something is not allowed; the message says what.</exception>
     internal static EpochConfiguration Create(string source, EpochTerms terms)
     {
         EpochRules.Check(source, terms);

@@ -4,25 +4,21 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// The file of a next epoch, which is also what a change of the epoch orders: JSON, one version, no key missing and none unknown, and of
-/// one configuration one text.
-/// </summary>
+/// <summary>Strict, versioned, canonical JSON format of epoch files and epoch change commands.</summary>
 internal static class EpochFile
 {
     private const int Version = 1;
 
-    // One of each validator of the present epoch, and of each of the next.
+    // One per validator of the current and the next epoch.
     private const int MaxApprovals = 2 * Committee.MaxSize;
 
     // {"replica":1000000,"signature":"..."}, with a comma.
     private const int ApprovalBytes = 40 + (2 * Ed25519PublicKeys.SignatureSize);
 
-    /// <summary>The name of a draft's file, unless its operator gives another one.</summary>
+    /// <summary>Default file name of a draft.</summary>
     public static string NameOf(Epoch epoch) => $"epoch-{epoch.Number}.json";
 
-    /// <summary>Refuses to write a draft over another one, which may have approvals.</summary>
-    /// <exception cref="ConfigurationProblemException">There is a file already.</exception>
+    /// <summary>Refuses to overwrite a draft, which may have approvals.</summary>
     public static void RequireNew(string path)
     {
         if (File.Exists(path))
@@ -54,10 +50,10 @@ internal static class EpochFile
         return json;
     }
 
-    /// <summary>The one text of a configuration: what is approved, and the digest that people compare.</summary>
+    /// <summary>The canonical bytes. Operators compare and approve their digest.</summary>
     public static byte[] Canonical(EpochTerms terms) => JsonSerializer.SerializeToUtf8Bytes(Encode(terms));
 
-    /// <summary>The bytes of a change to a configuration that all its validators have approved.</summary>
+    /// <summary>Size of a change approved by all its validators.</summary>
     public static long EncodedBytes(EpochTerms terms) => Canonical(terms).Length + ((long)terms.Validators.Length * ApprovalBytes);
 
     public static byte[] Encode(NextEpoch next, bool indented)
@@ -71,7 +67,6 @@ internal static class EpochFile
         return indented ? GenesisFile.ToBytes(json) : JsonSerializer.SerializeToUtf8Bytes(json);
     }
 
-    /// <exception cref="ConfigurationProblemException">It breaks a rule; the message says which.</exception>
     public static NextEpoch Decode(string file, ReadOnlyMemory<byte> content)
     {
         var fields = JsonFields.Parse(file, content);
@@ -83,11 +78,11 @@ internal static class EpochFile
         return new NextEpoch(EpochConfiguration.Create(file, terms), [.. approvals.OrderBy(approval => approval.Signer)]);
     }
 
-    /// <summary>Reads what <see cref="Encode(NextEpoch, bool)"/> wrote, and checks neither its rules nor its signatures.</summary>
+    /// <summary>Decodes without checking rules or signatures.</summary>
     public static (EpochTerms Terms, IReadOnlyList<SignatureShare> Approvals) DecodeParts(JsonFields fields) =>
         (DecodeTerms(fields), DecodeApprovals(fields));
 
-    /// <summary>Reads what <see cref="Encode(EpochTerms)"/> wrote, and checks none of its rules.</summary>
+    /// <summary>Decodes without checking rules.</summary>
     public static EpochTerms DecodeTerms(JsonFields fields)
     {
         fields.Integer("version", Version, Version);
@@ -100,7 +95,9 @@ internal static class EpochFile
         var limits = GenesisFile.WithClients(GenesisFile.DecodeLimits(fields.Object("limits")), fields);
         var stateMachine = fields.Integer("stateMachineVersion", 1, int.MaxValue);
         var nextReplica = fields.Integer("nextReplica", 1, EpochRules.MaxReplica + 1);
-        var validators = fields.Objects("validators", 1, Committee.MaxSize).Select(validator => GenesisFile.DecodeValidator(validator, EpochRules.MaxReplica)).ToList();
+        var validators = fields.Objects("validators", 1, Committee.MaxSize)
+            .Select(validator => GenesisFile.DecodeValidator(validator, EpochRules.MaxReplica))
+            .ToList();
         var commitments = SignatureSuites.Names.Contains(signatures) && SignatureSuites.Get(signatures).HasCommitments
             ? fields.Texts("commitments", Committee.MaxSize)
             : [];

@@ -2,20 +2,18 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>What makes the configuration of an epoch valid, by itself and after another one.</summary>
+/// <summary>Validates epoch configurations and transitions.</summary>
 internal static class EpochRules
 {
-    /// <summary>The highest number that a replica may have.</summary>
     public const int MaxReplica = 1_000_000;
 
-    /// <summary>Throws with the first rule that is broken.</summary>
-    /// <exception cref="ConfigurationProblemException">The message says which.</exception>
     public static void Check(string source, EpochTerms terms)
     {
         GenesisRules.CheckTerms(source, terms.Chain, terms.Protocol, terms.Leaders, terms.Signatures, terms.Limits);
         GenesisRules.CheckSize(source, terms.Protocol, terms.Validators.Length);
         if (terms.Validators.Length is 0 or > Committee.MaxSize)
-            throw ConfigurationProblemException.Of(source, "validators", $"a list of {terms.Validators.Length}", $"a list of 1 to {Committee.MaxSize}");
+            throw ConfigurationProblemException.Of(
+                source, "validators", $"a list of {terms.Validators.Length}", $"a list of 1 to {Committee.MaxSize}");
         var suite = SignatureSuites.Get(terms.Signatures);
         var keys = new Dictionary<string, string>(StringComparer.Ordinal);
         var endpoints = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
@@ -25,7 +23,8 @@ internal static class EpochRules
             var validator = terms.Validators[i];
             var at = $"validators[{i}]";
             if (validator.Replica.Index <= last || validator.Replica.Index >= terms.NextReplica)
-                throw ConfigurationProblemException.Of(source, $"{at}.index", $"{validator.Replica.Index}", $"{last + 1} to {terms.NextReplica - 1}, in rising order");
+                throw ConfigurationProblemException.Of(
+                    source, $"{at}.index", $"{validator.Replica.Index}", $"{last + 1} to {terms.NextReplica - 1}, in rising order");
             last = validator.Replica.Index;
             GenesisRules.CheckKeys(source, at, suite, validator, keys);
             GenesisRules.CheckAddress(source, at, validator.Address, endpoints);
@@ -36,7 +35,7 @@ internal static class EpochRules
             throw new ConfigurationProblemException($"{source}: commitments are {wrong}");
     }
 
-    /// <summary>Why one configuration may not follow another, in one line; null when it may.</summary>
+    /// <summary>Explains why a transition is invalid; null if valid.</summary>
     public static string? WhyNot(EpochConfiguration current, EpochConfiguration next)
     {
         if (next.ChainId != current.ChainId || next.Chain != current.Chain)
@@ -47,12 +46,13 @@ internal static class EpochRules
             return "whether clients sign their commands cannot be changed: their identifiers and the chain's blocks depend on it";
         if (next.Limits.Authorities is null != current.Limits.Authorities is null)
             return "whether clients need an authority's grant cannot be changed, only who the authorities are";
-        // What could not be ordered any more could never be changed back.
+        // Limits too small for another epoch change could never be reverted.
         if (next.Limits != current.Limits && NoRoom(EpochFile.EncodedBytes(next.Terms), next.Limits) is { } tooSmall)
             return $"with these limits no later epoch could begin: {tooSmall}";
         if (next.StateMachineVersion < current.StateMachineVersion)
             return $"the version of the state machine is {current.StateMachineVersion} and cannot go back to {next.StateMachineVersion}";
-        if (next.Validators.FirstOrDefault(validator => current.Find(validator.Replica) is null && validator.Replica.Index < current.NextReplica) is { } old)
+        if (next.Validators.FirstOrDefault(
+            validator => current.Find(validator.Replica) is null && validator.Replica.Index < current.NextReplica) is { } old)
             return $"another replica had the number of {old.Replica} before; the next free one is {current.NextReplica}";
         if (next.Commitments.FirstOrDefault() is { } key && key == current.Commitments.FirstOrDefault()
             && !next.Committee.Members.SequenceEqual(current.Committee.Members))
@@ -64,7 +64,7 @@ internal static class EpochRules
         return next.NextReplica == expected ? null : $"nextReplica is {next.NextReplica}, and must be {expected}";
     }
 
-    /// <summary>Why a change of so many bytes does not fit a block, in one line; null when it does.</summary>
+    /// <summary>Explains why a change exceeds a block; null if it fits.</summary>
     public static string? NoRoom(long bytes, ProtocolLimits limits)
     {
         var longest = Math.Max(1, limits.MaxCommandBytes);

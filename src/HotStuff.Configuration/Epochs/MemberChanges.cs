@@ -3,32 +3,24 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// The replicas that a next epoch replaces, adds, removes or gives new keys, as operators write them: numbers and hosts, separated by
-/// commas. Problems name the options, which all programs call the same.
-/// </summary>
+/// <summary>Membership changes as comma-separated option values. Errors use the option names, which all programs share.</summary>
 internal sealed record MemberChanges
 {
-    /// <summary>Replicas that are replaced, each by a new one (<c>--replace</c>).</summary>
     public string? Replaced { get; init; }
 
-    /// <summary>How many replicas are added (<c>--add</c>).</summary>
     public int Added { get; init; }
 
-    /// <summary>Replicas that are removed (<c>--remove</c>).</summary>
     public string? Removed { get; init; }
 
     /// <summary>Replicas that get new keys (<c>--rotate</c>).</summary>
     public string? Rotated { get; init; }
 
-    /// <summary>The hosts of the new replicas, in order (<c>--hosts</c>); null: this machine.</summary>
+    /// <summary>Hosts of the new replicas, in order; null means this machine.</summary>
     public string? Hosts { get; init; }
 
-    /// <summary>The first of the ports of the new replicas (<c>--base-port</c>); null: as the chain has them.</summary>
+    /// <summary>First port of the new replicas; null follows the chain's port plan.</summary>
     public int? BasePort { get; init; }
 
-    /// <summary>Refuses a replica that two changes name.</summary>
-    /// <exception cref="ConfigurationProblemException">There is one.</exception>
     public void RequireNamedOnce()
     {
         var named = new[] { Replaced, Removed, Rotated }.SelectMany(list => HostNames.Split(list ?? ""));
@@ -39,10 +31,7 @@ internal sealed record MemberChanges
         }
     }
 
-    /// <summary>Makes the members of the next epoch, and the keys that are new.</summary>
-    /// <param name="present">The present epoch.</param>
-    /// <param name="renewsShares">Whether all share keys are made anew even if the replicas stay the same.</param>
-    /// <exception cref="ConfigurationProblemException">A change is not possible.</exception>
+    /// <summary>Drafts members and keys. <paramref name="renewsShares"/> deals new shares even if membership is unchanged.</summary>
     public DraftedMembers Make(EpochConfiguration present, bool renewsShares = false)
     {
         RequireNamedOnce();
@@ -79,7 +68,7 @@ internal sealed record MemberChanges
         var plan = BasePort is { } port ? PortPlan.From(port) : PortPlan.Of(present.Validators);
         if (Hosts is null)
         {
-            // On this machine each replica has the ports of its number, as keygen gives them.
+            // Local ports follow the replica number, as in keygen.
             return i => plan.Local(present.NextReplica + i);
         }
 
@@ -90,7 +79,7 @@ internal sealed record MemberChanges
                 $"--hosts names {names.Length} hosts; allowed: one for each of the {joining} new replicas");
         }
 
-        // Replicas that share a host have ports of their own.
+        // Replicas on one host need distinct ports.
         var hosts = present.Validators.Select(validator => validator.Address.Host).Concat(names).ToList();
         return i => new ReplicaAddress(names[i], plan.Of(hosts.Take(present.Validators.Length + i).Count(host => host == names[i])));
     }

@@ -4,12 +4,12 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// A configuration that is to follow the present one, with the approvals that it has so far: identity signatures of n-f validators of the
-/// present epoch and of n-f validators of the next. Immutable.
+/// A proposed configuration and its approvals. It needs identity signatures from n-f validators of both the current and the next epoch.
+/// Immutable.
 /// </summary>
 public sealed class NextEpoch
 {
-    /// <summary>The longest file that is read, in bytes.</summary>
+    /// <summary>Maximum file size in bytes.</summary>
     public const int MaxFileBytes = 1024 * 1024;
 
     internal NextEpoch(EpochConfiguration configuration, ImmutableArray<SignatureShare> approvals)
@@ -19,33 +19,28 @@ public sealed class NextEpoch
         Digest = Digest.Of(EpochFile.Canonical(configuration.Terms));
     }
 
-    /// <summary>What is to hold.</summary>
+    /// <summary>The proposed configuration.</summary>
     public EpochConfiguration Configuration { get; }
 
-    /// <summary>
-    /// The approvals, by replica. One that gets new keys has two: with the old key it approves for the present epoch, with the new one for the
-    /// next.
-    /// </summary>
+    /// <summary>Approvals, sorted by replica. A replica that rotates keys approves once with each epoch's key.</summary>
     public ImmutableArray<SignatureShare> Approvals { get; }
 
-    /// <summary>Who approved, in rising order.</summary>
+    /// <summary>Approving replicas, in ascending order.</summary>
     public IEnumerable<ReplicaId> Approvers => Approvals.Select(approval => approval.Signer).Distinct();
 
-    /// <summary>The digest of the configuration, for people to compare before they approve.</summary>
+    /// <summary>Configuration digest, which operators compare before approving.</summary>
     public Digest Digest { get; }
 
-    /// <summary>Drafts what is to follow the present epoch. What is not given stays as it is.</summary>
+    /// <summary>Drafts the next epoch. Omitted settings stay unchanged.</summary>
     /// <param name="current">The present epoch.</param>
-    /// <param name="validators">
-    /// The validators of the next one. Who is new has a number that nobody had, from <see cref="EpochConfiguration.NextReplica"/> on.
-    /// </param>
+    /// <param name="validators">The next validators. New ones are numbered from <see cref="EpochConfiguration.NextReplica"/>.</param>
     /// <param name="protocol">One of <see cref="ProtocolRules.Names"/>.</param>
-    /// <param name="leaders">One of <see cref="LeaderElections.Names"/>; where the protocol allows only one, that one when null.</param>
+    /// <param name="leaders">One of <see cref="LeaderElections.Names"/>. Null selects the protocol's mandatory election, if any.</param>
     /// <param name="limits">The protocol's bounds.</param>
-    /// <param name="stateMachineVersion">The version of the state machine's rules.</param>
-    /// <param name="commitments">What is public of a new group of keys, where the signature scheme has such a thing.</param>
-    /// <param name="salvage">From where the chain is to go on, when it cannot by itself.</param>
-    /// <exception cref="ConfigurationProblemException">Something is not allowed; the message says what.</exception>
+    /// <param name="stateMachineVersion">The state machine version.</param>
+    /// <param name="commitments">New group commitments, if the scheme has any.</param>
+    /// <param name="salvage">Restart point for a stalled chain.</param>
+    /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
     public static NextEpoch Draft(
         EpochConfiguration current,
         IEnumerable<Validator>? validators = null,
@@ -57,7 +52,9 @@ public sealed class NextEpoch
         Salvage? salvage = null)
     {
         ArgumentNullException.ThrowIfNull(current);
-        var members = validators is null ? current.Validators : [.. validators.Select(Genesis.Normalized).OrderBy(validator => validator.Replica)];
+        var members = validators is null
+            ? current.Validators
+            : [.. validators.Select(Genesis.Normalized).OrderBy(validator => validator.Replica)];
         var next = EpochConfiguration.Create("the next epoch", current.Terms with
         {
             Epoch = current.Epoch.Next,
@@ -72,16 +69,16 @@ public sealed class NextEpoch
             Commitments = commitments is null ? current.Commitments : [.. commitments.Select(commitment => commitment.ToLowerInvariant())],
             Salvage = salvage,
         });
-        return EpochRules.WhyNot(current, next) is { } problem ? throw new ConfigurationProblemException($"the next epoch: {problem}") : new NextEpoch(next, []);
+        return EpochRules.WhyNot(current, next) is { } problem
+            ? throw new ConfigurationProblemException($"the next epoch: {problem}")
+            : new NextEpoch(next, []);
     }
 
-    /// <summary>Reads the file of a next epoch.</summary>
-    /// <exception cref="ConfigurationProblemException">The file cannot be read or breaks a rule; the message says which.</exception>
+    /// <summary>Reads an epoch file.</summary>
+    /// <exception cref="ConfigurationProblemException">The file is unreadable or invalid.</exception>
     public static NextEpoch Load(string path) => EpochFile.Decode(path, ConfigurationFile.Read(path, MaxFileBytes));
 
-    /// <summary>
-    /// Reads what a change of the epoch orders; null when it is none, or written in another way than <see cref="ToChange"/> does.
-    /// </summary>
+    /// <summary>Decodes an epoch change; null unless encoded exactly as by <see cref="ToChange"/>.</summary>
     public static NextEpoch? TryRead(CommandSegment change)
     {
         ArgumentNullException.ThrowIfNull(change);
@@ -103,11 +100,11 @@ public sealed class NextEpoch
         }
     }
 
-    /// <summary>Writes the file, replacing one that is there.</summary>
+    /// <summary>Writes or replaces the file.</summary>
     /// <exception cref="ConfigurationProblemException">The file cannot be written.</exception>
     public void Save(string path) => ConfigurationFile.Replace(path, EpochFile.Encode(this, indented: true));
 
-    /// <summary>With a replica's approval, in place of an earlier one of the same key.</summary>
+    /// <summary>Adds an approval, replacing any earlier one by the same key.</summary>
     public NextEpoch Approve(IReplicaSigner signer)
     {
         ArgumentNullException.ThrowIfNull(signer);
@@ -115,15 +112,17 @@ public sealed class NextEpoch
         return With([approval]);
     }
 
-    /// <summary>With the approvals of another file of the same configuration.</summary>
-    /// <exception cref="ConfigurationProblemException">It is of another configuration.</exception>
+    /// <summary>Adds the approvals of another copy.</summary>
+    /// <exception cref="ConfigurationProblemException">The configurations differ.</exception>
     public NextEpoch Merge(NextEpoch other)
     {
         ArgumentNullException.ThrowIfNull(other);
-        return other.Digest == Digest ? With(other.Approvals) : throw new ConfigurationProblemException($"the files differ: {Digest} and {other.Digest}");
+        return other.Digest == Digest
+            ? With(other.Approvals)
+            : throw new ConfigurationProblemException($"the files differ: {Digest} and {other.Digest}");
     }
 
-    /// <summary>Why it cannot follow the present epoch yet, in one line; null when it can.</summary>
+    /// <summary>Explains why the epoch cannot begin yet; null if it can.</summary>
     public string? Problem(EpochConfiguration current)
     {
         ArgumentNullException.ThrowIfNull(current);
@@ -134,19 +133,16 @@ public sealed class NextEpoch
             ?? EpochRules.NoRoom(EpochFile.Encode(this, indented: false).Length, current.Limits);
     }
 
-    /// <summary>
-    /// Which replicas of the next epoch have not approved it with their keys of that epoch, in one line; null when enough have. That is all
-    /// that can be said without the present epoch.
-    /// </summary>
+    /// <summary>Describes missing approvals by next-epoch keys; null at a quorum. Works without the current epoch.</summary>
     internal string? MissingOfItsOwn => Missing(Configuration);
 
-    /// <summary>Whether the configuration can follow the present epoch, once it is approved.</summary>
+    /// <summary>Whether the transition is valid, ignoring approvals.</summary>
     public bool MayFollow(EpochConfiguration current) => EpochRules.WhyNot(current, Configuration) is null;
 
-    /// <summary>Whether an epoch of the chain has this configuration. Operators can draft several changes for the same epoch.</summary>
+    /// <summary>Compares digests, because several drafts can share an epoch number.</summary>
     internal bool Describes(EpochConfiguration epoch) => Digest == new NextEpoch(epoch, []).Digest;
 
-    /// <summary>The validators of an epoch whose valid approval is there.</summary>
+    /// <summary>Returns the given epoch's validators with a valid approval.</summary>
     public IReadOnlyList<ReplicaId> ApprovedBy(EpochConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(configuration);
@@ -154,8 +150,8 @@ public sealed class NextEpoch
     }
 
     /// <summary>
-    /// How many validators of the present epoch have approved a change; null when it is malformed. Anybody may send one, so this checks
-    /// none of its other keys, and no more than two approvals of a replica.
+    /// Counts approvals by current validators; null if malformed. The sender is untrusted, so this validates no new keys and at most two
+    /// approvals per replica.
     /// </summary>
     internal static int? CountApprovals(CommandSegment change, EpochConfiguration present)
     {
@@ -173,17 +169,15 @@ public sealed class NextEpoch
         }
     }
 
-    /// <summary>What is ordered to begin it.</summary>
-    /// <param name="limits">Those of the present epoch.</param>
+    /// <summary>Encodes the epoch change command within the current epoch's limits.</summary>
     public CommandSegment ToChange(ProtocolLimits limits)
     {
         ArgumentNullException.ThrowIfNull(limits);
-        return EpochChange.Create(Configuration.Epoch, EpochFile.Encode(this, indented: false), limits.MaxCommandBytes, Configuration.Salvage);
+        return EpochChange.Create(
+            Configuration.Epoch, EpochFile.Encode(this, indented: false), limits.MaxCommandBytes, Configuration.Salvage);
     }
 
-    /// <summary>
-    /// With one approval of the present epoch: enough for the others to let the new replicas follow, and too little to begin.
-    /// </summary>
+    /// <summary>Keeps one current validator's approval: enough to let new replicas follow, but not to begin the epoch.</summary>
     internal NextEpoch ToInvitation(EpochConfiguration present)
     {
         var approved = ApprovedBy(present);

@@ -2,15 +2,12 @@ using HotStuff.Storage;
 
 namespace HotStuff.Crypto;
 
-/// <summary>Reads and writes small files; whatever goes wrong is one line about the file.</summary>
+/// <summary>Reads and writes small files, with one-line errors.</summary>
 internal static class ConfigurationFile
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    /// <summary>
-    /// The text of a file of at most <paramref name="maxBytes"/>, as UTF-8 whatever it was saved as; reads no more, however long the file
-    /// is or says it is.
-    /// </summary>
+    /// <summary>Reads a file and converts it to UTF-8. Enforces <paramref name="maxBytes"/> regardless of the reported length.</summary>
     public static ReadOnlyMemory<byte> Read(string path, int maxBytes, bool secret = false) => Try(path, "read", () =>
     {
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read);
@@ -33,13 +30,10 @@ internal static class ConfigurationFile
         return TextEncoding.ToUtf8(content.ToArray());
     });
 
-    /// <summary>Whether the content comes from another program, and there is no place for a file beside it: <c>&lt;(COMMAND)</c>.</summary>
+    /// <summary>Detects pipes and devices, such as <c>&lt;(COMMAND)</c>, which cannot have sibling files.</summary>
     public static bool IsPipe(string path) => File.Exists(path) && FileStatus.IsPipeOrDevice(path);
 
-    /// <summary>
-    /// Replaces a file, in one step so that a reader sees the old or the new one. A link stays, and the file that it names is replaced.
-    /// Pipes, devices, and files that are mounted into a container are written into.
-    /// </summary>
+    /// <summary>Replaces a file atomically, following links. Pipes, devices and bind-mounted files are written in place.</summary>
     public static void Replace(string path, ReadOnlyMemory<byte> content) => Try(path, "write", () =>
     {
         if (IsPipe(path) || !TryReplace(TargetOf(path), content))
@@ -47,7 +41,7 @@ internal static class ConfigurationFile
         return true;
     });
 
-    /// <summary>Writes a new file that only its owner may read, from its first moment on; refuses when there is a file already.</summary>
+    /// <summary>Creates a file with mode 0600. Never overwrites.</summary>
     public static void CreateSecret(string path, ReadOnlyMemory<byte> content) => Try(path, "write", () =>
     {
         if (File.Exists(path))
@@ -57,7 +51,7 @@ internal static class ConfigurationFile
         return true;
     });
 
-    /// <summary>Replaces a file that only its owner may read, in one step.</summary>
+    /// <summary>Replaces a private file atomically.</summary>
     public static void ReplaceSecret(string path, ReadOnlyMemory<byte> content) => Try(path, "write", () =>
     {
         var target = TargetOf(path);
@@ -70,12 +64,9 @@ internal static class ConfigurationFile
     });
 
     /// <summary>
-    /// Puts a new secret in the place of the present one, which stays under another name. Whatever ends the process in between, the path
-    /// names one of the two, and none is lost.
+    /// Replaces a secret with <paramref name="next"/> from the same folder, and keeps the old one as <paramref name="retired"/>. A crash
+    /// loses neither, and leaves one of them at the path.
     /// </summary>
-    /// <param name="path">The present one.</param>
-    /// <param name="next">The new one, in the same folder.</param>
-    /// <param name="retired">The other name.</param>
     public static void Supersede(string path, string next, string retired) => Try(path, "replace", () =>
     {
         if (IsPipe(path))
@@ -90,7 +81,7 @@ internal static class ConfigurationFile
             TakeMode(target, next);
         }
 
-        // The program that wrote it may not have flushed it. Windows flushes only files that are open for writing.
+        // Its writer may not have flushed it. Flushing needs write access on Windows.
         using (var file = File.OpenHandle(next, access: OperatingSystem.IsWindows() ? FileAccess.ReadWrite : FileAccess.Read))
             RandomAccess.FlushToDisk(file);
         File.Move(next, target, overwrite: true);
@@ -98,7 +89,7 @@ internal static class ConfigurationFile
         return true;
     });
 
-    /// <summary>Copies a secret to another name, whole or not at all. A copy that an earlier process made counts.</summary>
+    /// <summary>Copies a secret atomically. Accepts an existing identical copy.</summary>
     private static void Keep(string path, string copy)
     {
         var content = File.ReadAllBytes(path);
@@ -116,7 +107,6 @@ internal static class ConfigurationFile
         FlushName(copy);
     }
 
-    /// <summary>Lets a secret have the mode of another one, as far as it may.</summary>
     private static void TakeMode(string from, string to)
     {
         if (!OperatingSystem.IsWindows() && (File.GetUnixFileMode(from) & AllowedMode(to)) is var mode && mode != File.GetUnixFileMode(to))
@@ -126,7 +116,7 @@ internal static class ConfigurationFile
     private static string TargetOf(string path) =>
         File.Exists(path) ? File.ResolveLinkTarget(Path.GetFullPath(path), returnFinalTarget: true)?.FullName ?? path : path;
 
-    /// <summary>False for a file that is mounted, or in a directory that this user may not write: it cannot be replaced.</summary>
+    /// <summary>False for a bind-mounted file or an unwritable directory.</summary>
     private static bool TryReplace(string path, ReadOnlyMemory<byte> content)
     {
         var next = $"{path}.{Environment.ProcessId}.tmp";
@@ -161,7 +151,7 @@ internal static class ConfigurationFile
             file.SetLength(content.Length);
     }
 
-    // A key that others know of may not be gone after a loss of power.
+    // A key known to others must survive a power failure.
     private static void FlushName(string path) => DirectoryFlush.Flush(FolderOf(path));
 
     private static string FolderOf(string path) => Path.GetDirectoryName(Path.GetFullPath(path))!;
@@ -176,10 +166,7 @@ internal static class ConfigurationFile
         file.Flush(flushToDisk: true);
     }
 
-    /// <summary>
-    /// As PostgreSQL does it: secrets that Kubernetes and systemd mount belong to the administrator, and the node's user reads them as a
-    /// member of their group.
-    /// </summary>
+    /// <summary>Allows group read on root-owned files, as PostgreSQL does: Kubernetes and systemd mount secrets that way.</summary>
     private static UnixFileMode AllowedMode(string path) =>
         !Environment.IsPrivilegedProcess && FileStatus.IsOfRoot(path) ? OwnerOnly | UnixFileMode.GroupRead : OwnerOnly;
 
@@ -188,11 +175,12 @@ internal static class ConfigurationFile
         if ((mode & ~AllowedMode(path)) != UnixFileMode.None)
         {
             var given = Convert.ToString((int)mode, toBase: 8).PadLeft(4, '0');
-            throw ConfigurationProblemException.Of(path, "the file mode", given, "0600 or 0400, because the file holds a secret (chmod 600)");
+            throw ConfigurationProblemException.Of(
+                path, "the file mode", given, "0600 or 0400, because the file holds a secret (chmod 600)");
         }
     }
 
-    /// <summary>Why a file cannot be used. .NET says the same of a directory and of a file without access.</summary>
+    /// <summary>Explains a file error. .NET reports directories as denied access.</summary>
     public static string WhyNot(string path, Exception problem) => problem switch
     {
         FileNotFoundException or DirectoryNotFoundException => "there is no such file",

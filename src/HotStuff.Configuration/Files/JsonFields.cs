@@ -4,8 +4,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// The fields of one JSON object of a configuration file. Every value is asked for by its key and with what is allowed; a field that nobody
-/// asked for is refused by <see cref="NoOthers"/>, so that a misspelt key is never silently ignored.
+/// Validating reader for a JSON object. <see cref="NoOthers"/> rejects unread fields, so misspelt keys are never ignored.
 /// </summary>
 internal sealed class JsonFields
 {
@@ -23,14 +22,14 @@ internal sealed class JsonFields
         _object = element;
     }
 
-    /// <summary>Reads a file's content, which must be one JSON object.</summary>
     public static JsonFields Parse(string file, ReadOnlyMemory<byte> json)
     {
         try
         {
             using var document = JsonDocument.Parse(json, Strict);
             if (document.RootElement.ValueKind != JsonValueKind.Object)
-                throw new ConfigurationProblemException($"{file}: the file holds {Describe(document.RootElement)}; allowed: one JSON object");
+                throw new ConfigurationProblemException(
+                    $"{file}: the file holds {Describe(document.RootElement)}; allowed: one JSON object");
             ReadAllTexts(document.RootElement);
             return new JsonFields(file, "", document.RootElement.Clone());
         }
@@ -40,11 +39,9 @@ internal sealed class JsonFields
         }
     }
 
-    /// <summary>The error about one of these fields.</summary>
     public ConfigurationProblemException Problem(string key, string given, string allowed) =>
         ConfigurationProblemException.Of(_file, _prefix + key, given, allowed);
 
-    /// <summary>A whole number from <paramref name="min"/> to <paramref name="max"/>.</summary>
     public int Integer(string key, int min, int max)
     {
         var value = Required(key);
@@ -53,7 +50,7 @@ internal sealed class JsonFields
         throw Problem(key, Describe(value), min == max ? $"{min}" : $"{min} to {max}");
     }
 
-    /// <summary>A whole number. Whether it is one of <paramref name="allowed"/> is the caller's to check.</summary>
+    /// <summary>Uses <paramref name="allowed"/> only in error messages; the caller checks the range.</summary>
     public int Integer(string key, (int Least, int Most) allowed)
     {
         var value = Required(key);
@@ -62,7 +59,6 @@ internal sealed class JsonFields
             : throw Problem(key, Describe(value), $"{allowed.Least} to {allowed.Most}");
     }
 
-    /// <summary>A whole number from <paramref name="min"/> up, of 64 bits.</summary>
     public long Long(string key, long min)
     {
         var value = Required(key);
@@ -71,14 +67,12 @@ internal sealed class JsonFields
             : throw Problem(key, Describe(value), $"{min} and more");
     }
 
-    /// <summary>A text; its rules are the caller's.</summary>
     public string Text(string key)
     {
         var value = Required(key);
         return value.ValueKind == JsonValueKind.String ? value.GetString()! : throw Problem(key, Describe(value), "a text");
     }
 
-    /// <summary>A text that may be missing; null then.</summary>
     public string? OptionalText(string key)
     {
         if (_object.TryGetProperty(key, out _))
@@ -87,7 +81,7 @@ internal sealed class JsonFields
         return null;
     }
 
-    /// <summary>The bytes of a secret, in hexadecimal digits. Errors do not repeat it.</summary>
+    /// <summary>Reads hex bytes without echoing them in errors.</summary>
     public byte[] Secret(string key, int length)
     {
         var value = Required(key);
@@ -96,14 +90,14 @@ internal sealed class JsonFields
         throw Problem(key, "something else", $"{2 * length} hexadecimal digits");
     }
 
-    /// <summary>Bytes that everybody may see, in hexadecimal digits.</summary>
+    /// <summary>Reads public hex bytes, which errors may echo.</summary>
     public byte[] Bytes(string key, int length)
     {
         var text = Text(key);
         return Hexadecimal.TryRead(text, length) ?? throw Problem(key, $"\"{GivenText.Shown(text)}\"", $"{2 * length} hexadecimal digits");
     }
 
-    /// <summary>Bytes that everybody may see, however many, in hexadecimal digits.</summary>
+    /// <summary>Reads public hex bytes of any length.</summary>
     public byte[] Bytes(string key)
     {
         var text = Text(key);
@@ -111,7 +105,6 @@ internal sealed class JsonFields
             ?? throw Problem(key, $"\"{GivenText.Shown(text)}\"", "hexadecimal digits, two for each byte");
     }
 
-    /// <summary>A list of at most <paramref name="max"/> digests, in hexadecimal digits.</summary>
     public IReadOnlyList<Digest> Digests(string key, int max) =>
     [
         .. Texts(key, max).Select((text, i) => Hexadecimal.TryRead(text, Digest.Size) is { } bytes
@@ -119,7 +112,6 @@ internal sealed class JsonFields
             : throw Problem($"{key}[{i}]", $"\"{GivenText.Shown(text)}\"", $"{2 * Digest.Size} hexadecimal digits")),
     ];
 
-    /// <summary>An object.</summary>
     public JsonFields Object(string key)
     {
         var value = Required(key);
@@ -128,7 +120,6 @@ internal sealed class JsonFields
             : throw Problem(key, Describe(value), "an object");
     }
 
-    /// <summary>An object that may be missing; null then.</summary>
     public JsonFields? OptionalObject(string key)
     {
         if (_object.TryGetProperty(key, out _))
@@ -137,10 +128,8 @@ internal sealed class JsonFields
         return null;
     }
 
-    /// <summary>Whether a value is there and an object.</summary>
     public bool HasObject(string key) => _object.TryGetProperty(key, out var value) && value.ValueKind == JsonValueKind.Object;
 
-    /// <summary>A list of <paramref name="min"/> to <paramref name="max"/> objects.</summary>
     public IReadOnlyList<JsonFields> Objects(string key, int min, int max)
     {
         var value = Required(key);
@@ -155,16 +144,15 @@ internal sealed class JsonFields
             : throw Problem($"{key}[{i}]", Describe(item), "an object")).ToArray();
     }
 
-    /// <summary>A list of at most <paramref name="max"/> texts; their rules are the caller's.</summary>
     public IReadOnlyList<string> Texts(string key, int max)
     {
         var value = Required(key);
-        if (value.ValueKind != JsonValueKind.Array || value.GetArrayLength() > max || value.EnumerateArray().Any(item => item.ValueKind != JsonValueKind.String))
+        if (value.ValueKind != JsonValueKind.Array || value.GetArrayLength() > max
+            || value.EnumerateArray().Any(item => item.ValueKind != JsonValueKind.String))
             throw Problem(key, Describe(value), $"a list of up to {max} texts");
         return [.. value.EnumerateArray().Select(item => item.GetString()!)];
     }
 
-    /// <summary>A list of at most <paramref name="max"/> indices of replicas, up to <paramref name="last"/>.</summary>
     public IReadOnlyList<ReplicaId> Replicas(string key, int max, int last)
     {
         var value = Required(key);
@@ -175,7 +163,6 @@ internal sealed class JsonFields
         return [.. value.EnumerateArray().Select(item => new ReplicaId(item.GetInt32()))];
     }
 
-    /// <summary>Refuses fields that were not asked for.</summary>
     public void NoOthers()
     {
         foreach (var property in _object.EnumerateObject())
@@ -193,7 +180,7 @@ internal sealed class JsonFields
         _ => GivenText.Shown(value.GetRawText()),
     };
 
-    // The parser leaves broken Unicode in texts to whoever reads them, with another exception.
+    // Invalid Unicode throws only when a string is read, and not as JsonException.
     private static void ReadAllTexts(JsonElement element)
     {
         switch (element.ValueKind)
@@ -219,6 +206,8 @@ internal sealed class JsonFields
     private JsonElement Required(string key)
     {
         _asked.Add(key);
-        return _object.TryGetProperty(key, out var value) ? value : throw new ConfigurationProblemException($"{_file}: {_prefix}{key} is missing");
+        return _object.TryGetProperty(key, out var value)
+            ? value
+            : throw new ConfigurationProblemException($"{_file}: {_prefix}{key} is missing");
     }
 }

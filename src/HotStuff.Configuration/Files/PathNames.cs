@@ -1,12 +1,12 @@
 namespace HotStuff.Crypto;
 
-/// <summary>Finds paths with signs that are no part of a name. Taken as they stand, they name files that nobody looks for.</summary>
+/// <summary>Detects shell syntax and stray characters in paths, which would name unintended files.</summary>
 internal static class PathNames
 {
-    // Word processors put them in the place of " and '.
+    // Word processors substitute these for " and '.
     private const string CurlyQuotes = "\u201c\u201d\u201e\u2018\u2019\u201a\u00ab\u00bb";
 
-    /// <summary>What is wrong with a path, as a relative clause; null when nothing is, or when something has this name after all.</summary>
+    /// <summary>Describes the problem as a relative clause; null if the path is fine or exists.</summary>
     public static string? Problem(string path)
     {
         var problem = path is "~" or ['~', '/' or '\\', ..] ? "whose ~ only a shell replaces"
@@ -20,7 +20,6 @@ internal static class PathNames
         return problem is null || File.Exists(path) || Directory.Exists(path) ? null : problem;
     }
 
-    /// <summary>Whether a part of a path begins with <c>$NAME</c>, <c>${NAME}</c> or <c>%NAME%</c>.</summary>
     private static bool IsVariable(string part) => part switch
     {
         ['$', '{', ..] => true,

@@ -2,10 +2,7 @@ using System.Text;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// Finds the encoding of a text file: UTF-8, or UTF-16 and UTF-32 as editors and shells on Windows save them. Those begin with a
-/// byte-order mark, or have a zero beside the first character.
-/// </summary>
+/// <summary>Detects UTF-8, and the UTF-16 and UTF-32 of Windows tools, by byte-order mark or a zero byte in the first character.</summary>
 internal static class TextEncoding
 {
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
@@ -22,8 +19,8 @@ internal static class TextEncoding
         Utf16BigEndian,
     ];
 
-    /// <summary>The text of a file, without its mark.</summary>
-    /// <exception cref="FormatException">The file has no such text.</exception>
+    /// <summary>Decodes a file without its byte-order mark.</summary>
+    /// <exception cref="FormatException">The encoding is invalid.</exception>
     public static string Read(ReadOnlySpan<byte> file)
     {
         var (encoding, start) = EncodingOf(file);
@@ -38,8 +35,8 @@ internal static class TextEncoding
         }
     }
 
-    /// <summary>The file as UTF-8 without a mark. Bytes that are in no other encoding stay as they are.</summary>
-    /// <exception cref="FormatException">The file says that it is UTF-16 or UTF-32 and is not.</exception>
+    /// <summary>Converts to UTF-8 without a byte-order mark. UTF-8 input is not validated.</summary>
+    /// <exception cref="FormatException">The UTF-16 or UTF-32 is invalid.</exception>
     public static ReadOnlyMemory<byte> ToUtf8(ReadOnlyMemory<byte> file)
     {
         var (encoding, start) = EncodingOf(file.Span);

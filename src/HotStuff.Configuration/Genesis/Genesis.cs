@@ -4,15 +4,14 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// What every replica and client of a chain must agree on before it starts: who the validators are, which protocol they speak and within which
-/// bounds. Immutable, and valid by construction.
+/// A chain's initial validators, protocol and limits, shared by all replicas and clients. Immutable and valid by construction.
 /// </summary>
 public sealed class Genesis
 {
-    /// <summary>The version of the file format.</summary>
+    /// <summary>File format version.</summary>
     public const int FileVersion = 1;
 
-    /// <summary>The longest genesis file that is read, in bytes.</summary>
+    /// <summary>Maximum file size in bytes.</summary>
     public const int MaxFileBytes = 1024 * 1024;
 
     private Genesis(
@@ -41,24 +40,24 @@ public sealed class Genesis
     /// <summary>The protocol variant, one of <see cref="ProtocolRules.Names"/>.</summary>
     public string Protocol { get; }
 
-    /// <summary>How leaders are chosen, one of <see cref="LeaderElections.Names"/>.</summary>
+    /// <summary>Leader election, one of <see cref="LeaderElections.Names"/>.</summary>
     public string Leaders { get; }
 
     /// <summary>The quorum signature scheme, one of <see cref="SignatureSuites.Names"/>.</summary>
     public string Signatures { get; }
 
-    /// <summary>The bounds on which replicas must agree.</summary>
+    /// <summary>The protocol limits.</summary>
     public ProtocolLimits Limits { get; }
 
-    /// <summary>The validators in the order of their indices.</summary>
+    /// <summary>The validators, by index.</summary>
     public ImmutableArray<Validator> Validators { get; }
 
-    /// <summary>What is public of the validators' group beside their keys, where the signature scheme has such a thing; in hexadecimal digits, lower case.</summary>
+    /// <summary>Group commitments in lower-case hex, if the scheme has any.</summary>
     public ImmutableArray<string> Commitments { get; }
 
     /// <summary>
-    /// SHA-256 over name, protocol, leaders, signatures, limits, the validators' keys in order and the commitments, but not over addresses: a replica that
-    /// moves stays on its chain.
+    /// SHA-256 over name, protocol, leaders, signatures, limits, ordered validator keys and commitments. Addresses are excluded so that
+    /// replicas can move.
     /// </summary>
     public ChainId ChainId { get; }
 
@@ -66,7 +65,7 @@ public sealed class Genesis
     public Committee Committee { get; }
 
     /// <summary>Makes a genesis in memory.</summary>
-    /// <exception cref="ConfigurationProblemException">Something is not allowed; the message says what.</exception>
+    /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
     public static Genesis Create(
         string chain,
         string protocol,
@@ -78,27 +77,28 @@ public sealed class Genesis
         Create("genesis", chain, protocol, leaders, signatures, limits, validators, commitments ?? []);
 
     /// <summary>Reads a genesis file.</summary>
-    /// <exception cref="ConfigurationProblemException">The file cannot be read or breaks a rule; the message says which.</exception>
+    /// <exception cref="ConfigurationProblemException">The file is unreadable or invalid.</exception>
     public static Genesis Load(string path) => GenesisFile.Decode(path, ConfigurationFile.Read(path, MaxFileBytes));
 
-    /// <summary>Writes the genesis file, replacing one that is there.</summary>
+    /// <summary>Writes or replaces the file.</summary>
     /// <exception cref="ConfigurationProblemException">The file cannot be written.</exception>
     public void Save(string path) => ConfigurationFile.Replace(path, GenesisFile.Encode(this));
 
-    /// <summary>The quorum signature scheme with the validators' share keys.</summary>
-    /// <param name="known">Shares that need no second verification; none when null.</param>
+    /// <summary>Creates the validators' quorum signature scheme. The cache is optional.</summary>
     public IQuorumScheme CreateScheme(IShareCache? known = null) =>
-        SignatureSuites.Get(Signatures).CreateScheme(Committee, [.. Validators.Select(validator => validator.ShareKey)], Commitments, known);
+        SignatureSuites.Get(Signatures)
+            .CreateScheme(Committee, [.. Validators.Select(validator => validator.ShareKey)], Commitments, known);
 
     /// <inheritdoc/>
     public override string ToString() => $"{Chain} ({ChainId}), {Validators.Length} validators";
 
-    /// <summary>Keys and host in the one way in which they are compared.</summary>
     internal static Validator Normalized(Validator validator) => validator with
     {
         IdentityKey = validator.IdentityKey.ToLowerInvariant(),
         ShareKey = validator.ShareKey.ToLowerInvariant(),
-        Address = HostNames.TryParse(validator.Address.Host, out var host, out _) ? validator.Address with { Host = host } : validator.Address,
+        Address = HostNames.TryParse(validator.Address.Host, out var host, out _)
+            ? validator.Address with { Host = host }
+            : validator.Address,
     };
 
     internal static Genesis Create(

@@ -5,15 +5,14 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>The genesis file: JSON, one version, no key missing and none unknown.</summary>
+/// <summary>Versioned JSON format of the genesis file. Missing and unknown keys are errors.</summary>
 internal static class GenesisFile
 {
-    /// <summary>
-    /// The value of <c>clients</c> on a chain where clients sign their commands, with whatever key; without the entry they do not sign.
-    /// </summary>
+    /// <summary>Value of <c>clients</c> that admits any signing key. Without the entry, commands are unsigned.</summary>
     internal const string OpenToClients = "open";
 
-    private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions Indented =
+        new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static byte[] Encode(Genesis genesis)
     {
@@ -50,7 +49,6 @@ internal static class GenesisFile
         return Genesis.Create(file, chain, protocol, leaders, signatures, limits, validators, commitments);
     }
 
-    /// <summary>The ports with the keys that they have in the file.</summary>
     public static IEnumerable<(string Key, int Port)> PortKeys(ReplicaPorts ports) =>
     [
         ("consensusPort", ports.Consensus), ("clientPort", ports.Client), ("opsPort", ports.Ops), ("httpPort", ports.Http),
@@ -70,7 +68,6 @@ internal static class GenesisFile
         ["snapshotBytes"] = limits.SnapshotBytes,
     };
 
-    /// <summary>Adds who may give commands, to an object that has other keys too.</summary>
     internal static void AddClients(JsonObject json, ProtocolLimits limits)
     {
         if (limits.Authorities is { } authorities)
@@ -79,7 +76,6 @@ internal static class GenesisFile
             json["clients"] = OpenToClients;
     }
 
-    /// <summary>Reads what <see cref="AddClients"/> added.</summary>
     internal static ProtocolLimits WithClients(ProtocolLimits limits, JsonFields fields)
     {
         if (fields.HasObject("clients"))
@@ -106,7 +102,6 @@ internal static class GenesisFile
         return new ClientAuthorities(keys);
     }
 
-    /// <summary>Adds host and ports to an object that has other keys too.</summary>
     internal static void AddAddress(JsonObject json, ReplicaAddress address)
     {
         json["host"] = address.Host;
@@ -114,7 +109,6 @@ internal static class GenesisFile
             json[key] = port;
     }
 
-    /// <summary>Reads what <see cref="AddAddress"/> added.</summary>
     internal static ReplicaAddress DecodeAddress(JsonFields fields)
     {
         var host = fields.Text("host");
@@ -143,7 +137,7 @@ internal static class GenesisFile
         fields.NoOthers();
         return limits;
 
-        // Whether a number is allowed is a rule of the chain.
+        // GenesisRules checks the range.
         int Limit(string key) => fields.Integer(key, ProtocolLimits.Ranges[key]);
     }
 

@@ -4,13 +4,12 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>What makes a genesis valid, and what identifies its chain.</summary>
+/// <summary>Validates a genesis and computes its chain id.</summary>
 internal static class GenesisRules
 {
     private const int MaxName = 64;
     private const int LeastOfOneRound = 4;
 
-    /// <summary>Throws with the first rule that is broken.</summary>
     public static void Check(
         string source,
         string chain,
@@ -24,7 +23,8 @@ internal static class GenesisRules
         CheckTerms(source, chain, protocol, leaders, signatures, limits);
         CheckSize(source, protocol, validators.Length);
         if (validators.Length is 0 or > Committee.MaxSize)
-            throw ConfigurationProblemException.Of(source, "validators", $"a list of {validators.Length}", $"a list of 1 to {Committee.MaxSize}");
+            throw ConfigurationProblemException.Of(
+                source, "validators", $"a list of {validators.Length}", $"a list of 1 to {Committee.MaxSize}");
         var suite = SignatureSuites.Get(signatures);
         CheckValidators(source, suite, validators);
         var quorum = Committee.Of(protocol, validators.Length).Quorum;
@@ -32,7 +32,7 @@ internal static class GenesisRules
             throw new ConfigurationProblemException($"{source}: commitments are {wrong}");
     }
 
-    /// <summary>The rules that hold before there are validators.</summary>
+    /// <summary>Checks everything but the validators.</summary>
     public static void CheckTerms(string source, string chain, string protocol, string leaders, string signatures, ProtocolLimits limits)
     {
         if (chain.Length is 0 or > MaxName || !chain.All(IsNameCharacter))
@@ -50,14 +50,13 @@ internal static class GenesisRules
             CheckOneRound(source, protocol, leaders, signatures);
     }
 
-    /// <summary>How many validators a protocol needs, and can have.</summary>
     public static void CheckSize(string source, string protocol, int validators)
     {
         if (AllowedInsteadOf(protocol, validators) is { } allowed)
             throw ConfigurationProblemException.Of(source, "validators", $"a list of {validators}", allowed);
     }
 
-    /// <summary>The numbers of validators that a protocol can have, when this is none of them; otherwise null.</summary>
+    /// <summary>Describes the protocol's allowed committee sizes; null if this size is allowed.</summary>
     public static string? AllowedInsteadOf(string protocol, int validators) =>
         ProtocolRules.ResilienceOf(protocol) == Resilience.OneFifth
         && validators is < LeastOfOneRound or > StatusCertificate.MaxCommittee
@@ -86,7 +85,7 @@ internal static class GenesisRules
         }
     }
 
-    /// <summary>A validator's two keys, which no other key in <paramref name="keys"/> equals; adds them.</summary>
+    /// <summary>Requires valid, unique keys and adds them to <paramref name="keys"/>.</summary>
     public static void CheckKeys(string source, string at, ISignatureSuite suite, Validator validator, Dictionary<string, string> keys)
     {
         CheckIdentityKey(source, $"{at}.identityKey", validator.IdentityKey, keys);
@@ -95,7 +94,6 @@ internal static class GenesisRules
         CheckDistinct(source, keys, $"{at}.shareKey", validator.ShareKey);
     }
 
-    /// <summary>An identity key that no other key in <paramref name="keys"/> equals; adds it.</summary>
     public static void CheckIdentityKey(string source, string key, string identityKey, Dictionary<string, string> keys)
     {
         if (!Ed25519PublicKeys.IsKey(identityKey))
@@ -103,7 +101,7 @@ internal static class GenesisRules
         CheckDistinct(source, keys, key, identityKey);
     }
 
-    /// <summary>A host name or address, and ports that nobody in <paramref name="endpoints"/> has on it; adds them.</summary>
+    /// <summary>Requires valid, unique endpoints and adds them to <paramref name="endpoints"/>.</summary>
     public static void CheckAddress(string source, string at, ReplicaAddress address, Dictionary<string, string> endpoints)
     {
         if (!HostNames.TryParse(address.Host, out _, out var problem))
@@ -120,10 +118,13 @@ internal static class GenesisRules
         }
     }
 
-    /// <summary>The digest of everything that replicas must agree on, canonically encoded.</summary>
     public static ChainId ChainIdOf(Genesis genesis)
     {
-        string[] names = [genesis.Chain, genesis.Protocol, genesis.Leaders, genesis.Signatures, .. genesis.Limits.SignedCommands ? [GenesisFile.OpenToClients] : (string[])[]];
+        string[] names =
+        [
+            genesis.Chain, genesis.Protocol, genesis.Leaders, genesis.Signatures,
+            .. genesis.Limits.SignedCommands ? [GenesisFile.OpenToClients] : (string[])[]
+        ];
         var authorities = genesis.Limits.Authorities?.Keys ?? [];
         var size = 64 + (authorities.Length * (2 + Ed25519PublicKeys.KeySize)) + names.Sum(name => 2 + name.Length)
             + genesis.Validators.Sum(v => 4 + ((v.IdentityKey.Length + v.ShareKey.Length) / 2))
@@ -166,7 +167,8 @@ internal static class GenesisRules
             var validator = validators[i];
             var at = $"validators[{i}]";
             if (validator.Replica.Index != i)
-                throw ConfigurationProblemException.Of(source, $"{at}.index", $"{validator.Replica.Index}", $"{i}, the position in the list");
+                throw ConfigurationProblemException.Of(
+                    source, $"{at}.index", $"{validator.Replica.Index}", $"{i}, the position in the list");
             CheckKeys(source, at, suite, validator, keys);
             CheckAddress(source, at, validator.Address, endpoints);
         }

@@ -1,7 +1,7 @@
 namespace HotStuff.Crypto;
 
 /// <summary>The TCP ports of one replica, each 1 to 65535.</summary>
-/// <param name="Ops">The cluster of operators' tools (Akka.Cluster).</param>
+/// <param name="Ops">Management cluster (Akka.Cluster).</param>
 /// <param name="Consensus">Consensus between replicas (Akka.Remote).</param>
 /// <param name="Client">Client sessions.</param>
 /// <param name="Http">Status page, metrics and health.</param>
@@ -9,13 +9,12 @@ namespace HotStuff.Crypto;
 public readonly record struct ReplicaPorts(int Ops, int Consensus, int Client, int Http, int Command);
 
 /// <summary>
-/// Which ports the replicas of a cluster on one host have. By default replica i has ops 4053+i, consensus 5053+i, clients 6053+i, HTTP 8080+i and
-/// operator commands 9110+i. With a base port P all are moved together, a hundred for each use: ops P+i, consensus P+100+i, clients P+200+i,
-/// HTTP P+300+i, operator commands P+400+i; so P takes the ports P to P+499.
+/// Ports of replicas on one host. Replica i defaults to management 4053+i, consensus 5053+i, clients 6053+i, HTTP 8080+i and operator
+/// commands 9110+i. A base port P moves them to P+i, P+100+i, P+200+i, P+300+i and P+400+i, reserving P to P+499.
 /// </summary>
 public sealed record PortPlan
 {
-    /// <summary>Ports that a plan with a base port sets aside for each use, hence the most replicas that it serves.</summary>
+    /// <summary>Ports per service with a base port, and thus the replica limit.</summary>
     public const int Stride = 100;
 
     /// <summary>The highest base port.</summary>
@@ -30,10 +29,10 @@ public sealed record PortPlan
         _replicas = replicas;
     }
 
-    /// <summary>The ports that everybody knows.</summary>
+    /// <summary>The default ports.</summary>
     public static PortPlan Default { get; } = new(new ReplicaPorts(4053, 5053, 6053, 8080, 9110), Consensus.Committee.MaxSize);
 
-    /// <summary>All ports moved to <paramref name="basePort"/>, 1 to <see cref="MaxBasePort"/>, and above.</summary>
+    /// <summary>Creates a plan starting at <paramref name="basePort"/>, 1 to <see cref="MaxBasePort"/>.</summary>
     /// <exception cref="ConfigurationProblemException">The base port is out of range.</exception>
     public static PortPlan From(int basePort)
     {
@@ -42,28 +41,29 @@ public sealed record PortPlan
         return new PortPlan(MovedTo(basePort), Stride);
     }
 
-    /// <summary>The plan that most replicas of a chain follow; the default one when it is none with a base port.</summary>
+    /// <summary>Infers the plan of most replicas, falling back to the default.</summary>
     internal static PortPlan Of(IReadOnlyCollection<Validator> validators)
     {
         var moved = validators.Where(validator => validator.Address.Ports is var ports && ports == MovedTo(ports.Ops)).ToList();
         if (2 * moved.Count <= validators.Count)
             return Default;
-        // On one host each replica has the ports of its number, on hosts of their own all have the same.
+        // Ports follow the replica number on a shared host, and are identical on separate hosts.
         var bases = moved.Select(validator => validator.Address.Ports.Ops - validator.Replica.Index).Distinct().ToList();
         return From(bases is [> 0 and var shared] ? shared : moved.Min(validator => validator.Address.Ports.Ops));
     }
 
     /// <summary>The ports of replica <paramref name="index"/>.</summary>
-    /// <exception cref="ConfigurationProblemException">The plan has no ports for so many replicas.</exception>
+    /// <exception cref="ConfigurationProblemException">The index exceeds the plan.</exception>
     public ReplicaPorts Of(int index)
     {
         if (index < 0 || index >= _replicas)
             throw new ConfigurationProblemException($"the port plan is asked for replica {index}; allowed: 0 to {_replicas - 1}");
-        return new ReplicaPorts(_first.Ops + index, _first.Consensus + index, _first.Client + index, _first.Http + index, _first.Command + index);
+        return new ReplicaPorts(
+            _first.Ops + index, _first.Consensus + index, _first.Client + index, _first.Http + index, _first.Command + index);
     }
 
     /// <summary>The address of replica <paramref name="index"/> on this machine.</summary>
-    /// <exception cref="ConfigurationProblemException">The plan has no ports for so many replicas.</exception>
+    /// <exception cref="ConfigurationProblemException">The index exceeds the plan.</exception>
     public ReplicaAddress Local(int index) => new("127.0.0.1", Of(index));
 
     private static ReplicaPorts MovedTo(int ops) => new(ops, ops + Stride, ops + (2 * Stride), ops + (3 * Stride), ops + (4 * Stride));

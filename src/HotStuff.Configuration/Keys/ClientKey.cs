@@ -4,10 +4,7 @@ using NSec.Cryptography;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// A key that people keep: of a client whose grant names it, or of an authority that makes grants. Sessions have keys of their own
-/// (<see cref="ClientSigner"/>). Safe to use from several threads.
-/// </summary>
+/// <summary>Long-term key of a grant holder or an authority. Sessions use <see cref="ClientSigner"/> instead. Thread-safe.</summary>
 public sealed class ClientKey : IDisposable
 {
     private const int FileVersion = 1;
@@ -24,8 +21,8 @@ public sealed class ClientKey : IDisposable
     /// <summary>The Ed25519 public key.</summary>
     public ReadOnlyMemory<byte> PublicKey { get; }
 
-    /// <summary>Makes a key and writes its file, which only its owner can read.</summary>
-    /// <exception cref="ConfigurationProblemException">There is a file already, or it cannot be written.</exception>
+    /// <summary>Generates a key and writes an owner-only file.</summary>
+    /// <exception cref="ConfigurationProblemException">The file exists or is unwritable.</exception>
     public static ClientKey Create(string path)
     {
         var secret = System.Security.Cryptography.RandomNumberGenerator.GetBytes(Ed25519Keys.SecretSize);
@@ -40,9 +37,7 @@ public sealed class ClientKey : IDisposable
     }
 
     /// <summary>Reads a key's file.</summary>
-    /// <exception cref="ConfigurationProblemException">
-    /// It cannot be read, others than its owner may read it (on Unix), or it holds something else.
-    /// </exception>
+    /// <exception cref="ConfigurationProblemException">The file is unreadable, malformed or, on Unix, not private.</exception>
     public static ClientKey Load(string path)
     {
         var fields = JsonFields.Parse(path, ConfigurationFile.Read(path, MaxFileBytes, secret: true));

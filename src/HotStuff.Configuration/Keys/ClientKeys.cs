@@ -5,13 +5,10 @@ using NSec.Cryptography;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// Verifies signatures of client sessions: with a table of its multiples for a key that comes often, which costs as much as five checks
-/// without one and makes each seven times as fast, else by libsodium, which accepts the same.
+/// Verifies client session signatures. Frequent keys get a precomputed table, which costs five verifications and makes each seven times as
+/// fast. Other keys use libsodium, which accepts the same signatures.
 /// </summary>
-/// <remarks>
-/// Bounded memory, in two generations like <see cref="DigestCache"/>: at most <c>2 * Generation</c> keys, of 52 KiB those that have a
-/// table.
-/// </remarks>
+/// <remarks>Keeps at most <c>2 * Generation</c> keys, evicted as in <see cref="DigestCache"/>. A table takes 52 KiB.</remarks>
 public sealed class ClientKeys : IClientKeys
 {
     private const int Generation = 128;
@@ -32,7 +29,7 @@ public sealed class ClientKeys : IClientKeys
               && SignatureAlgorithm.Ed25519.Verify(key, message, signature);
     }
 
-    /// <summary>Counts a use of a key; its verifier, once it is worth a table.</summary>
+    /// <summary>Counts a use; null until the key merits a table.</summary>
     private Ed25519Verifier? Use(ReadOnlySpan<byte> sessionKey)
     {
         var name = new Digest(sessionKey);
@@ -53,7 +50,7 @@ public sealed class ClientKeys : IClientKeys
 
             if (++session.Uses < UsesBeforeTable)
                 return null;
-            // The table itself is made outside of the lock, by whoever needs it first.
+            // The table is built lazily, outside the lock.
             return session.Verifier ??= new Ed25519Verifier(sessionKey);
         }
     }

@@ -3,9 +3,7 @@ using NSec.Cryptography;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// The Ed25519 key of one client session, which lives as long as the session and is never stored. Safe to use from several threads.
-/// </summary>
+/// <summary>A client session's ephemeral Ed25519 key, never stored. Thread-safe.</summary>
 public sealed class ClientSigner : IClientSigner, IDisposable
 {
     private readonly Key _key;
@@ -23,8 +21,8 @@ public sealed class ClientSigner : IClientSigner, IDisposable
     /// <inheritdoc/>
     public ReadOnlyMemory<byte> PublicKey { get; }
 
-    /// <summary>A session with a key of its own.</summary>
-    /// <param name="chain">The chain that it is for.</param>
+    /// <summary>Generates a session key.</summary>
+    /// <param name="chain">The chain.</param>
     /// <param name="birth">A height that the chain has reached; the later, the longer the session is remembered.</param>
     public static ClientSigner Create(ChainId chain, Height birth) => new(chain, birth, Key.Create(SignatureAlgorithm.Ed25519));
 

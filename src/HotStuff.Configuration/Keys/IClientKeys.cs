@@ -1,11 +1,8 @@
 namespace HotStuff.Crypto;
 
-/// <summary>Verifies signatures of client sessions, whose keys come with their commands. Safe to use from several threads.</summary>
+/// <summary>Verifies client session signatures with the keys that accompany commands. Thread-safe.</summary>
 public interface IClientKeys
 {
-    /// <summary>
-    /// Whether <paramref name="signature"/> is that of <paramref name="sessionKey"/> over <paramref name="message"/>. Never throws,
-    /// whatever the bytes are.
-    /// </summary>
+    /// <summary>Verifies a signature. Never throws on malformed input.</summary>
     bool Verify(ReadOnlySpan<byte> sessionKey, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature);
 }

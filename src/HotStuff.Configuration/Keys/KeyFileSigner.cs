@@ -2,13 +2,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>The keys of a replica that lie in this process, from its key file. Those of the next epoch are in the file beside it.</summary>
-/// <param name="keys">The keys.</param>
-/// <param name="keyFile">Where they were read.</param>
-/// <param name="log">Told when another file takes the place of the key file.</param>
+/// <summary>In-process signer backed by a key file. The next epoch's keys are in a sibling file.</summary>
 internal sealed class KeyFileSigner(ReplicaSigner keys, string keyFile, KeyFileLog log) : IEpochSigner, IDisposable
 {
-    /// <summary>The file for new keys, for a key file that is a pipe; null: it is beside the key file.</summary>
+    /// <summary>Overrides the sibling file's path, for piped key files.</summary>
     public string? RenewedFile { get; init; }
 
     /// <inheritdoc/>
@@ -17,7 +14,6 @@ internal sealed class KeyFileSigner(ReplicaSigner keys, string keyFile, KeyFileL
     /// <inheritdoc/>
     public string Origin => keyFile;
 
-    /// <summary>The keys themselves.</summary>
     public ReplicaSigner Keys => keys;
 
     /// <inheritdoc/>
@@ -27,14 +23,7 @@ internal sealed class KeyFileSigner(ReplicaSigner keys, string keyFile, KeyFileL
     public IEpochSigner? Find(EpochConfiguration configuration, Validator validator, Epoch? last) =>
         Find(found => found.HasKeysOf(validator), configuration.ChainId, configuration.Signatures, last);
 
-    /// <summary>
-    /// Looks through the file beside the key file, the key file as it is now, and those before it; null when none has such keys. A pipe can
-    /// be read only once, so it is left out.
-    /// </summary>
-    /// <param name="areWanted">Tells the keys.</param>
-    /// <param name="chain">The chain.</param>
-    /// <param name="signatures">Its signature scheme.</param>
-    /// <param name="last">As for the other one.</param>
+    /// <summary>Searches the next, current and retired key files; null if none matches. Skips pipes, which can be read only once.</summary>
     public KeyFileSigner? Find(Func<ReplicaSigner, bool> areWanted, ChainId chain, string signatures, Epoch? last)
     {
         var renewed = RenewedFile ?? RenewedKeyFile.NameOf(keyFile);
@@ -66,7 +55,7 @@ internal sealed class KeyFileSigner(ReplicaSigner keys, string keyFile, KeyFileL
             }
             catch (ConfigurationProblemException)
             {
-                // It may be of another chain that had the same folder.
+                // Another chain may have used this folder.
                 return null;
             }
         }

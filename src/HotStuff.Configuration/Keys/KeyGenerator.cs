@@ -5,19 +5,16 @@ namespace HotStuff.Crypto;
 /// <summary>Makes the keys of a new chain.</summary>
 public static class KeyGenerator
 {
-    /// <summary>Generates all replicas' keys and the genesis that belongs to them. Clients of the chain sign their commands.</summary>
+    /// <summary>Generates all keys and the genesis of a chain with signed commands.</summary>
     /// <param name="chain">The chain's name.</param>
     /// <param name="replicas">How many validators, 1 to <see cref="Committee.MaxSize"/>.</param>
-    /// <param name="address">Where replica i is reached; <see cref="PortPlan.Default"/> on this machine when null.</param>
+    /// <param name="address">Address of replica i; null means <see cref="PortPlan.Default"/> on this machine.</param>
     /// <param name="limits">The protocol's bounds; the defaults when null.</param>
     /// <param name="protocol">One of <see cref="ProtocolRules.Names"/>.</param>
     /// <param name="leaders">One of <see cref="LeaderElections.Names"/>; <see cref="LeaderElections.DefaultOf"/> when null.</param>
     /// <param name="signatures">One of <see cref="SignatureSuites.Names"/>.</param>
-    /// <param name="secret">
-    /// Where private keys come from, given how many bytes are needed; the system's random numbers when null. Tests and simulations give another
-    /// source to have the same keys each time.
-    /// </param>
-    /// <exception cref="ConfigurationProblemException">Something is not allowed; the message says what.</exception>
+    /// <param name="secret">Source of random bytes, for reproducible tests; null means the system's.</param>
+    /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
     public static (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Generate(
         string chain,
         int replicas,
@@ -29,20 +26,11 @@ public static class KeyGenerator
         Func<int, byte[]>? secret = null) =>
         Generate(chain, replicas, signedCommands: true, address, limits, protocol, leaders, signatures, secret);
 
-    /// <summary>As the other one, for a chain whose clients sign their commands or do not.</summary>
-    /// <param name="chain">The chain's name.</param>
-    /// <param name="replicas">How many validators, 1 to <see cref="Committee.MaxSize"/>.</param>
-    /// <param name="signedCommands">
-    /// Whether clients sign; replaces what <paramref name="limits"/> say. Without it each replica can put commands in the name of any
-    /// client.
-    /// </param>
-    /// <param name="address">Where replica i is reached; <see cref="PortPlan.Default"/> on this machine when null.</param>
-    /// <param name="limits">The protocol's bounds; the defaults when null.</param>
-    /// <param name="protocol">One of <see cref="ProtocolRules.Names"/>.</param>
-    /// <param name="leaders">One of <see cref="LeaderElections.Names"/>; <see cref="LeaderElections.DefaultOf"/> when null.</param>
-    /// <param name="signatures">One of <see cref="SignatureSuites.Names"/>.</param>
-    /// <param name="secret">Where private keys come from; the system's random numbers when null.</param>
-    /// <exception cref="ConfigurationProblemException">Something is not allowed; the message says what.</exception>
+    /// <summary>
+    /// Like the other overload, but <paramref name="signedCommands"/> decides whether clients sign, overriding <paramref name="limits"/>.
+    /// Without signatures, any replica can forge client commands.
+    /// </summary>
+    /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
     public static (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Generate(
         string chain,
         int replicas,
@@ -69,7 +57,9 @@ public static class KeyGenerator
             new Validator(new ReplicaId(i), Ed25519Keys.PublicKeyOf(identity), shares.ShareKeys[i], address(i)));
         limits = (limits ?? new ProtocolLimits()) with { SignedCommands = signedCommands };
         var genesis = Genesis.Create(chain, protocol, leaders, signatures, limits, validators, shares.Commitments);
-        var keys = identities.Select((identity, i) => new ReplicaKeys(genesis.ChainId, suite, new ReplicaId(i), identity, shares.Secrets[i])).ToArray();
+        var keys = identities
+            .Select((identity, i) => new ReplicaKeys(genesis.ChainId, suite, new ReplicaId(i), identity, shares.Secrets[i]))
+            .ToArray();
         return (genesis, keys);
     }
 }

@@ -3,9 +3,8 @@ using Microsoft.Win32.SafeHandles;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// Keeps a second process on this machine from running with the same key file, which would make the replica contradict itself: a file
-/// beside it is locked while the process lives, whatever ends it. The lock's file stays when the lock is given back: another process may be
-/// about to lock it. A copy of the key file has a lock of its own.
+/// Stops two local processes from using one key file, which would cause equivocation. It locks a sibling file until disposal or process
+/// exit. That file is never deleted, because another process may be about to lock it. Copies of the key file have separate locks.
 /// </summary>
 public sealed class KeyLock : IDisposable
 {
@@ -16,15 +15,11 @@ public sealed class KeyLock : IDisposable
 
     private KeyLock(SafeFileHandle? file) => _file = file;
 
-    /// <summary>
-    /// Whether anything is locked. Not so where the lock's file can neither be made nor opened, as beside keys that a container gets in a
-    /// read-only directory, nor where the key comes through a pipe.
-    /// </summary>
+    /// <summary>Whether the lock is held. False for piped keys and inaccessible lock files, as on read-only mounts.</summary>
     public bool IsHeld => _file is { IsClosed: false };
 
-    /// <summary>Locks a key file.</summary>
-    /// <param name="keyFile">The key file; by whatever symbolic link it is named, the lock is the same.</param>
-    /// <exception cref="ConfigurationProblemException">Another process has it, or there is no such file, or no room for the lock's.</exception>
+    /// <summary>Locks a key file, following symbolic links.</summary>
+    /// <exception cref="ConfigurationProblemException">The key file is locked or missing, or the disk is full.</exception>
     public static KeyLock Acquire(string keyFile)
     {
         try
@@ -32,7 +27,7 @@ public sealed class KeyLock : IDisposable
             if (ConfigurationFile.IsPipe(keyFile))
                 return new KeyLock(null);
             var path = (File.ResolveLinkTarget(keyFile, returnFinalTarget: true)?.FullName ?? Path.GetFullPath(keyFile)) + Ending;
-            // A file that another user made can still be locked through reading it.
+            // Read access suffices to lock another user's file.
             return new KeyLock(TryOpen(keyFile, path, FileAccess.ReadWrite) ?? TryOpen(keyFile, path, FileAccess.Read));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
@@ -44,7 +39,7 @@ public sealed class KeyLock : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _file?.Dispose();
 
-    /// <summary>Null when this user may not.</summary>
+    /// <summary>Null if access is denied.</summary>
     private static SafeFileHandle? TryOpen(string keyFile, string path, FileAccess access)
     {
         try
@@ -62,7 +57,9 @@ public sealed class KeyLock : IDisposable
         catch (IOException e) when (IsLocked(e))
         {
             throw new ConfigurationProblemException(
-                $"{keyFile}: another process on this machine runs with this key ({path} is locked): stop that one, or give this one the key file of another replica", e);
+                $"{keyFile}: another process on this machine runs with this key ({path} is locked): "
+                + "stop that one, or give this one the key file of another replica",
+                e);
         }
     }
 

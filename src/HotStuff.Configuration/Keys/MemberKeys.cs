@@ -4,23 +4,17 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>The validators of a next epoch with the keys that are made for it in one place.</summary>
+/// <summary>The next epoch's validators, with centrally generated keys.</summary>
 /// <param name="Validators">All of them.</param>
-/// <param name="Commitments">The commitments of their group; null where the signature scheme has none.</param>
-/// <param name="Keys">The keys of replicas that are new or get all keys anew.</param>
-/// <param name="Shares">
-/// The share keys of the others, where all share keys belong together. Their identity keys stay, and the dealer does not know them.
-/// </param>
+/// <param name="Commitments">Group commitments; null if the scheme has none.</param>
+/// <param name="Keys">Keys of new and rotated replicas.</param>
+/// <param name="Shares">New threshold shares of the other replicas. They keep their identity keys, unknown to the dealer.</param>
 internal sealed record MemberKeys(
     ImmutableArray<Validator> Validators,
     IReadOnlyList<string>? Commitments,
     IReadOnlyList<ReplicaKeys> Keys,
     IReadOnlyList<ShareSecret> Shares)
 {
-    /// <summary>Makes them.</summary>
-    /// <param name="present">The present epoch.</param>
-    /// <param name="staying">Its validators that stay, with their identity keys.</param>
-    /// <param name="renewed">The replicas that get an identity key, and where they are reached.</param>
     public static MemberKeys Make(
         EpochConfiguration present,
         IReadOnlyCollection<Validator> staying,

@@ -2,12 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// Signs with a replica's keys and notes its own shares as known good, so that they cost no verification when they come back: in a quorum that this replica
-/// combines, and in most certificates that it receives.
-/// </summary>
-/// <param name="signer">The keys.</param>
-/// <param name="known">The cache that the verifier asks.</param>
+/// <summary>Adds its shares to the verifier's cache, so they need no verification when they return in quorums and certificates.</summary>
 public sealed class RememberingSigner(IReplicaSigner signer, IShareCache known) : IReplicaSigner
 {
     /// <inheritdoc/>

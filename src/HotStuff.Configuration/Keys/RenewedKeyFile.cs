@@ -2,36 +2,26 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>Takes a line about a replica's key files.</summary>
-/// <param name="line">The line.</param>
-/// <param name="isProblem">Whether an operator must do something.</param>
+/// <summary>Logs a key file event. Problems require operator action.</summary>
 internal delegate void KeyFileLog(string line, bool isProblem);
 
 /// <summary>
-/// The key file of a replica for an epoch that has not begun, beside the one that it has: the same name with <c>.next</c> at its end. When
-/// the epoch begins it takes the place of the other one, which stays as <c>.epoch-N</c>.
+/// The <c>.next</c> key file for a coming epoch. When that begins, it replaces the key file, which is kept as <c>.epoch-N</c>.
 /// </summary>
 internal static class RenewedKeyFile
 {
-    /// <summary>Advice for a file that is in the way of new keys.</summary>
     public const string WhatToDo = "its replica takes the file when it runs in the epoch of these keys; delete it if that never began";
 
     private const string Retired = ".epoch-";
 
-    /// <summary>The file's name.</summary>
     public static string NameOf(string keyFile) => $"{keyFile}.next";
 
-    /// <summary>The share key that a dealer made for a replica that stays, as a file beside that of the next epoch.</summary>
     public static string ShareFileOf(string epochFile, ReplicaId replica) =>
         Path.Combine(Path.GetDirectoryName(Path.GetFullPath(epochFile))!, $"replica-{replica.Index}.share");
 
     /// <summary>
-    /// Puts the new key file in the place of the present one. Where that is not possible, the replica goes on with both.
+    /// Installs the new key file, and retires the old one under its last epoch. On failure, the replica continues with both.
     /// </summary>
-    /// <param name="keyFile">The present one.</param>
-    /// <param name="renewed">The new one.</param>
-    /// <param name="last">The last epoch of the present keys.</param>
-    /// <param name="log">Takes the result.</param>
     public static void Adopt(string keyFile, string renewed, Epoch last, KeyFileLog log)
     {
         var retired = $"{keyFile}{Retired}{last.Number}";
@@ -62,8 +52,6 @@ internal static class RenewedKeyFile
         }
     }
 
-    /// <summary>Refuses a pipe, which has no place for the new keys beside it.</summary>
-    /// <exception cref="ConfigurationProblemException">The key file is a pipe.</exception>
     public static void RequireFile(string keyFile)
     {
         if (ConfigurationFile.IsPipe(keyFile))
@@ -71,18 +59,14 @@ internal static class RenewedKeyFile
     }
 
     /// <summary>
-    /// Sees to it that a replica has its keys of a next epoch in which only its share key is another one: its identity key and the
-    /// dealer's share make the new key file.
+    /// Combines the identity key and a dealt share into the next key file, if only the share key changes. Returns its path; null if nothing
+    /// was needed.
     /// </summary>
-    /// <param name="keyFile">The replica's key file.</param>
-    /// <param name="next">The next epoch.</param>
-    /// <param name="shareFile">Where the share is that a dealer made.</param>
-    /// <returns>The file that was written; null when there was nothing to do.</returns>
-    /// <exception cref="ConfigurationProblemException">The replica has no share of the next epoch's group.</exception>
+    /// <exception cref="ConfigurationProblemException">The share is missing or wrong.</exception>
     public static string? Complete(string keyFile, EpochConfiguration next, string shareFile) =>
         Complete(keyFile, ReplicaKeyFile.Read(keyFile, next), next, shareFile);
 
-    /// <summary>The same with the keys of the key file, which may be a pipe that can be read only once.</summary>
+    /// <summary>Takes already loaded keys, because a pipe can be read only once.</summary>
     public static string? Complete(string keyFile, ReplicaKeys keys, EpochConfiguration next, string shareFile)
     {
         if (next.Find(keys.Replica) is not { } validator

@@ -3,19 +3,16 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// A replica's key file: JSON, readable by its owner only (mode 0600) from the moment it is created. It names its chain and replica, so that
-/// keys are never used where they do not belong.
-/// </summary>
+/// <summary>A replica's JSON key file, created with mode 0600. It names its chain and replica to prevent mix-ups.</summary>
 public static class ReplicaKeyFile
 {
-    /// <summary>The version of the file format.</summary>
+    /// <summary>File format version.</summary>
     public const int FileVersion = 1;
 
     private const int MaxFileBytes = 16 * 1024;
 
     /// <summary>Writes a new key file.</summary>
-    /// <exception cref="ConfigurationProblemException">There is a file already, or it cannot be written.</exception>
+    /// <exception cref="ConfigurationProblemException">The file exists or is unwritable.</exception>
     public static void Save(string path, ReplicaKeys keys) => ConfigurationFile.CreateSecret(path, GenesisFile.ToBytes(new JsonObject
     {
         ["version"] = FileVersion,
@@ -25,20 +22,20 @@ public static class ReplicaKeyFile
         ["shareSecret"] = Convert.ToHexStringLower(keys.ShareSecret),
     }));
 
-    /// <summary>Reads a key file and checks that its keys are those of a validator of <paramref name="genesis"/>.</summary>
+    /// <summary>Loads the keys of a genesis validator.</summary>
     /// <exception cref="ConfigurationProblemException">
-    /// The file cannot be read, others than its owner may read it (on Unix), it is malformed or of another version, or its chain, replica or keys
-    /// are not those of the genesis file.
+    /// The file is unreadable, malformed or not private (Unix), or has the wrong version, chain, replica or keys.
     /// </exception>
     public static ReplicaSigner Load(string path, Genesis genesis)
     {
         ArgumentNullException.ThrowIfNull(genesis);
         var (fields, signer) = Read(path, genesis.ChainId, genesis.Signatures, genesis.Validators.Length - 1);
-        return RequireKeys(fields, signer, genesis.Validators[signer.Replica.Index], $"validators[{signer.Replica.Index}]", "the genesis file");
+        return RequireKeys(
+            fields, signer, genesis.Validators[signer.Replica.Index], $"validators[{signer.Replica.Index}]", "the genesis file");
     }
 
-    /// <summary>Reads a key file and checks that its keys are those of a validator of an epoch.</summary>
-    /// <exception cref="ConfigurationProblemException">As for the other one.</exception>
+    /// <summary>Loads the keys of an epoch's validator.</summary>
+    /// <exception cref="ConfigurationProblemException">As for the genesis overload.</exception>
     public static ReplicaSigner Load(string path, EpochConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(configuration);
@@ -47,25 +44,23 @@ public static class ReplicaKeyFile
         if (configuration.Find(signer.Replica) is { } validator)
             return RequireKeys(fields, signer, validator, $"{signer.Replica}", epoch);
         signer.Dispose();
-        throw fields.Problem("replica", $"{signer.Replica.Index}", $"{string.Join(", ", configuration.Committee.Members.Select(member => member.Index))}, the validators of {epoch}");
+        throw fields.Problem(
+            "replica",
+            $"{signer.Replica.Index}",
+            $"{string.Join(", ", configuration.Committee.Members.Select(member => member.Index))}, the validators of {epoch}");
     }
 
-    /// <summary>Reads a key file whose keys may be of any epoch of the chain.</summary>
-    /// <param name="path">The file.</param>
-    /// <param name="configuration">One of the epochs.</param>
-    /// <exception cref="ConfigurationProblemException">As for the other one, but for replica and keys.</exception>
+    /// <summary>Loads keys of any epoch of the configuration's chain.</summary>
+    /// <exception cref="ConfigurationProblemException">The file is unusable or belongs to another chain.</exception>
     public static ReplicaSigner LoadOfAnyEpoch(string path, EpochConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(configuration);
         return Read(path, configuration).CreateSigner();
     }
 
-    /// <summary>Reads the keys themselves, which may be of any epoch of the chain.</summary>
-    /// <exception cref="ConfigurationProblemException">As for the other one, but for replica and keys.</exception>
     internal static ReplicaKeys Read(string path, EpochConfiguration configuration) =>
         Read(path, configuration.ChainId, configuration.Signatures);
 
-    /// <summary>As the other one.</summary>
     internal static ReplicaKeys Read(string path, ChainId chain, string signatures) =>
         ReadKeys(path, chain, signatures, EpochRules.MaxReplica).Keys;
 
@@ -85,7 +80,11 @@ public static class ReplicaKeyFile
 
         var replica = new ReplicaId(fields.Integer("replica", 0, maxReplica));
         var keys = new ReplicaKeys(
-            expected, SignatureSuites.Get(signatures), replica, fields.Secret("identitySecret", Ed25519Keys.SecretSize), fields.Secret("shareSecret", Ed25519Keys.SecretSize));
+            expected,
+            SignatureSuites.Get(signatures),
+            replica,
+            fields.Secret("identitySecret", Ed25519Keys.SecretSize),
+            fields.Secret("shareSecret", Ed25519Keys.SecretSize));
         fields.NoOthers();
         return (fields, keys);
     }

@@ -2,9 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// A replica's private keys as they are generated and kept in its key file: one for shares of certificates, one for everything else.
-/// </summary>
+/// <summary>A replica's private keys: the share key for certificates, and the identity key for everything else.</summary>
 public sealed class ReplicaKeys
 {
     /// <summary>Bytes of a private key.</summary>
@@ -21,10 +19,10 @@ public sealed class ReplicaKeys
         ShareSecret = shareSecret;
     }
 
-    /// <summary>The chain that the keys are for.</summary>
+    /// <summary>The keys' chain.</summary>
     public ChainId Chain { get; }
 
-    /// <summary>Whose keys they are.</summary>
+    /// <summary>The keys' owner.</summary>
     public ReplicaId Replica { get; }
 
     private string? ShareKey { get; init; }
@@ -33,12 +31,7 @@ public sealed class ReplicaKeys
 
     internal byte[] ShareSecret { get; }
 
-    /// <summary>
-    /// Makes new keys for one replica. Where a group has commitments its keys are made together, by <see cref="KeyGenerator"/> or a
-    /// ceremony.
-    /// </summary>
-    /// <param name="configuration">The present epoch.</param>
-    /// <param name="replica">Whose keys they are to be.</param>
+    /// <summary>Generates one replica's keys. Schemes with commitments need <see cref="KeyGenerator"/> or a ceremony instead.</summary>
     /// <exception cref="ConfigurationProblemException">The signature scheme has commitments.</exception>
     public static ReplicaKeys Create(EpochConfiguration configuration, ReplicaId replica)
     {
@@ -49,14 +42,17 @@ public sealed class ReplicaKeys
                 $"keys of {suite.Name} belong together: hotstuff epoch draft makes those of all replicas at once");
         var shares = suite.GenerateKeys(1, 1, System.Security.Cryptography.RandomNumberGenerator.GetBytes);
         return new ReplicaKeys(
-            configuration.ChainId, suite, replica, System.Security.Cryptography.RandomNumberGenerator.GetBytes(SecretSize), shares.Secrets[0])
+            configuration.ChainId,
+            suite,
+            replica,
+            System.Security.Cryptography.RandomNumberGenerator.GetBytes(SecretSize),
+            shares.Secrets[0])
         {
             ShareKey = shares.ShareKeys[0],
         };
     }
 
-    /// <summary>The replica as others know it.</summary>
-    /// <param name="address">Where it is reached.</param>
+    /// <summary>Returns the replica's public description.</summary>
     public Validator Describe(ReplicaAddress address)
     {
         if (ShareKey is { } known)
@@ -65,21 +61,22 @@ public sealed class ReplicaKeys
         return new Validator(Replica, signer.IdentityKey, signer.ShareKey, address);
     }
 
-    /// <summary>Makes the keys ready to sign.</summary>
-    /// <exception cref="ConfigurationProblemException">The share secret is no key.</exception>
+    /// <summary>Creates a signer.</summary>
+    /// <exception cref="ConfigurationProblemException">The share secret is invalid.</exception>
     public ReplicaSigner CreateSigner() => new(
-        Replica, IdentitySecret, _suite.ImportShare(ShareSecret) ?? throw new ConfigurationProblemException($"the share secret of {Replica} is no key of {_suite.Name}"));
+        Replica,
+        IdentitySecret,
+        _suite.ImportShare(ShareSecret)
+            ?? throw new ConfigurationProblemException($"the share secret of {Replica} is no key of {_suite.Name}"));
 
-    /// <summary>Whose keys these are, without the keys.</summary>
+    /// <summary>Names the owner, without secrets.</summary>
     public override string ToString() => $"keys of {Replica} on {Chain}";
 
-    /// <summary>Whether these are a validator's keys.</summary>
     internal bool HasKeysOf(Validator validator)
     {
         using var signer = CreateSigner();
         return signer.HasKeysOf(validator);
     }
 
-    /// <summary>The same identity key with another share key.</summary>
     internal ReplicaKeys WithShare(byte[] shareSecret) => new(Chain, _suite, Replica, IdentitySecret, shareSecret);
 }

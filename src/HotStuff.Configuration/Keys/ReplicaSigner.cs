@@ -3,9 +3,7 @@ using NSec.Cryptography;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// Signs with a replica's keys, which are wiped on <see cref="Dispose"/>. Ed25519 keys live in memory that is not swapped or dumped. Safe to use from several threads.
-/// </summary>
+/// <summary>Signs with a replica's keys. Ed25519 keys live in memory that is neither swapped nor dumped. Thread-safe.</summary>
 public sealed class ReplicaSigner : IReplicaSigner, IDisposable
 {
     private readonly Key _identity;

@@ -3,17 +3,12 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>A private share key on its way from the dealer to a replica that keeps its identity key.</summary>
-/// <param name="Chain">The chain that it is for.</param>
-/// <param name="Replica">Whose it is.</param>
-/// <param name="Secret">32 bytes.</param>
+/// <summary>A dealt 32-byte private share key, for a replica that keeps its identity key.</summary>
 internal sealed record ShareSecret(ChainId Chain, ReplicaId Replica, byte[] Secret)
 {
     private const int FileVersion = 1;
     private const int MaxFileBytes = 16 * 1024;
 
-    /// <summary>Writes a new file that only its owner may read.</summary>
-    /// <exception cref="ConfigurationProblemException">There is a file already, or it cannot be written.</exception>
     public void Save(string path) => ConfigurationFile.CreateSecret(path, GenesisFile.ToBytes(new JsonObject
     {
         ["version"] = FileVersion,
@@ -22,10 +17,6 @@ internal sealed record ShareSecret(ChainId Chain, ReplicaId Replica, byte[] Secr
         ["shareSecret"] = Convert.ToHexStringLower(Secret),
     }));
 
-    /// <summary>Reads the file of a replica.</summary>
-    /// <exception cref="ConfigurationProblemException">
-    /// The file cannot be read, others than its owner may read it (on Unix), it is malformed, or it is another's.
-    /// </exception>
     public static ShareSecret Load(string path, ChainId chain, ReplicaId replica)
     {
         var fields = JsonFields.Parse(path, ConfigurationFile.Read(path, MaxFileBytes, secret: true));
@@ -39,6 +30,6 @@ internal sealed record ShareSecret(ChainId Chain, ReplicaId Replica, byte[] Secr
         return new ShareSecret(chain, replica, secret);
     }
 
-    /// <summary>Whose it is, without the key.</summary>
+    /// <summary>Omits the secret.</summary>
     public override string ToString() => $"share key of {Replica} on {Chain}";
 }
