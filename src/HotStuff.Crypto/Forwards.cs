@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-// The analyzer reads the members that the compiler makes for records without their annotations.
+// The analyzer misses the nullable annotations of compiler-generated record members.
 #pragma warning disable RS0041
 
 // Types that were in this assembly when it was released.

@@ -5,32 +5,28 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>Whether a signature over bytes was made with a replica's identity key. Never throws, whatever the signature is.</summary>
+/// <summary>Verifies a replica's identity signature. Never throws on malformed input.</summary>
 internal delegate bool IdentityCheck(ReplicaId replica, ReadOnlyMemory<byte> message, Signature signature);
 
-/// <summary>Finds out during one TLS handshake which replica the other side is.</summary>
-/// <param name="chain">The chain that it must be of.</param>
-/// <param name="expected">The replica that it must be; null: any.</param>
-/// <param name="verify">Knows the replicas' identity keys.</param>
-/// <param name="time">The clock.</param>
+/// <summary>Authenticates the peer of one TLS handshake. A null <paramref name="expected"/> admits any replica of the chain.</summary>
 internal sealed class CertificateCheck(ChainId chain, ReplicaId? expected, IdentityCheck verify, TimeProvider time)
 {
-    /// <summary>A secret that is as good as a replica's key; null: there is none.</summary>
+    /// <summary>Optional shared secret, accepted in place of an identity signature.</summary>
     public MemberSecret? Secret { get; init; }
 
-    /// <summary>The replica that the other side has shown to be; null when it has not.</summary>
+    /// <summary>The replica named by an accepted certificate; otherwise null.</summary>
     public ReplicaId? Replica { get; private set; }
 
-    /// <summary>Why it has not, as the end of a sentence about it; null before the certificate has come, or when it is good.</summary>
+    /// <summary>Why the certificate failed, phrased to follow the peer's name; null if valid or not yet received.</summary>
     public string? Problem { get; private set; }
 
     /// <summary>
-    /// Whether the only problem is the key that signed the certificate. It may be the replica's key of a later epoch, which it can prove
-    /// over this connection; until then the other side may be anybody.
+    /// Whether only the identity signature failed. The key may belong to a later epoch. The peer is unauthenticated until it proves that
+    /// over this connection.
     /// </summary>
     public bool IsStranger { get; private set; }
 
-    /// <summary>The callback for <see cref="SslStream"/>: whether the handshake may go on, as it may with a stranger.</summary>
+    /// <summary>Validation callback for <see cref="SslStream"/>. It also lets strangers complete the handshake.</summary>
     public bool Check(object sender, X509Certificate? certificate, X509Chain? certificateChain, SslPolicyErrors errors)
     {
         var presented = certificate as X509Certificate2;

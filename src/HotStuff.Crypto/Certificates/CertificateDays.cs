@@ -3,21 +3,18 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace HotStuff.Crypto;
 
-/// <summary>When a certificate is valid.</summary>
-/// <param name="From">The first moment.</param>
-/// <param name="Until">The last one.</param>
+/// <summary>A certificate's validity period, including both ends.</summary>
 internal readonly record struct CertificateDays(DateTimeOffset From, DateTimeOffset Until)
 {
     private static readonly TimeSpan LongestNotice = TimeSpan.FromDays(10);
 
-    /// <summary>Those of a certificate.</summary>
     public static CertificateDays Of(X509Certificate2 certificate) =>
         new(new DateTimeOffset(certificate.NotBefore.ToUniversalTime()), SelfMadeCertificate.ExpiryOf(certificate));
 
-    /// <summary>The problem with a certificate now or soon, as the end of a sentence about it; null when there is none.</summary>
+    /// <summary>Completes "the certificate ..." if it is invalid or expires soon; otherwise null.</summary>
     public string? ProblemAt(DateTimeOffset now)
     {
-        // Some authorities sign for a few days only.
+        // Some authorities issue certificates for only a few days.
         var notice = (Until - From) / 4 is var part && part < LongestNotice ? part : LongestNotice;
         return now < From ? $"is not valid before {Written(From)}, or the clock is wrong"
             : now > Until ? $"expired on {Written(Until)}"

@@ -3,8 +3,7 @@ using System.Net.Security;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// A certificate and its private key, each in a PEM file. The certificates that follow it in its file lead to one that callers trust, and are
-/// sent with it. Programs that renew certificates replace the files: the new ones are used without a restart. Safe to use from several threads.
+/// A certificate with its chain, and its private key, in two PEM files. Renewed files are reloaded without a restart. Thread-safe.
 /// </summary>
 internal sealed class CertificateFile : IDisposable
 {
@@ -13,7 +12,7 @@ internal sealed class CertificateFile : IDisposable
     // Reading two files takes longer than most of a handshake.
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
 
-    // Far longer than a program takes between one of the files and the other.
+    // Far longer than a renewal takes to replace both files.
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
     private readonly string _certificateFile;
@@ -35,7 +34,7 @@ internal sealed class CertificateFile : IDisposable
         (_present, _days) = Parse(_read);
     }
 
-    /// <summary>The certificate for a connection that begins now.</summary>
+    /// <summary>The certificate for new connections.</summary>
     public SslStreamCertificateContext Present
     {
         get
@@ -48,7 +47,7 @@ internal sealed class CertificateFile : IDisposable
         }
     }
 
-    /// <summary>The first end of the certificates that connections get now.</summary>
+    /// <summary>Earliest expiry in the current certificate chain.</summary>
     public DateTimeOffset Expiry
     {
         get
@@ -61,7 +60,7 @@ internal sealed class CertificateFile : IDisposable
         }
     }
 
-    /// <summary>The problem with the certificate, or with the files that are to replace it, in one line; null when there is none.</summary>
+    /// <summary>Describes a problem with the certificate or its replacement files; null if none.</summary>
     public string? Problem()
     {
         lock (_lock)
@@ -74,11 +73,8 @@ internal sealed class CertificateFile : IDisposable
         }
     }
 
-    /// <summary>Reads both files.</summary>
-    /// <param name="certificateFile">The certificate, and those that lead from it to a trusted one.</param>
-    /// <param name="keyFile">Its private key, in a file that only its owner may read.</param>
-    /// <param name="time">The clock; null: the system's.</param>
-    /// <exception cref="ConfigurationProblemException">A file cannot be read, or holds something else.</exception>
+    /// <summary>Reads both files. The key file must be readable only by its owner.</summary>
+    /// <exception cref="ConfigurationProblemException">A file is unreadable or invalid.</exception>
     public static CertificateFile Load(string certificateFile, string keyFile, TimeProvider? time = null) =>
         new(certificateFile, keyFile, time ?? TimeProvider.System);
 
@@ -99,7 +95,7 @@ internal sealed class CertificateFile : IDisposable
         }
         catch (ConfigurationProblemException problem)
         {
-            // One of the two files may be new already, and the other one not. The next look finds both.
+            // A renewal may have replaced only one file so far. The next poll retries.
             _refused = (_refused?.Since ?? _looked, problem.Message);
         }
     }
@@ -110,7 +106,7 @@ internal sealed class CertificateFile : IDisposable
     private (SslStreamCertificateContext Context, CertificateDays Days) Parse((string Certificates, string Key) files)
     {
         var (own, further) = new PemPair(_certificateFile, files.Certificates, _keyFile, files.Key).Import();
-        // Offline: .NET would fetch the issuer's certificate, too.
+        // Offline, or .NET would download the issuer's certificate.
         var context = SslStreamCertificateContext.Create(own, further, offline: true);
         return (context, further.Prepend(own).Select(CertificateDays.Of).MinBy(days => days.Until));
     }

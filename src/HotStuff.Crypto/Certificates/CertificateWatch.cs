@@ -1,8 +1,7 @@
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// Warns of problems with a process's certificates: at the start, when a problem comes up, and then once a day. It needs no connections, of
-/// which there may be none for days.
+/// Logs certificate problems at startup, when they arise, and then daily. It uses a timer, because days may pass without a connection.
 /// </summary>
 internal sealed class CertificateWatch : IAsyncDisposable
 {
@@ -15,10 +14,7 @@ internal sealed class CertificateWatch : IAsyncDisposable
     private readonly Dictionary<string, long> _told = new(StringComparer.Ordinal);
     private readonly ITimer _timer;
 
-    /// <summary>Begins, and warns of present problems.</summary>
-    /// <param name="certificates">Each gives the problem with a certificate, in one line; null when there is none.</param>
-    /// <param name="log">Takes the lines.</param>
-    /// <param name="time">The clock.</param>
+    /// <summary>Starts polling. Each function returns a one-line problem, or null.</summary>
     public CertificateWatch(IEnumerable<Func<string?>> certificates, Action<string> log, TimeProvider time)
     {
         (_certificates, _log, _time) = ([.. certificates], log, time);

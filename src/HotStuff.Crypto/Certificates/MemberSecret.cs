@@ -6,8 +6,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// A secret that members of the management cluster share, for those without a replica's key: seeds. A certificate proves that its maker
-/// knows it by a code over the certificate's key and expiry (HMAC-SHA-256); it never leaves the process.
+/// Shared secret of the management cluster, for seeds, which have no replica key. Certificates prove knowledge of it by an HMAC-SHA-256
+/// over their key and expiry. The secret never leaves the process.
 /// </summary>
 internal sealed class MemberSecret
 {
@@ -19,14 +19,10 @@ internal sealed class MemberSecret
 
     public MemberSecret(string secret) => _secret = Encoding.ASCII.GetBytes(secret);
 
-    /// <summary>Reads it.</summary>
-    /// <exception cref="ConfigurationProblemException">The file cannot be used.</exception>
     public static MemberSecret Load(string file) => new(TokenFile.Load(file, MinLength));
 
-    /// <summary>The extension for a certificate.</summary>
     public X509Extension Prove(DateTimeOffset expiry, Digest publicKey) => new(ExtensionId, CodeOf(expiry, publicKey), critical: false);
 
-    /// <summary>Whether the maker of a certificate knows the secret.</summary>
     public bool IsKnownBy(X509Certificate2 certificate) =>
         SelfMadeCertificate.Find(certificate, ExtensionId, HMACSHA256.HashSizeInBytes) is { } code
         && CryptographicOperations.FixedTimeEquals(

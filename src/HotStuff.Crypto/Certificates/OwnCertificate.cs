@@ -5,12 +5,9 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// The certificate with which a process shows who it is, renewed in time and when its replica gets other keys. Safe to use from several
-/// threads.
+/// This process's TLS certificate, renewed before expiry and when the replica's keys change. Thread-safe. <paramref name="signer"/> returns
+/// null in a process without a replica.
 /// </summary>
-/// <param name="chain">The chain.</param>
-/// <param name="signer">The replica's present keys; null for a process without a replica.</param>
-/// <param name="time">The clock.</param>
 internal sealed class OwnCertificate(ChainId chain, Func<IReplicaSigner?> signer, TimeProvider time)
 {
     private static readonly TimeSpan Renewal = TimeSpan.FromDays(1);
@@ -18,13 +15,13 @@ internal sealed class OwnCertificate(ChainId chain, Func<IReplicaSigner?> signer
     private readonly Lock _lock = new();
     private Made? _made;
 
-    /// <summary>Ends when the last renewal has.</summary>
+    /// <summary>Completes with the latest renewal.</summary>
     internal Task Renewed { get; private set; } = Task.CompletedTask;
 
-    /// <summary>What the certificate proves to know, too; null: nothing.</summary>
+    /// <summary>Optional secret that the certificate also proves knowledge of.</summary>
     public MemberSecret? Secret { get; init; }
 
-    /// <summary>The certificate for a connection that begins now.</summary>
+    /// <summary>The certificate for new connections.</summary>
     public SslStreamCertificateContext Present
     {
         get
@@ -42,7 +39,7 @@ internal sealed class OwnCertificate(ChainId chain, Func<IReplicaSigner?> signer
         }
     }
 
-    /// <summary>While connections go on with the present one: the replica's signer process may be away.</summary>
+    /// <summary>Runs in the background, so that an unavailable signer process does not block connections.</summary>
     private void Renew(IReplicaSigner? present, DateTimeOffset now)
     {
         var renewed = Make(present, now);
@@ -59,7 +56,7 @@ internal sealed class OwnCertificate(ChainId chain, Func<IReplicaSigner?> signer
         ? SelfMadeCertificate.Create("seed", now, (expiry, key) => Secret is null ? [] : [Secret.Prove(expiry, key)])
         : ReplicaCertificate.Create(present, chain, now, Secret);
 
-    // Offline: there is nobody to ask about it.
+    // Offline: the certificate is self-signed.
     private static SslStreamCertificateContext ContextOf(X509Certificate2 certificate) =>
         SslStreamCertificateContext.Create(certificate, additionalCertificates: null, offline: true);
 

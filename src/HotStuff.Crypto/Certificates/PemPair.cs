@@ -3,17 +3,13 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace HotStuff.Crypto;
 
-/// <summary>A certificate and its private key in two PEM files. Each mistake has a message of its own, with the way out.</summary>
-/// <param name="CertificateFile">The file with the certificate, followed by its chain to a trusted one.</param>
-/// <param name="Certificates">Its text.</param>
-/// <param name="KeyFile">The file with the private key.</param>
-/// <param name="Key">Its text.</param>
+/// <summary>Paths and PEM texts of a certificate chain and its private key. Each mistake gets a specific message with a remedy.</summary>
 internal sealed record PemPair(string CertificateFile, string Certificates, string KeyFile, string Key)
 {
     private const string Begin = "-----BEGIN ";
 
     /// <summary>The certificate with its key, and the rest of its chain.</summary>
-    /// <exception cref="ConfigurationProblemException">They are not there, or do not fit together.</exception>
+    /// <exception cref="ConfigurationProblemException">Certificate or key is missing, or they do not match.</exception>
     public (X509Certificate2 Own, X509Certificate2Collection Further) Import()
     {
         if (WhyNoCertificate() is { } noCertificate)
@@ -34,7 +30,7 @@ internal sealed record PemPair(string CertificateFile, string Certificates, stri
         try
         {
             using var own = X509Certificate2.CreateFromPem(Certificates, Key);
-            // Schannel uses no key that is only in memory. Loading writes it to the user's key store on Windows.
+            // Schannel cannot use in-memory keys. On Windows, loading writes the key to the user's key store.
             return (X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), password: null), further);
         }
         catch (Exception problem) when (problem is CryptographicException or ArgumentException)
@@ -59,7 +55,7 @@ internal sealed record PemPair(string CertificateFile, string Certificates, stri
             : Has(Key, "PUBLIC KEY") ? "the file has the public key; allowed: the private one"
             : "the file has no private key, which begins with -----BEGIN PRIVATE KEY-----");
 
-    /// <summary>Whether a file has something of which the label ends so.</summary>
+    /// <summary>Whether any PEM label ends in <paramref name="label"/>.</summary>
     private static bool Has(string file, string label) => file.Contains($"{label}-----", StringComparison.Ordinal);
 
     private static string? WhyNoPem(string file, string command)
@@ -68,7 +64,7 @@ internal sealed record PemPair(string CertificateFile, string Certificates, stri
             return "the file is empty";
         if (file.Contains(Begin, StringComparison.Ordinal))
             return null;
-        // All formats that are not text begin with an ASN.1 sequence, PKCS #12 with the version 3 in it.
+        // All binary formats begin with an ASN.1 sequence. In PKCS #12, version 3 follows.
         if (file[0] != '\x30')
             return $"the file is not PEM, which has a line that begins with {Begin.TrimEnd()}";
         return file.IndexOf("\x02\x01\x03", StringComparison.Ordinal) is > 0 and < 8

@@ -1,6 +1,6 @@
 namespace HotStuff.Crypto;
 
-/// <summary>A connection of which some bytes were read already: they come first.</summary>
+/// <summary>Replays already consumed bytes before reading from the connection.</summary>
 internal sealed class ReplayedStream(ReadOnlyMemory<byte> first, Stream connection) : Stream
 {
     private ReadOnlyMemory<byte> _first = first;

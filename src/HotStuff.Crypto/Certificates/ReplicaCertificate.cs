@@ -6,18 +6,13 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// What a replica's TLS certificate says. The replica makes it itself, with a key that lives as long as the process, and signs that key
-/// with its identity key. So the genesis file or the epoch decides whom to believe, and no certificate authority.
+/// Unverified claims of a replica's self-signed TLS certificate. The identity key signs its ephemeral TLS key, so trust comes from the
+/// genesis file or epoch instead of a certificate authority.
 /// </summary>
 /// <remarks>
-/// The signature stands in an extension, as in libp2p (specs/tls/tls.md): version (1 byte, 1), chain (32), replica (4), signature (64),
-/// over <see cref="SignedBytes.Certificate"/>.
+/// An extension holds the signature over <see cref="SignedBytes.Certificate"/>, as in libp2p (specs/tls/tls.md): version (1 byte, 1), chain
+/// (32), replica (4), signature (64).
 /// </remarks>
-/// <param name="Chain">The chain that the replica is of.</param>
-/// <param name="Replica">The replica, by its own word.</param>
-/// <param name="Expiry">Until when the certificate is valid.</param>
-/// <param name="PublicKey">The digest of its key.</param>
-/// <param name="Signature">The replica's signature, which is still to be verified.</param>
 internal sealed record ReplicaCertificate(ChainId Chain, ReplicaId Replica, DateTimeOffset Expiry, Digest PublicKey, Signature Signature)
 {
     private const byte Version = 1;
@@ -26,22 +21,14 @@ internal sealed record ReplicaCertificate(ChainId Chain, ReplicaId Replica, Date
 
     private static readonly string ExtensionId = SelfMadeCertificate.ExtensionId("5d3c1c0e-7f0b-4b1e-9a53-6f0f2b9c7a41");
 
-    /// <summary>What the replica must have signed.</summary>
     public byte[] Statement => SignedBytes.Certificate(Chain, Replica, Expiry.ToUnixTimeSeconds(), PublicKey);
 
-    /// <summary>Makes a certificate.</summary>
-    /// <param name="signer">The replica's keys.</param>
-    /// <param name="chain">The chain.</param>
-    /// <param name="now">The present time.</param>
-    /// <param name="secret">What else the certificate proves to know; null: nothing.</param>
     public static X509Certificate2 Create(IReplicaSigner signer, ChainId chain, DateTimeOffset now, MemberSecret? secret = null) =>
         SelfMadeCertificate.Create($"{signer.Replica}", now, (expiry, key) => secret is null
             ? [Sign(signer, chain, expiry, key)]
             : [Sign(signer, chain, expiry, key), secret.Prove(expiry, key)]);
 
-    /// <summary>
-    /// Reads a certificate that may be anybody's; null when it does not say that it is a replica's. It proves nothing yet.
-    /// </summary>
+    /// <summary>Parses an untrusted certificate without verifying it; null without a well-formed replica extension.</summary>
     public static ReplicaCertificate? TryRead(X509Certificate2 certificate)
     {
         try

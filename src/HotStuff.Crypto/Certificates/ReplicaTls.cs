@@ -7,39 +7,34 @@ using System.Security.Cryptography.X509Certificates;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// TLS on connections with replicas. <see cref="CertificateCheck"/> checks the certificates. Between replicas it is TLS 1.3. Clients may
-/// use 1.2, because .NET has no 1.3 on macOS and on Windows before 11 and Server 2022.
+/// TLS for replica connections, authenticated by <see cref="CertificateCheck"/>. Replicas use TLS 1.3 with each other. Clients may use 1.2,
+/// because .NET lacks 1.3 on macOS and before Windows 11 and Server 2022.
 /// </summary>
 /// <remarks>
-/// 1.2 is as good here: replicas' certificates have ECDSA keys, so every connection has a key of its own (ECDHE). Connections are neither
-/// resumed nor renegotiated. An attacker cannot make two programs with 1.3 use 1.2 (RFC 8446, 4.1.3).
+/// TLS 1.2 is equally safe here: ECDSA certificates imply ephemeral keys (ECDHE), and connections are neither resumed nor renegotiated. An
+/// attacker cannot downgrade two TLS 1.3 peers (RFC 8446, 4.1.3).
 /// </remarks>
 internal static class ReplicaTls
 {
-    /// <summary>So many bytes tell a TLS connection from another one.</summary>
+    /// <summary>Bytes needed to detect TLS.</summary>
     public const int FirstBytes = 3;
 
-    /// <summary>For how long a program that knows no TLS is spoken to without, before it is tried again.</summary>
+    /// <summary>How long a fallback to plaintext lasts before TLS is retried.</summary>
     public static readonly TimeSpan PlainPeriod = TimeSpan.FromMinutes(1);
 
     private const SslProtocols BetweenReplicas = SslProtocols.Tls13;
     private const SslProtocols WithOthers = SslProtocols.Tls12 | SslProtocols.Tls13;
 
-    /// <summary>
-    /// Whether a connection begins with TLS: a record of the handshake, of version 3.x. As the length of one of our frames this would be
-    /// more than any first frame has.
-    /// </summary>
-    /// <param name="first">The first <see cref="FirstBytes"/> bytes.</param>
+    /// <summary>Detects a TLS handshake record of version 3.x. Read as a frame length, these bytes would exceed any first frame.</summary>
     public static bool IsHandshake(ReadOnlySpan<byte> first) => first is [0x16, 0x03, > 0, ..];
 
-    /// <summary>Whether both ends of a connection are on one machine, where nobody else can listen.</summary>
+    /// <summary>Whether both ends are local, which rules out eavesdropping on the network.</summary>
     public static bool IsOnThisMachine(Socket socket)
     {
         var (local, remote) = ((socket.LocalEndPoint as IPEndPoint)?.Address, (socket.RemoteEndPoint as IPEndPoint)?.Address);
         return remote is not null && (IPAddress.IsLoopback(remote) || remote.Equals(local));
     }
 
-    /// <summary>Why a handshake of a client failed, for people.</summary>
     public static string WhyNot(AuthenticationException problem)
     {
         var why = problem.GetBaseException().Message;
@@ -48,13 +43,9 @@ internal static class ReplicaTls
             : why;
     }
 
-    /// <summary>Encrypts a connection to a replica.</summary>
-    /// <param name="stream">The connection.</param>
-    /// <param name="check">Says whether it is the replica.</param>
-    /// <param name="own">The certificate of this side; null for a client.</param>
-    /// <param name="cancellation">Gives up.</param>
-    /// <exception cref="AuthenticationException">The certificate is refused, or the other side speaks another TLS.</exception>
-    /// <exception cref="IOException">The connection ended, perhaps because the other side speaks no TLS.</exception>
+    /// <summary>Starts TLS towards a replica. <paramref name="own"/> is null for a client.</summary>
+    /// <exception cref="AuthenticationException">The certificate is refused, or the TLS versions are incompatible.</exception>
+    /// <exception cref="IOException">The connection closed, perhaps because the peer lacks TLS.</exception>
     public static async Task<SslStream> ConnectAsync(
         Stream stream, CertificateCheck check, SslStreamCertificateContext? own, CancellationToken cancellation)
     {
@@ -64,7 +55,7 @@ internal static class ReplicaTls
             await secured.AuthenticateAsClientAsync(
                 new SslClientAuthenticationOptions
                 {
-                    // Not used: the certificate names a replica, and no host.
+                    // Unused: certificates name replicas, not hosts.
                     TargetHost = "replica",
                     EnabledSslProtocols = own is null ? WithOthers : BetweenReplicas,
                     ClientCertificateContext = own,
@@ -82,13 +73,7 @@ internal static class ReplicaTls
         }
     }
 
-    /// <summary>Encrypts a connection that somebody made to this replica.</summary>
-    /// <param name="stream">The connection.</param>
-    /// <param name="own">This replica's certificate.</param>
-    /// <param name="check">Says whether the other side is a replica; null where it may be anybody.</param>
-    /// <param name="cancellation">Gives up.</param>
-    /// <exception cref="AuthenticationException">As for <see cref="ConnectAsync"/>.</exception>
-    /// <exception cref="IOException">As for <see cref="ConnectAsync"/>.</exception>
+    /// <summary>Accepts TLS. A null <paramref name="check"/> admits anonymous callers. Throws like <see cref="ConnectAsync"/>.</summary>
     public static async Task<SslStream> AcceptAsync(
         Stream stream, SslStreamCertificateContext own, CertificateCheck? check, CancellationToken cancellation)
     {
@@ -117,8 +102,8 @@ internal static class ReplicaTls
     }
 
     /// <summary>
-    /// .NET looks for the issuer of a certificate before the check is asked, and would fetch it from the address that the certificate
-    /// names. A stranger could have a replica call any address behind its firewall.
+    /// Prevents request forgery. Before validation, .NET would fetch the issuer from any address that the peer's certificate names, even
+    /// behind the firewall.
     /// </summary>
     private static X509ChainPolicy WithoutDownloads() =>
         new() { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };

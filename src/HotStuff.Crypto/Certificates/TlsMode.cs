@@ -1,17 +1,17 @@
 namespace HotStuff.Crypto;
 
-/// <summary>Which connections are encrypted with TLS 1.3.</summary>
+/// <summary>Selects the connections that use TLS.</summary>
 public enum TlsMode
 {
     /// <summary>
-    /// Those to other machines, and on this machine those that the other side wants to be. A program of a chain made before clients signed
-    /// their commands may know no TLS: it is spoken to without.
+    /// Encrypts remote connections, and local ones at the peer's request. Chains that predate signed commands fall back to plaintext for
+    /// peers without TLS.
     /// </summary>
     Auto,
 
-    /// <summary>All, also those on this machine. Whoever does not encrypt is refused.</summary>
+    /// <summary>Encrypts all connections, including local ones, and refuses plaintext.</summary>
     Required,
 
-    /// <summary>None that this side makes. Others may encrypt theirs.</summary>
+    /// <summary>Leaves outbound connections unencrypted. Inbound ones may use TLS.</summary>
     Off,
 }

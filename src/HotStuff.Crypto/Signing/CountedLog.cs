@@ -2,18 +2,13 @@ using System.Globalization;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// Writes a line when something happens the first time, the tenth, the hundredth and so on: who can make it happen may do so as often as he
-/// likes. Safe to use from several threads.
-/// </summary>
-/// <param name="log">Takes the lines.</param>
+/// <summary>Logs the 1st, 10th, 100th, ... occurrence of a line, so that callers cannot flood the log. Thread-safe.</summary>
 internal sealed class CountedLog(Action<string> log)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<string, (long Count, long Next)> _counts = new(StringComparer.Ordinal);
 
-    /// <summary>Counts, and perhaps writes.</summary>
-    /// <param name="line">What has happened, one of a few lines.</param>
+    /// <summary>Counts a line, which must come from a small set.</summary>
     public void Note(string line)
     {
         long count;

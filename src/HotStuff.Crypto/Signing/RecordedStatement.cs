@@ -9,11 +9,7 @@ internal abstract record RecordedStatement
     {
     }
 
-    /// <summary>Reads the bytes that <see cref="SignedBytes"/> makes.</summary>
-    /// <param name="chain">The chain that the statement must be about.</param>
-    /// <param name="kind">Its kind, by its tag.</param>
-    /// <param name="bytes">What may be anything.</param>
-    /// <returns>Null when they are not the one encoding of a statement.</returns>
+    /// <summary>Parses untrusted bytes; null unless they are the canonical <see cref="SignedBytes"/> encoding for this chain.</summary>
     public static RecordedStatement? TryRead(ChainId chain, StatementKind kind, ReadOnlySpan<byte> bytes)
     {
         var reader = new CanonicalReader(bytes);
@@ -35,7 +31,6 @@ internal abstract record RecordedStatement
         return isWhole && statement is not null && bytes.SequenceEqual(statement.Bytes(chain)) ? statement : null;
     }
 
-    /// <summary>The bytes that are signed.</summary>
     protected abstract byte[] Bytes(ChainId chain);
 
     public sealed record Vote(VoteStatement Statement) : RecordedStatement

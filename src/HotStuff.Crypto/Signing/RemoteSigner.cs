@@ -3,9 +3,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// The keys of a replica that lie in a signer process. Signing waits while that is away, but for answers to clients, of whom there may be
-/// more than threads. A signature that the signer refuses, or for which nobody waits, is <see cref="Signature.None"/>. Safe to use from
-/// several threads.
+/// Signs through a signer process. Calls block while it is unavailable, except answers to clients, which could exhaust the threads. Refused
+/// and abandoned requests return <see cref="Signature.None"/>. Thread-safe.
 /// </summary>
 internal sealed class RemoteSigner : IEpochSigner, IDisposable
 {
@@ -27,13 +26,9 @@ internal sealed class RemoteSigner : IEpochSigner, IDisposable
     /// <inheritdoc/>
     public string Origin => $"{_link.Address}";
 
-    /// <summary>The link to the signer process.</summary>
     public SignerLink Link => _link;
 
-    /// <summary>Connects to a signer process, and waits for it while it is away.</summary>
-    /// <param name="access">Where it is.</param>
-    /// <param name="waiting">Told why, once, when it is waited for.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <summary>Connects, retrying while the signer is unavailable. Reports the first failure to <paramref name="waiting"/>.</summary>
     /// <exception cref="ConfigurationProblemException">It signs for another chain.</exception>
     public static async Task<RemoteSigner> OpenAsync(SignerAccess access, Action<string> waiting, CancellationToken cancellation)
     {
@@ -42,7 +37,7 @@ internal sealed class RemoteSigner : IEpochSigner, IDisposable
         {
             try
             {
-                // A local signer is waited for on the thread that connects.
+                // Connecting to a Unix socket blocks the thread.
                 var session = await Task.Run(() => access.ConnectAsync(cancellation), cancellation).ConfigureAwait(false);
                 var greeting = session.Greeting;
                 if (greeting.Chain == access.Chain)
@@ -81,12 +76,12 @@ internal sealed class RemoteSigner : IEpochSigner, IDisposable
     /// <inheritdoc/>
     public Signature Sign(ReadOnlySpan<byte> statement) => Ask(SignerFrameKind.Sign, statement);
 
-    /// <summary>Ends the link to the signer process, for the keys of all epochs.</summary>
+    /// <summary>Closes the link, which the signers of all epochs share.</summary>
     public void Dispose() => _link.Dispose();
 
     private Signature Ask(SignerFrameKind kind, ReadOnlySpan<byte> statement)
     {
-        // No statement that replicas sign is longer than a frame.
+        // Every valid statement fits a frame.
         var answer = statement.Length > SignerFrame.MaxContent - PublicKeys.NameSize
             ? new SignerAnswer(Signature.None, SigningRefusal.UnknownStatement)
             : _link.Ask(kind, _keys.Name.Span, statement, isUrgent: StatementKind.Of(statement) != StatementKind.Answer);

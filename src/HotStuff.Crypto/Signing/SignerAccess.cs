@@ -4,20 +4,16 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>How a node reaches its signer process.</summary>
-/// <param name="Address">Where it listens.</param>
-/// <param name="Chain">The chain for which it must sign.</param>
-/// <param name="Token">The token that both have, for a signer that is reached over TCP; empty: none was given.</param>
+/// <summary>Connects a node to its signer process. The shared token applies to TCP, and is empty if not configured.</summary>
 internal sealed record SignerAccess(SignerAddress Address, ChainId Chain, string Token)
 {
-    /// <summary>The node's files, beside which a signer of this machine may have put a token (<see cref="SignerToken"/>).</summary>
+    /// <summary>Node files beside which to look for a <see cref="SignerToken"/>.</summary>
     public IReadOnlyList<string> Files { get; init; } = [];
 
-    /// <summary>How long connecting may take, and later the signer to read what is sent.</summary>
+    /// <summary>Timeout for connecting and for writes.</summary>
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(10);
 
-    /// <summary>Connects.</summary>
-    /// <exception cref="SignerAwayException">The signer is not there, serves another node, or is none of this replica.</exception>
+    /// <exception cref="SignerAwayException">The signer is unreachable or busy, or authentication failed.</exception>
     public async Task<SignerSession> ConnectAsync(CancellationToken cancellation)
     {
         using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -32,7 +28,7 @@ internal sealed record SignerAccess(SignerAddress Address, ChainId Chain, string
             var isSignedBy = (ReplicaId _, string _) => true;
             if (Address is SignerAddress.Remote port)
             {
-                // Only now: a signer that was waited for has just made it.
+                // Read after connecting: the signer may only just have created the token.
                 var token = Token.Length == 0 && port.IsOfThisMachine ? SignerToken.Find(Files, port) : Token;
                 (stream, isSignedBy) = await SignerHandshake.ConnectAsync(stream, Chain, token, bound.Token).ConfigureAwait(false)
                     ?? throw new SignerAwayException(token.Length == 0
@@ -62,17 +58,17 @@ internal sealed record SignerAccess(SignerAddress Address, ChainId Chain, string
     private static string WhyNot(Exception problem) => problem switch
     {
         OperationCanceledException => "it does not answer",
-        // The second is what .NET makes of a local socket that there is not.
+        // .NET reports a missing Unix socket as AddressNotAvailable.
         SocketException { SocketErrorCode: SocketError.ConnectionRefused or SocketError.AddressNotAvailable } => "nothing listens there",
         _ => problem.Message.ReplaceLineEndings(" "),
     };
 
-    // Not asynchronously: a socket that was used so makes each later call wake a thread more.
+    // Synchronous: after one asynchronous call, every call on the socket wakes an extra thread.
     private static NetworkStream Open(SignerAddress.Local address)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
         {
-            // Also for connecting, which waits while a signer that hangs has as many callers as it may.
+            // Also bounds Connect, which blocks when a hung signer's backlog is full.
             SendTimeout = (int)Bound.TotalMilliseconds,
         };
         try
@@ -110,17 +106,12 @@ internal sealed record SignerAccess(SignerAddress Address, ChainId Chain, string
     };
 }
 
-/// <summary>A connection to a signer process that has said who it is.</summary>
-/// <param name="Socket">The connection.</param>
-/// <param name="Stream">What both sides say over it.</param>
-/// <param name="Reader">Reads what comes after the greeting.</param>
-/// <param name="Greeting">What the signer has said.</param>
+/// <summary>A connection to a signer process, after its greeting.</summary>
 internal sealed record SignerSession(Socket Socket, Stream Stream, SignerFrameReader Reader, SignerGreeting Greeting)
 {
-    /// <summary>Sends requests.</summary>
     public SignerFrameWriter Writer { get; } = new(Stream);
 
-    /// <summary>Whether something has come, be it the end.</summary>
+    /// <summary>Whether data has arrived or the connection has closed.</summary>
     public bool HasSomethingToRead
     {
         get
@@ -136,8 +127,8 @@ internal sealed record SignerSession(Socket Socket, Stream Stream, SignerFrameRe
         }
     }
 
-    /// <summary>Waits for the greeting; null when something else comes.</summary>
-    /// <exception cref="IOException">The connection has ended.</exception>
+    /// <summary>Reads the greeting; null on any other input.</summary>
+    /// <exception cref="IOException">The connection failed, or the signer is busy.</exception>
     public static SignerSession? Begin(Socket socket, Stream stream)
     {
         var reader = new SignerFrameReader(stream);
@@ -147,13 +138,13 @@ internal sealed record SignerSession(Socket Socket, Stream Stream, SignerFrameRe
             throw new IOException("it serves another node");
         if (frame.Kind != SignerFrameKind.Greeting || SignerGreeting.TryDecode(frame.Content.Span) is not { } greeting)
             return null;
-        // From now on it may say nothing for as long as the node asks for nothing.
+        // The signer stays silent while the node sends no requests.
         stream.ReadTimeout = Timeout.Infinite;
         return new SignerSession(socket, stream, reader, greeting);
     }
 }
 
-/// <summary>A signer process cannot be used now. The message is one line, and says why.</summary>
+/// <summary>The signer process is unavailable. The one-line message says why.</summary>
 internal sealed class SignerAwayException : HotStuffException
 {
     public SignerAwayException(string message)

@@ -4,24 +4,21 @@ using System.Text;
 
 namespace HotStuff.Crypto;
 
-/// <summary>Where a signer process listens.</summary>
+/// <summary>Listening address of a signer process.</summary>
 internal abstract record SignerAddress
 {
-    /// <summary>What an address may be.</summary>
     public const string Allowed = "unix:PATH, or HOST:PORT";
 
     private const string LocalPrefix = "unix:";
 
-    // The system's limit without the zero at the end.
+    // The system's limit, excluding the terminating zero.
     private static readonly int MaxPathBytes = OperatingSystem.IsMacOS() ? 103 : 107;
 
     private SignerAddress()
     {
     }
 
-    /// <summary>Reads an address; null when it is none.</summary>
-    /// <param name="text">What somebody wrote.</param>
-    /// <param name="problem">What is wrong with it, as a relative clause; null when that is plain.</param>
+    /// <summary>Parses an address; null if invalid. The problem is a relative clause, or null if obvious.</summary>
     public static SignerAddress? TryParse(string text, out string? problem)
     {
         if (text.StartsWith(LocalPrefix, StringComparison.Ordinal))
@@ -29,9 +26,6 @@ internal abstract record SignerAddress
         return HostNames.TryParseEndPoint(text, out var host, out var port, out problem) ? new Remote(host, port) : null;
     }
 
-    /// <summary>The address of a local socket; null when there can be none.</summary>
-    /// <param name="path">The path of its file.</param>
-    /// <param name="problem">As for <see cref="TryParse"/>.</param>
     public static Local? OfPath(string path, out string? problem)
     {
         problem = Encoding.UTF8.GetByteCount(path) > MaxPathBytes
@@ -40,7 +34,7 @@ internal abstract record SignerAddress
         return path.Length > 0 && problem is null ? new Local(path) : null;
     }
 
-    /// <summary>A local socket, which only users of this machine reach who may open the file.</summary>
+    /// <summary>A Unix socket, protected by its file permissions.</summary>
     public sealed record Local(string Path) : SignerAddress
     {
         /// <inheritdoc/>
@@ -50,12 +44,9 @@ internal abstract record SignerAddress
     /// <summary>A TCP port.</summary>
     public sealed record Remote(string Host, int Port) : SignerAddress
     {
-        /// <summary>Whether only this machine reaches it.</summary>
         public bool IsOfThisMachine => Host == "localhost" || (IPAddress.TryParse(Host, out var address) && IPAddress.IsLoopback(address));
 
-        /// <summary>
-        /// Sets up a connection, so that it sends at once, and notices within half a minute that the other machine is gone.
-        /// </summary>
+        /// <summary>Disables Nagle's algorithm, and sets keep-alive to detect a dead peer within 30 seconds.</summary>
         public static void Prepare(Socket socket)
         {
             socket.NoDelay = true;

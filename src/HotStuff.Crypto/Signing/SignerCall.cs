@@ -2,12 +2,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>What a signer process answered.</summary>
-/// <param name="Signature">The signature; none when it was refused.</param>
-/// <param name="Refusal">Why it was refused; null when it was not.</param>
+/// <summary>A signer's response: a signature or a refusal.</summary>
 internal sealed record SignerAnswer(Signature Signature, SigningRefusal? Refusal)
 {
-    /// <summary>Reads a frame that may be anything; null when it is no answer.</summary>
+    /// <summary>Parses an untrusted frame; null unless it is a response.</summary>
     public static SignerAnswer? TryRead(SignerFrame frame) => frame.Kind switch
     {
         SignerFrameKind.Done => new SignerAnswer(new Signature(frame.Content.ToArray()), null),
@@ -16,9 +14,7 @@ internal sealed record SignerAnswer(Signature Signature, SigningRefusal? Refusal
     };
 }
 
-/// <summary>A request to a signer process, for whose answer a thread waits.</summary>
-/// <param name="kind">What is asked.</param>
-/// <param name="content">The content of its frame.</param>
+/// <summary>A pending request to the signer process, on which one thread blocks.</summary>
 internal sealed class SignerCall(SignerFrameKind kind, byte[] content)
 {
     private readonly object _lock = new();
@@ -29,16 +25,13 @@ internal sealed class SignerCall(SignerFrameKind kind, byte[] content)
 
     public ReadOnlySpan<byte> Content => content;
 
-    /// <summary>Whether nobody need wait any more.</summary>
     public bool HasEnded { get; private set; }
 
-    /// <summary>The answer; null when there is none.</summary>
+    /// <summary>The response; null if pending or abandoned.</summary>
     public SignerAnswer? Answer { get; private set; }
 
-    /// <summary>How long somebody has been waiting for it.</summary>
     public TimeSpan Age => TimeSpan.FromMilliseconds(Environment.TickCount64 - _begun);
 
-    /// <summary>Ends the waiting, with an answer or without.</summary>
     public void End(SignerAnswer? answer)
     {
         lock (_lock)
@@ -48,7 +41,7 @@ internal sealed class SignerCall(SignerFrameKind kind, byte[] content)
         }
     }
 
-    /// <summary>Lets the thread that waits read from the connection.</summary>
+    /// <summary>Makes the waiting thread the connection's reader.</summary>
     public void GiveTurn()
     {
         lock (_lock)
@@ -58,8 +51,7 @@ internal sealed class SignerCall(SignerFrameKind kind, byte[] content)
         }
     }
 
-    /// <summary>Waits until the call has ended, or it is its thread's turn to read.</summary>
-    /// <returns>Whether it is its turn.</returns>
+    /// <summary>Blocks until the call ends (false) or this thread becomes the reader (true).</summary>
     public bool Wait()
     {
         lock (_lock)

@@ -3,12 +3,9 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// A node's connection to its signer process, on the signer's side. Two threads serve it: while one waits for the disk, the other one reads
-/// on. So an answer takes no more threads than have to wait for something.
+/// The signer's side of a node connection. Two threads serve it: while one waits for the disk, the other reads. This avoids needless thread
+/// hand-offs.
 /// </summary>
-/// <param name="stream">The connection.</param>
-/// <param name="keys">The replica's keys.</param>
-/// <param name="desk">Signs.</param>
 internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningDesk desk) : ISigningClient
 {
     private readonly SignerFrameReader _reader = new(stream);
@@ -16,8 +13,7 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningDe
     private readonly Lock _reading = new();
     private bool _hasEnded;
 
-    /// <summary>Serves the node until its connection ends, or brings what no node sends.</summary>
-    /// <param name="greeting">What the signer says of itself.</param>
+    /// <summary>Serves the node until it disconnects or sends an invalid frame.</summary>
     public void Serve(SignerGreeting greeting)
     {
         _writer.Add(SignerFrameKind.Greeting, 0, greeting.Encode());
@@ -28,7 +24,6 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningDe
         second.Join();
     }
 
-    /// <summary>Says that another node is served.</summary>
     public void TurnAway()
     {
         _writer.Add(SignerFrameKind.Busy, 0, []);
@@ -53,7 +48,7 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningDe
             desk.Record(waiting);
     }
 
-    /// <summary>Answers what can be answered at once, up to a request that needs the record; null when the connection has ended.</summary>
+    /// <summary>Answers requests until one needs the signing record, and returns that one; null after a disconnect.</summary>
     private SigningDesk.Waiting? ReadUntilRecorded()
     {
         lock (_reading)
@@ -63,13 +58,13 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningDe
                 if (Read() is not { } frame)
                 {
                     _hasEnded = true;
-                    // Whoever waits for the disk need not answer any more.
+                    // Requests that wait for the disk no longer need an answer.
                     stream.Dispose();
                     break;
                 }
 
                 var waiting = Take(frame);
-                // What comes next may have to wait.
+                // Flush, because the next step may block.
                 if (waiting is not null || !_reader.HasNext)
                     _writer.Flush();
                 if (waiting is not null)

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>What a frame between a node and its signer process is.</summary>
+/// <summary>Frame types of the signer protocol. Each summary names the sender.</summary>
 internal enum SignerFrameKind : byte
 {
     /// <summary>Signer: the first frame. <see cref="SignerGreeting"/>.</summary>
@@ -12,41 +12,33 @@ internal enum SignerFrameKind : byte
     /// <summary>Signer: it serves another node, and ends the connection.</summary>
     Busy = 2,
 
-    /// <summary>Node: wants a signature with the identity key. The name of the keys (8 bytes) and the statement.</summary>
+    /// <summary>Node: requests an identity signature. Content: key name (8 bytes), statement.</summary>
     Sign = 3,
 
-    /// <summary>Node: wants a signature with the share key. The same.</summary>
+    /// <summary>Node: requests a signature share, with the same content.</summary>
     SignShare = 4,
 
     /// <summary>
-    /// Node: asks whether the replica has keys. Their name (8 bytes), and when they take the place of others the last epoch of those
-    /// (8, big-endian).
+    /// Node: looks up keys. Content: key name (8 bytes), then the last epoch of any keys that they replace (8, big-endian).
     /// </summary>
     Find = 5,
 
-    /// <summary>Signer: a signature; nothing when keys were asked for, which are there.</summary>
+    /// <summary>Signer: a signature, or empty after a successful lookup.</summary>
     Done = 6,
 
     /// <summary>Signer: a <see cref="SigningRefusal"/> (1 byte).</summary>
     Refused = 7,
 }
 
-/// <summary>
-/// A frame between a node and its signer process: the length of what follows (2 bytes, big-endian), kind (1), number of the request (4),
-/// content.
-/// </summary>
-/// <param name="Kind">What it is.</param>
-/// <param name="Id">The number of the request; 0 where there is none.</param>
-/// <param name="Content">Valid until the next frame is read.</param>
+/// <summary>A signer protocol frame: remaining length (2 bytes, big-endian), kind (1), request id (4; 0 if none), content.</summary>
+/// <remarks>The content is valid until the next frame is read.</remarks>
 internal readonly record struct SignerFrame(SignerFrameKind Kind, uint Id, ReadOnlyMemory<byte> Content)
 {
     /// <summary>The longest content. Statements have a few hundred bytes.</summary>
     public const int MaxContent = 2048;
 
-    /// <summary>Bytes before the content.</summary>
     public const int HeaderSize = 2 + 1 + 4;
 
-    /// <summary>An epoch at the end of a frame; nothing for null.</summary>
     public static byte[] Encode(Epoch? epoch)
     {
         if (epoch is not { } given)
@@ -56,15 +48,10 @@ internal readonly record struct SignerFrame(SignerFrameKind Kind, uint Id, ReadO
         return bytes;
     }
 
-    /// <summary>Reads it from bytes that may be anything; null when they are no epoch.</summary>
     public static Epoch? DecodeEpoch(ReadOnlySpan<byte> bytes) =>
         bytes.Length == sizeof(long) && BinaryPrimitives.ReadInt64BigEndian(bytes) is >= 0 and var number ? new Epoch(number) : null;
 
-    /// <summary>Writes a frame and returns its length.</summary>
-    /// <param name="destination">Has room for it.</param>
-    /// <param name="kind">What it is.</param>
-    /// <param name="id">The number of the request.</param>
-    /// <param name="content">The content.</param>
+    /// <summary>Writes a frame and returns its length. The destination must be large enough.</summary>
     public static int Write(Span<byte> destination, SignerFrameKind kind, uint id, ReadOnlySpan<byte> content)
     {
         var length = HeaderSize + content.Length;
@@ -76,17 +63,17 @@ internal readonly record struct SignerFrame(SignerFrameKind Kind, uint Id, ReadO
     }
 }
 
-/// <summary>Reads frames, which may be anything, into one buffer that never grows.</summary>
+/// <summary>Reads untrusted frames into a fixed buffer.</summary>
 internal sealed class SignerFrameReader(Stream stream)
 {
     private readonly byte[] _buffer = new byte[32 * 1024];
     private int _start;
     private int _end;
 
-    /// <summary>Whether the next frame is here already, so that reading it does not wait.</summary>
+    /// <summary>Whether the next read returns without blocking.</summary>
     public bool HasNext => Next() is not 0;
 
-    /// <summary>Waits for a frame. Null when the connection has ended, or brings no frames.</summary>
+    /// <summary>Blocks for a frame; null at the end of the stream or on an invalid length.</summary>
     /// <exception cref="IOException">The connection has ended.</exception>
     public SignerFrame? Read()
     {
@@ -113,7 +100,7 @@ internal sealed class SignerFrameReader(Stream stream)
             (SignerFrameKind)frame.Span[2], BinaryPrimitives.ReadUInt32BigEndian(frame.Span[3..]), frame[SignerFrame.HeaderSize..]);
     }
 
-    /// <summary>The length of the next frame; 0 while it is not here, negative when it is none.</summary>
+    /// <summary>Length of the next frame: 0 if incomplete, negative if invalid.</summary>
     private int Next()
     {
         var here = _buffer.AsSpan(_start.._end);
@@ -126,16 +113,14 @@ internal sealed class SignerFrameReader(Stream stream)
     }
 }
 
-/// <summary>
-/// Collects frames and sends them together. Safe to use from several threads. A connection that has ended takes them without a word.
-/// </summary>
+/// <summary>Batches outgoing frames, and silently drops them after a disconnect. Thread-safe.</summary>
 internal sealed class SignerFrameWriter(Stream stream)
 {
     private readonly Lock _lock = new();
     private readonly byte[] _buffer = new byte[32 * 1024];
     private int _length;
 
-    /// <summary>Adds a frame, whose content is not longer than <see cref="SignerFrame.MaxContent"/>.</summary>
+    /// <summary>Buffers a frame with at most <see cref="SignerFrame.MaxContent"/> content bytes.</summary>
     public void Add(SignerFrameKind kind, uint id, ReadOnlySpan<byte> content)
     {
         lock (_lock)
@@ -146,7 +131,6 @@ internal sealed class SignerFrameWriter(Stream stream)
         }
     }
 
-    /// <summary>Sends what was added.</summary>
     public void Flush()
     {
         lock (_lock)
@@ -162,7 +146,7 @@ internal sealed class SignerFrameWriter(Stream stream)
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException)
         {
-            // A frame may have been sent in part. Whoever reads from the connection learns that it has ended.
+            // A frame may be partly sent. Closing the stream notifies the reader.
             stream.Dispose();
         }
 

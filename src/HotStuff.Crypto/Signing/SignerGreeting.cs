@@ -4,10 +4,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>What a signer process says of itself first: version of the frames, chain, replica and public keys.</summary>
-/// <param name="Chain">The chain that it signs for.</param>
-/// <param name="Replica">Whose keys it has.</param>
-/// <param name="Keys">The keys of its key file.</param>
+/// <summary>The signer's first frame: protocol version, chain, replica and the key file's public keys.</summary>
 internal sealed record SignerGreeting(ChainId Chain, ReplicaId Replica, PublicKeys Keys)
 {
     private const byte Version = 1;
@@ -27,7 +24,7 @@ internal sealed record SignerGreeting(ChainId Chain, ReplicaId Replica, PublicKe
         return encoded;
     }
 
-    /// <summary>Decodes what may be anything; null when it is no greeting of this version.</summary>
+    /// <summary>Decodes untrusted bytes; null if malformed or of another version.</summary>
     public static SignerGreeting? TryDecode(ReadOnlySpan<byte> encoded)
     {
         var reader = new CanonicalReader(encoded);
@@ -42,21 +39,16 @@ internal sealed record SignerGreeting(ChainId Chain, ReplicaId Replica, PublicKe
     }
 }
 
-/// <summary>A replica's public keys, as the genesis file has them.</summary>
-/// <param name="Identity">The identity key.</param>
-/// <param name="Share">The share key.</param>
+/// <summary>A replica's public keys, in genesis file format.</summary>
 internal sealed record PublicKeys(string Identity, string Share)
 {
-    /// <summary>Bytes of <see cref="Name"/>.</summary>
     public const int NameSize = 8;
 
-    /// <summary>What stands for the keys in a request.</summary>
+    /// <summary>Fingerprint that identifies the keys in requests.</summary>
     public ReadOnlyMemory<byte> Name { get; } = SHA256.HashData(Encoding.ASCII.GetBytes($"{Identity} {Share}")).AsMemory(0, NameSize);
 
-    /// <summary>The public keys of private ones.</summary>
     public static PublicKeys Of(ReplicaSigner signer) => new(signer.IdentityKey, signer.ShareKey);
 
-    /// <summary>A validator's keys.</summary>
     public static PublicKeys Of(Validator validator) => new(validator.IdentityKey, validator.ShareKey);
 
     /// <inheritdoc/>

@@ -7,13 +7,13 @@ using HotStuff.Curves;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// How a node and its signer process recognize each other over TCP. The signer has a TLS certificate that the replica's identity key signed
-/// (<see cref="ReplicaCertificate"/>). Then each side proves that it has the token, without telling it.
+/// Mutual authentication of node and signer over TCP. The signer presents a <see cref="ReplicaCertificate"/>. Both sides then prove
+/// knowledge of the token without revealing it.
 /// </summary>
 /// <remarks>
-/// Over TLS: signer, a nonce (32 bytes); node, a nonce (32) and its proof (32); signer, its proof (32). A proof is HMAC-SHA-256 with the
-/// token as its key, over the role (1 byte), both nonces and the digest of the certificate. So a proof that somebody else was given over
-/// another connection is worth nothing.
+/// Over TLS, the signer sends a nonce, the node a nonce and its proof, and the signer its proof (32 bytes each). A proof is HMAC-SHA-256,
+/// keyed with the token, over the role (1 byte), both nonces and the certificate digest. It therefore cannot be replayed or relayed from
+/// another connection.
 /// </remarks>
 internal static class SignerHandshake
 {
@@ -23,7 +23,7 @@ internal static class SignerHandshake
 
     /// <summary>Secures a connection as the signer; null when the caller does not have the token.</summary>
     /// <exception cref="IOException">The connection has ended.</exception>
-    /// <exception cref="System.Security.Authentication.AuthenticationException">The caller speaks no such TLS.</exception>
+    /// <exception cref="System.Security.Authentication.AuthenticationException">The TLS handshake failed.</exception>
     public static async Task<SslStream?> AcceptAsync(
         Stream connection, SslStreamCertificateContext certificate, string token, CancellationToken cancellation)
     {
@@ -46,16 +46,14 @@ internal static class SignerHandshake
     }
 
     /// <summary>Secures a connection as the node.</summary>
-    /// <returns>
-    /// The connection, and whether a replica's identity key has signed its certificate; null when the signer has another token.
-    /// </returns>
+    /// <returns>The stream and a check of the certificate's identity signature; null if the tokens differ.</returns>
     /// <exception cref="IOException">The connection has ended.</exception>
     /// <exception cref="System.Security.Authentication.AuthenticationException">The signer has no certificate of this chain.</exception>
     public static async Task<(SslStream Stream, Func<ReplicaId, string, bool> IsSignedBy)?> ConnectAsync(
         Stream connection, ChainId chain, string token, CancellationToken cancellation)
     {
         (ReplicaId Replica, ReadOnlyMemory<byte> Statement, Signature Signature) claim = default;
-        // Which identity key it must be, the node knows when the signer has said whose it is.
+        // Verification is deferred until the greeting names the identity key.
         var check = new CertificateCheck(chain, expected: null, Claim, TimeProvider.System);
         var secured = await ReplicaTls.ConnectAsync(connection, check, own: null, cancellation).ConfigureAwait(false);
         var transcript = new Transcript(token, secured.RemoteCertificate!.GetRawCertData());

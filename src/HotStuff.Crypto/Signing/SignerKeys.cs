@@ -2,21 +2,19 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// The keys of a signer process by their names: those of the key file, and those that the node asks for when an epoch begins, from the file
-/// beside it. Used by one thread at a time.
-/// </summary>
+/// <summary>A signer's keys by fingerprint. Keys of a new epoch are loaded on request. Not thread-safe.</summary>
 internal sealed class SignerKeys(KeyFileSigner present, ChainId chain, string signatures, CountedLog log) : IDisposable
 {
-    // Old ones stay: the node may still sign with them while an epoch begins.
+    // Old keys stay, because the node may still use them during an epoch change.
     private readonly List<(PublicKeys Public, KeyFileSigner Signer)> _known = [(PublicKeys.Of(present.Keys), present)];
 
     /// <summary>The public keys of the key file.</summary>
     public PublicKeys Present => _known[0].Public;
 
-    /// <summary>Finds keys; null when the replica has none with that name.</summary>
-    /// <param name="name">Their name.</param>
-    /// <param name="last">The last epoch of the keys that they replace, by the node's word; null when they replace none.</param>
+    /// <summary>
+    /// Finds keys; null if unknown. <paramref name="last"/> is the final epoch of the keys that they replace, if any, as claimed by the
+    /// node.
+    /// </summary>
     public ReplicaSigner? Find(ReadOnlySpan<byte> name, Epoch? last)
     {
         var known = FindKnown(name);
@@ -37,7 +35,7 @@ internal sealed class SignerKeys(KeyFileSigner present, ChainId chain, string si
         }
         catch (ConfigurationProblemException problem)
         {
-            // The node says that it has no keys for the epoch. Those that are here go on signing.
+            // The node reports the missing keys. Loaded keys remain usable.
             log.Note(problem.Message);
             return known;
         }

@@ -1,13 +1,11 @@
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// A node's link to its signer process. Callers wait for their answers, each on its own thread, and their requests are under way together.
-/// When the connection ends it is made again, and what has no answer is asked once more: a signer gives the same statement the same
-/// signature.
+/// A node's link to its signer process. Requests are pipelined, and each blocks its caller. After a reconnect, unanswered requests are
+/// resent, which is safe because signing is deterministic.
 /// </summary>
 /// <remarks>
-/// One of the callers reads for all, so that an answer wakes the thread that waits for it and no other. When it has its own answer, it
-/// gives the turn to another one.
+/// One caller reads for all, so a response wakes no unrelated thread. Once it has its own response, another caller becomes the reader.
 /// </remarks>
 internal sealed class SignerLink : IDisposable
 {
@@ -16,7 +14,7 @@ internal sealed class SignerLink : IDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromMilliseconds(500);
 
-    // Far more than a node has threads that sign, as long as the signer answers.
+    // Far above a node's number of signing threads, while the signer responds.
     private const int MostWaiting = 64;
 
     private readonly SignerAccess _access;
@@ -32,8 +30,6 @@ internal sealed class SignerLink : IDisposable
     private uint _lastId;
     private bool _waits = true;
 
-    /// <param name="access">How to connect again.</param>
-    /// <param name="session">The first connection.</param>
     public SignerLink(SignerAccess access, SignerSession session)
     {
         _access = access;
@@ -43,13 +39,11 @@ internal sealed class SignerLink : IDisposable
         _thread.Start();
     }
 
-    /// <summary>Called with a line when the signer is away, and with null when it is back.</summary>
+    /// <summary>Called with the reason when the signer becomes unavailable, and with null when it returns.</summary>
     public Action<string?>? Changed { get; set; }
 
-    /// <summary>Called when the signer refuses a signature.</summary>
     public Action<SigningRefusal>? Refused { get; set; }
 
-    /// <summary>Where the signer is.</summary>
     public SignerAddress Address => _access.Address;
 
     /// <summary>Why the node waits for the signer, in one line; null when it does not.</summary>
@@ -64,12 +58,9 @@ internal sealed class SignerLink : IDisposable
         }
     }
 
-    /// <summary>Asks the signer, and waits for its answer, also while it is away.</summary>
-    /// <param name="kind">What is asked.</param>
-    /// <param name="keys">The name of the keys.</param>
-    /// <param name="statement">What is to be signed.</param>
-    /// <param name="isUrgent">Whether it is waited for while the signer is away, or does not answer many others.</param>
-    /// <returns>The answer; null when it is not waited for.</returns>
+    /// <summary>
+    /// Sends a request and blocks for the response; null if abandoned. Only urgent requests wait for an unavailable or overloaded signer.
+    /// </summary>
     public SignerAnswer? Ask(SignerFrameKind kind, ReadOnlySpan<byte> keys, ReadOnlySpan<byte> statement, bool isUrgent)
     {
         var call = new SignerCall(kind, [.. keys, .. statement]);
@@ -100,7 +91,7 @@ internal sealed class SignerLink : IDisposable
         return call.Answer;
     }
 
-    /// <summary>The node ends: from now on nobody waits for a signer that is away.</summary>
+    /// <summary>Stops waiting for an unavailable signer, at node shutdown.</summary>
     public void StopWaiting()
     {
         lock (_lock)
@@ -126,10 +117,7 @@ internal sealed class SignerLink : IDisposable
         _lost.Dispose();
     }
 
-    /// <summary>
-    /// With the turn: hands answers to those who wait for them until something holds, or the connection has ended. Then gives the turn
-    /// away.
-    /// </summary>
+    /// <summary>Dispatches responses until done or disconnected, then gives up the reader role. The caller must hold that role.</summary>
     private void ReadUntil(Func<bool> isDone)
     {
         SignerSession session;
@@ -177,7 +165,7 @@ internal sealed class SignerLink : IDisposable
             _calls.First().Value.GiveTurn();
     }
 
-    /// <summary>The connection has ended; another thread makes the next one.</summary>
+    /// <summary>Drops the session and wakes the reconnecting thread.</summary>
     private void Lose(SignerSession session)
     {
         session.Stream.Dispose();
@@ -202,7 +190,7 @@ internal sealed class SignerLink : IDisposable
         }
     }
 
-    /// <summary>Nobody reads while nobody asks. So it is for this thread to notice that the signer has gone.</summary>
+    /// <summary>Detects a disconnect on an idle link, where no caller is reading.</summary>
     private void LookAfterIdle()
     {
         lock (_lock)
@@ -212,7 +200,7 @@ internal sealed class SignerLink : IDisposable
             _isRead = true;
         }
 
-        // What came may belong to TLS, and what comes next to a caller.
+        // The pending bytes may be TLS control data, followed later by a caller's response.
         ReadUntil(() => false);
     }
 
@@ -245,7 +233,7 @@ internal sealed class SignerLink : IDisposable
         }
     }
 
-    /// <summary>Asks again for all that has no answer, in its order.</summary>
+    /// <summary>Resends unanswered requests in order.</summary>
     private void Resume(SignerSession session)
     {
         lock (_lock)
@@ -260,7 +248,7 @@ internal sealed class SignerLink : IDisposable
         Report(null);
     }
 
-    /// <summary>Notes how it is; operators get a line when the signer goes and one when it comes back.</summary>
+    /// <summary>Records the problem, and reports only changes of availability.</summary>
     private void Report(string? problem)
     {
         bool hasChanged;

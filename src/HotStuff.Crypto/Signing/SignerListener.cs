@@ -19,10 +19,7 @@ internal sealed class SignerListener : IDisposable
     private SignerListener(Socket socket, SignerAddress address, OwnCertificate certificate, string token) =>
         (_socket, _address, _certificate, _token) = (socket, address, certificate, token);
 
-    /// <summary>Begins to listen.</summary>
-    /// <param name="address">Where.</param>
-    /// <param name="certificate">The replica's certificate, for a TCP port.</param>
-    /// <param name="token">What a node must have that connects to a TCP port; empty: none.</param>
+    /// <summary>Starts listening. Certificate and token apply only to TCP; an empty token means none.</summary>
     /// <exception cref="ConfigurationProblemException">The address cannot be listened on, or needs a token.</exception>
     public static SignerListener Start(SignerAddress address, OwnCertificate certificate, string token)
     {
@@ -38,7 +35,7 @@ internal sealed class SignerListener : IDisposable
             socket.Listen(Backlog);
             return new SignerListener(socket, address, certificate, token);
         }
-        // A path that is too long for a local socket is an argument out of range.
+        // An overlong Unix socket path throws ArgumentOutOfRangeException.
         catch (Exception e) when (e is SocketException or IOException or UnauthorizedAccessException or ArgumentException)
         {
             throw new ConfigurationProblemException($"{address} cannot be listened on: {e.Message.ReplaceLineEndings(" ")}", e);
@@ -56,7 +53,7 @@ internal sealed class SignerListener : IDisposable
             }
             catch (SocketException)
             {
-                // The caller hung up before it was its turn, or the process has no handle left. The next one must still be let in.
+                // The caller disconnected early, or handles ran out. Keep accepting.
                 Thread.Sleep(Pause);
             }
             catch (ObjectDisposedException)
@@ -66,13 +63,10 @@ internal sealed class SignerListener : IDisposable
         }
     }
 
-    /// <summary>
-    /// The connection as both sides use it; null when the caller does not have the token. A local socket needs no more than the rights of
-    /// its file.
-    /// </summary>
+    /// <summary>Authenticates a connection; null if the caller lacks the token. Unix sockets rely on file permissions alone.</summary>
     /// <exception cref="IOException">The connection has ended.</exception>
-    /// <exception cref="SocketException">It had ended before.</exception>
-    /// <exception cref="System.Security.Authentication.AuthenticationException">The caller speaks no TLS.</exception>
+    /// <exception cref="SocketException">The connection was already closed.</exception>
+    /// <exception cref="System.Security.Authentication.AuthenticationException">The TLS handshake failed.</exception>
     /// <exception cref="OperationCanceledException">The caller takes too long.</exception>
     public async Task<Stream?> SecureAsync(NetworkStream connection)
     {
@@ -98,7 +92,7 @@ internal sealed class SignerListener : IDisposable
         Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         socket.Bind(new UnixDomainSocketEndPoint(path));
-        // Nobody can connect before it listens.
+        // No race: connections are impossible before Listen.
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(path, OwnerOnly);
         return socket;
@@ -112,7 +106,7 @@ internal sealed class SignerListener : IDisposable
         return socket;
     }
 
-    /// <summary>Removes the socket of a process that was killed. A file, and a socket on which somebody listens, stay.</summary>
+    /// <summary>Removes a killed process's stale socket, but no regular file or live socket.</summary>
     private static void RemoveLeftOver(string path)
     {
         if (!File.Exists(path) || IsFile(path))

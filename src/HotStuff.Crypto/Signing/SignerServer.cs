@@ -4,9 +4,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// A signer process's port. It serves one node at a time: two with the keys of one replica are a mistake of their operator, or a theft.
-/// </summary>
+/// <summary>Serves one node at a time: two nodes for one replica indicate operator error or theft.</summary>
 internal sealed class SignerServer : IDisposable
 {
     private const int MaxStrangers = 100;
@@ -17,7 +15,7 @@ internal sealed class SignerServer : IDisposable
     private readonly Lock _lock = new();
     private readonly Dictionary<NetworkStream, Task> _connections = [];
 
-    // Callers that have not shown the token yet.
+    // Unauthenticated connections.
     private readonly List<NetworkStream> _strangers = [];
     private readonly Thread _thread;
     private bool _isServing;
@@ -30,17 +28,14 @@ internal sealed class SignerServer : IDisposable
         _thread.Start();
     }
 
-    /// <summary>Whose keys it has.</summary>
     public ReplicaId Replica => _setup.Greeting.Replica;
 
-    /// <summary>Ends with an exception when the record cannot be written. Then nothing that needs it is signed any more.</summary>
+    /// <summary>Faults when the record cannot be written. Recorded statements are then no longer signed.</summary>
     public Task WhenFailed => _setup.Desk.WhenFailed;
 
-    /// <summary>Starts it; nodes can connect when this returns.</summary>
-    /// <param name="options">What it is to serve, and where.</param>
-    /// <param name="log">Takes lines for operators, from several threads.</param>
+    /// <summary>Starts the server; nodes can connect on return. Several threads call <paramref name="log"/>.</summary>
     /// <exception cref="ConfigurationProblemException">
-    /// A file cannot be used, another process has the key, or the address cannot be listened on or needs a token.
+    /// A file or the address is unusable, the key is locked, or a required token is missing.
     /// </exception>
     public static SignerServer Start(SignerOptions options, Action<string> log)
     {
@@ -61,7 +56,6 @@ internal sealed class SignerServer : IDisposable
         }
     }
 
-    /// <summary>Ends the port and the connections, then the rest.</summary>
     public void Dispose()
     {
         if (Interlocked.Exchange(ref _hasEnded, 1) != 0)
@@ -80,7 +74,7 @@ internal sealed class SignerServer : IDisposable
         _setup.Dispose();
     }
 
-    /// <summary>Ends a connection without disposing it: the task that serves it may use it just now, and disposes it then.</summary>
+    /// <summary>Only shuts the socket down: the serving task may still be using it, and disposes it.</summary>
     private static void End(NetworkStream connection)
     {
         try
@@ -89,7 +83,7 @@ internal sealed class SignerServer : IDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // It has ended already.
+            // Already closed.
         }
     }
 
@@ -108,8 +102,8 @@ internal sealed class SignerServer : IDisposable
     }
 
     /// <summary>
-    /// Ends the connection of a caller without the token when there are too many. Any of them: if it were the oldest, enough callers could
-    /// end each node's before it has shown the token. Under the lock.
+    /// Evicts a random unauthenticated connection at the limit. Evicting the oldest would let a flood cut off every node before it
+    /// authenticates. Requires the lock.
     /// </summary>
     private void MakeRoom()
     {
@@ -133,7 +127,7 @@ internal sealed class SignerServer : IDisposable
         catch (Exception e) when (
             e is IOException or SocketException or ObjectDisposedException or AuthenticationException or OperationCanceledException)
         {
-            // A node comes back.
+            // A real node reconnects.
         }
         finally
         {
@@ -146,7 +140,7 @@ internal sealed class SignerServer : IDisposable
         }
     }
 
-    /// <summary>False when the connection has ended to make room.</summary>
+    /// <summary>Marks a connection as authenticated; false if it was evicted.</summary>
     private bool IsNoStranger(NetworkStream connection)
     {
         lock (_lock)

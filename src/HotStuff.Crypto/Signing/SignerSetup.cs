@@ -1,8 +1,6 @@
 namespace HotStuff.Crypto;
 
-/// <summary>
-/// What a signer process signs with: a replica's keys, locked against other processes, and the record of their signatures.
-/// </summary>
+/// <summary>A signer's state: the replica's keys, locked against other processes, and the signing record.</summary>
 internal sealed class SignerSetup : IDisposable
 {
     private readonly KeyLock _keyLock;
@@ -17,26 +15,17 @@ internal sealed class SignerSetup : IDisposable
         Desk = new SigningDesk(genesis.ChainId, record, Log);
     }
 
-    /// <summary>The keys of the key file.</summary>
     public KeyFileSigner Signer { get; }
 
-    /// <summary>The keys by their names.</summary>
     public SignerKeys Keys { get; }
 
-    /// <summary>What the signer says of itself.</summary>
     public SignerGreeting Greeting { get; }
 
-    /// <summary>Signs.</summary>
     public SigningDesk Desk { get; }
 
-    /// <summary>Takes lines for operators.</summary>
     public CountedLog Log { get; }
 
-    /// <summary>Reads keys and record.</summary>
-    /// <param name="genesis">The chain.</param>
-    /// <param name="keyFile">The replica's key file.</param>
-    /// <param name="recordDirectory">Where the record of signatures is kept; it is begun when there is none.</param>
-    /// <param name="log">Takes lines for operators, from several threads.</param>
+    /// <summary>Loads the keys, and opens or creates the record. Several threads call <paramref name="log"/>.</summary>
     /// <exception cref="ConfigurationProblemException">A file cannot be used, or another process has the key.</exception>
     public static SignerSetup Load(Genesis genesis, string keyFile, string recordDirectory, Action<string> log)
     {

@@ -4,24 +4,21 @@ using System.Text;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// The token that a signer makes for its node when it was given none and listens on a TCP port of this machine: every user of the machine
-/// can reach that. The file is beside the key file, and the node looks for it beside its own files.
+/// Default token for a loopback TCP port, which every local user can reach. The signer writes it beside the key file. The node searches
+/// beside its own files.
 /// </summary>
 internal static class SignerToken
 {
-    /// <summary>The shortest token: a proof of it must not be enough to guess it.</summary>
+    /// <summary>Minimum length, so that a captured proof does not allow guessing the token.</summary>
     public const int MinLength = 16;
 
     private const int Bytes = 24;
 
-    /// <summary>Makes a token.</summary>
     public static string New() => RandomNumberGenerator.GetHexString(2 * Bytes, lowercase: true);
 
-    /// <summary>The token file of a signer, which this process makes unless an earlier one did.</summary>
-    /// <param name="keyFile">The signer's key file.</param>
-    /// <param name="address">Where the signer listens.</param>
-    /// <param name="log">Takes a line when a file is made.</param>
-    /// <returns>The file; null when it cannot be written, for released command lines go on without a token.</returns>
+    /// <summary>
+    /// Finds or creates the token file. Returns null if it is unwritable, because released command lines must still work without a token.
+    /// </summary>
     public static string? MakeFile(string keyFile, SignerAddress.Remote address, Action<string> log)
     {
         var file = FileBeside(keyFile, address);
@@ -40,10 +37,8 @@ internal static class SignerToken
         }
     }
 
-    /// <summary>The token that a signer of this machine made; empty when there is none.</summary>
-    /// <param name="files">The files of the node beside which it may be.</param>
-    /// <param name="address">Where the signer listens.</param>
-    /// <exception cref="ConfigurationProblemException">There is a file, and it cannot be used.</exception>
+    /// <summary>Reads a local signer's token beside one of the files; empty if absent.</summary>
+    /// <exception cref="ConfigurationProblemException">The token file is unusable.</exception>
     public static string Find(IEnumerable<string> files, SignerAddress.Remote address) =>
         files.Select(file => FileBeside(file, address)).FirstOrDefault(File.Exists) is { } found ? TokenFile.Load(found, MinLength) : "";
 

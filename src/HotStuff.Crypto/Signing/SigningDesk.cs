@@ -3,12 +3,12 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// Signs for a node what does not contradict the record. The record of a signature is on the disk before it leaves; one flush serves all
-/// requests that wait for it. Safe to use from several threads.
+/// Signs statements that are consistent with the signing record. The record is flushed before a signature is sent; waiting requests share
+/// one flush. Thread-safe.
 /// </summary>
 internal sealed class SigningDesk : IDisposable
 {
-    /// <summary>How many requests wait for the disk at most: far more than a node has threads that sign.</summary>
+    /// <summary>Limit of requests awaiting a flush, far above a node's number of signing threads.</summary>
     internal const int MostWaiting = 1024;
 
     private readonly ChainId _chain;
@@ -20,9 +20,7 @@ internal sealed class SigningDesk : IDisposable
     private List<Waiting> _waiting = [];
     private bool _isWriting;
 
-    /// <param name="chain">The chain whose statements are signed.</param>
-    /// <param name="file">The record, which belongs to the desk from now on.</param>
-    /// <param name="log">Takes a line when something is refused.</param>
+    /// <summary>Takes ownership of the record file.</summary>
     public SigningDesk(ChainId chain, SigningRecordFile file, CountedLog log)
     {
         _chain = chain;
@@ -30,13 +28,12 @@ internal sealed class SigningDesk : IDisposable
         _log = log;
     }
 
-    /// <summary>Ends with an exception when the record cannot be written. Then nothing that needs it is signed any more.</summary>
+    /// <summary>Faults when the record cannot be written. Recorded statements are then no longer signed.</summary>
     public Task WhenFailed => _failed.Task;
 
-    /// <summary>Answers a request that needs no record, for the caller to flush.</summary>
-    /// <param name="request">The request.</param>
-    /// <param name="client">Takes the answer.</param>
-    /// <returns>What is left for <see cref="Record"/>; null when it is answered.</returns>
+    /// <summary>
+    /// Returns the request if it needs <see cref="Record"/>. Otherwise buffers the answer for the caller to flush, and returns null.
+    /// </summary>
     public Waiting? Take(SigningRequest request, ISigningClient client)
     {
         var kind = StatementKind.Of(request.Statement);
@@ -58,8 +55,7 @@ internal sealed class SigningDesk : IDisposable
     }
 
     /// <summary>
-    /// Writes the record of a request, and answers it. When another thread is writing, that one does it with its next flush, and this one
-    /// returns at once, unless too many wait already.
+    /// Records and answers a request. If another thread is writing, queues it for that thread's next flush. Blocks while the queue is full.
     /// </summary>
     public void Record(Waiting waiting)
     {
@@ -83,13 +79,13 @@ internal sealed class SigningDesk : IDisposable
         }
         catch (IOException problem)
         {
-            // Nobody writes any more, and the process ends.
+            // Writing stops for good, and the process exits.
             _failed.TrySetException(problem);
             _hasRoom.Set();
         }
     }
 
-    /// <summary>Closes the record. Nothing may be asked for any more.</summary>
+    /// <summary>Closes the record. No request may follow.</summary>
     public void Dispose()
     {
         _file.Dispose();

@@ -4,50 +4,44 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// What a signer process remembers of its replica's signatures, and by which it refuses others. Its rules are those of
-/// <see cref="SafetyRules"/> that need no blocks, so a node that follows the protocol from its latest record is never refused. Immutable.
+/// The signer's protection against double signing. It applies the <see cref="SafetyRules"/> that need no blocks, so a correct node with its
+/// latest safety record is never refused. Immutable.
 /// </summary>
 /// <remarks>
 /// <para>
-/// <b>What it guarantees</b>, whatever the node asks for: one vote in each phase of a view, in rising order, and none in a view after its
-/// complaint; one proposal in a view; one snapshot at each height of an epoch; one end of each epoch. So no evidence against the replica
-/// can come about.
+/// <b>Guarantees</b>, for any requests: one vote per phase and view, in ascending order, and none in a view after its complaint; one
+/// proposal per view; one snapshot per height and epoch; one end per epoch. No evidence against the replica can thus arise.
 /// </para>
 /// <para>
-/// <b>A proposal is also its proposer's vote</b> for the block in the first phase. So one flush serves both, and a leader loses no time.
+/// <b>A proposal also counts as its proposer's first-phase vote</b>, so the leader waits for only one flush.
 /// </para>
 /// <para>
-/// <b>What it does not know</b> is the lock: a replica whose node was taken over may vote for a block that conflicts with what it is locked
-/// on. It counts as one of the f faulty ones.
+/// <b>The lock is not enforced.</b> A compromised node can vote against its lock, and counts among the f faulty replicas.
 /// </para>
 /// </remarks>
 internal sealed record SigningRecord
 {
-    /// <summary>How many checkpoints are kept: the latest. Replicas collect the latest four of each other.</summary>
+    /// <summary>Number of latest checkpoints kept. Replicas collect each other's latest four.</summary>
     public const int MaxCheckpoints = 16;
 
-    /// <summary>The record of a replica that has signed nothing.</summary>
     public static SigningRecord Empty { get; } = new();
 
     /// <summary>The epoch of votes, complaints and proposals.</summary>
     public Epoch Epoch { get; init; }
 
-    /// <summary>The last vote.</summary>
     public VoteStatement? LastVote { get; init; }
 
     /// <summary>The highest view complained about; view 0 when none.</summary>
     public View HighestComplaint { get; init; }
 
-    /// <summary>The last proposal.</summary>
     public RecordedStatement.Proposal? LastProposal { get; init; }
 
-    /// <summary>The last end of an epoch.</summary>
     public EndStatement? LastEnd { get; init; }
 
     /// <summary>The latest checkpoints, by epoch and height.</summary>
     public ImmutableArray<CheckpointStatement> Checkpoints { get; init; } = [];
 
-    /// <summary>The last phase in which it has voted; view 0 when in none.</summary>
+    /// <summary>The last step voted in, counting proposals; view 0 if none.</summary>
     private Step LastStep
     {
         get
@@ -57,10 +51,9 @@ internal sealed record SigningRecord
         }
     }
 
-    /// <summary>Adds a statement that is to be signed.</summary>
-    /// <param name="statement">The statement.</param>
-    /// <param name="next">The record with it; the same object when it says nothing new.</param>
-    /// <returns>Why it must not be signed; null when it may.</returns>
+    /// <summary>
+    /// Returns null if the statement may be signed. <paramref name="next"/> is the updated record, or this instance if unchanged.
+    /// </summary>
     public SigningRefusal? Add(RecordedStatement statement, out SigningRecord next)
     {
         next = this;
@@ -91,10 +84,10 @@ internal sealed record SigningRecord
         return null;
     }
 
-    /// <summary>Never refused: a complaint promises less for the future, and says nothing of the past.</summary>
+    /// <summary>Never refuses: a complaint only restricts future votes, and claims nothing about past ones.</summary>
     private SigningRefusal? Add(ComplaintStatement complaint, ref SigningRecord next)
     {
-        // Nothing is voted for in an earlier epoch, which is all that a complaint promises.
+        // Votes of earlier epochs are refused anyway, so the complaint's promise holds.
         if (complaint.Epoch < Epoch)
             return null;
         var present = In(complaint.Epoch);
@@ -120,7 +113,7 @@ internal sealed record SigningRecord
         return null;
     }
 
-    /// <summary>Checkpoints repeat themselves when blocks are executed again, so earlier heights may come after later ones.</summary>
+    /// <summary>Accepts heights out of order, because re-executed blocks repeat their checkpoints.</summary>
     private SigningRefusal? Add(CheckpointStatement checkpoint, ref SigningRecord next)
     {
         var place = 0;
@@ -153,7 +146,7 @@ internal sealed record SigningRecord
         return null;
     }
 
-    /// <summary>The record for an epoch, which is this one's or a later one: nothing was signed in that yet.</summary>
+    /// <summary>The record for the current epoch, or for a later one with votes, complaints and proposals reset.</summary>
     private SigningRecord In(Epoch epoch) =>
         epoch == Epoch ? this : this with { Epoch = epoch, LastVote = null, HighestComplaint = View.Genesis, LastProposal = null };
 }

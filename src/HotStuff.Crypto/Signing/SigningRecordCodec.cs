@@ -20,7 +20,6 @@ internal static class SigningRecordCodec
 
     private static ReadOnlySpan<byte> Tag => "hotstuff/signing-record"u8;
 
-    /// <summary>Encodes a record.</summary>
     public static void Encode(RecordOwner owner, long number, SigningRecord record, Span<byte> destination)
     {
         destination[..Size].Clear();
@@ -70,11 +69,7 @@ internal static class SigningRecordCodec
         Digest.Of(destination[..(Size - Digest.Size)]).CopyTo(destination[(Size - Digest.Size)..]);
     }
 
-    /// <summary>Decodes what <see cref="Encode"/> wrote.</summary>
-    /// <param name="owner">Whose record it must be.</param>
-    /// <param name="encoded">What was read.</param>
-    /// <param name="file">Where, for the message.</param>
-    /// <returns>The record with its number; null when it is damaged, or was not written to its end.</returns>
+    /// <summary>Decodes a record and its write number; null if corrupt or torn.</summary>
     /// <exception cref="ConfigurationProblemException">It is of a newer version, or of another chain or replica.</exception>
     public static (long Number, SigningRecord Record)? TryDecode(RecordOwner owner, ReadOnlySpan<byte> encoded, string file)
     {
@@ -137,5 +132,5 @@ internal static class SigningRecordCodec
     }
 }
 
-/// <summary>Whose signatures a record is about.</summary>
+/// <summary>The replica to which a signing record belongs.</summary>
 internal readonly record struct RecordOwner(ChainId Chain, ReplicaId Replica);

@@ -5,14 +5,12 @@ using Microsoft.Win32.SafeHandles;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// The file of a <see cref="SigningRecord"/>, locked while it is open. A record that <see cref="Write"/> has written outlives a loss of
-/// power. Not thread-safe.
+/// Stores a <see cref="SigningRecord"/> so that it survives power failures. The file is locked while open. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// The file (signed.record) has three pages of 4 KiB. Records are written to the second and the third in turn, so that one is always whole.
-/// The first has the number of the last record that was flushed (8 bytes, big-endian) and its complement. It is written after the flush,
-/// and itself flushed with the next record. So a record that was flushed and cannot be read any more is noticed, and not taken for one
-/// whose writing a crash has ended.
+/// signed.record has three 4 KiB pages. Records alternate between the second and third, so one is always intact. The first holds the number
+/// of the last flushed record (8 bytes, big-endian) and its complement. This marker is written after the flush, and becomes durable with
+/// the next record. It distinguishes a corrupted durable record from a torn write.
 /// </remarks>
 internal sealed class SigningRecordFile : IDisposable
 {
@@ -32,11 +30,10 @@ internal sealed class SigningRecordFile : IDisposable
         (_number, Record) = Read(path);
     }
 
-    /// <summary>The latest record.</summary>
     public SigningRecord Record { get; private set; }
 
-    /// <summary>Opens the record in a directory, or begins one.</summary>
-    /// <exception cref="ConfigurationProblemException">It is damaged, another's or in use, or the directory cannot be written.</exception>
+    /// <summary>Opens or creates the record.</summary>
+    /// <exception cref="ConfigurationProblemException">The record is corrupt, foreign, in use or unwritable.</exception>
     public static SigningRecordFile Open(string directory, RecordOwner owner)
     {
         var path = Path.Combine(Path.GetFullPath(directory), FileName);
@@ -48,7 +45,7 @@ internal sealed class SigningRecordFile : IDisposable
             try
             {
                 var opened = new SigningRecordFile(path, file, owner);
-                // It may have been written just before a crash, and not be on the disk yet.
+                // A crash may have left the record unflushed.
                 opened.Write(opened.Record);
                 return opened;
             }
@@ -64,8 +61,8 @@ internal sealed class SigningRecordFile : IDisposable
         }
     }
 
-    /// <summary>Writes a record; it is on the disk when this returns.</summary>
-    /// <exception cref="IOException">It may not be.</exception>
+    /// <summary>Writes and flushes a record.</summary>
+    /// <exception cref="IOException">The record may not be durable.</exception>
     public void Write(SigningRecord record)
     {
         _number++;
@@ -81,7 +78,7 @@ internal sealed class SigningRecordFile : IDisposable
 
     private static long OffsetOf(long number) => Page * (1 + (number & 1));
 
-    /// <summary>Makes the file under another name first, so that one with this name is whole.</summary>
+    /// <summary>Creates the file atomically, by renaming.</summary>
     private static void Create(string path, RecordOwner owner)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);

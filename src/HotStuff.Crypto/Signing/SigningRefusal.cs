@@ -1,21 +1,20 @@
 namespace HotStuff.Crypto;
 
-/// <summary>Why a signer process does not sign. Expected: counted, and told to the node.</summary>
+/// <summary>Reasons for refusing a signature. Refusals are expected: the signer counts them and tells the node.</summary>
 internal enum SigningRefusal : byte
 {
-    /// <summary>The bytes are no statement that replicas sign, or not with this key.</summary>
+    /// <summary>The statement is unknown, malformed or meant for the other key.</summary>
     UnknownStatement,
 
-    /// <summary>A statement about another chain.</summary>
     OtherChain,
 
-    /// <summary>Operators sign it, and not nodes.</summary>
+    /// <summary>Only operators may sign this statement.</summary>
     LeftToOperators,
 
     /// <summary>The replica's key files do not have these keys.</summary>
     UnknownKeys,
 
-    /// <summary>The replica has signed something of a later epoch.</summary>
+    /// <summary>The replica has signed in a later epoch.</summary>
     EpochIsOver,
 
     /// <summary>The replica has voted in this phase of the view or a later one, for another block.</summary>
@@ -30,7 +29,7 @@ internal enum SigningRefusal : byte
     /// <summary>The replica has signed another snapshot at this height.</summary>
     OtherCheckpoint,
 
-    /// <summary>The height is below those that the record still has.</summary>
+    /// <summary>The checkpoint precedes all retained ones.</summary>
     OldCheckpoint,
 
     /// <summary>The replica has signed another end of this epoch.</summary>
@@ -40,7 +39,6 @@ internal enum SigningRefusal : byte
 /// <summary>Refusals in words.</summary>
 internal static class SigningRefusals
 {
-    /// <summary>The reason as the end of a sentence.</summary>
     public static string Describe(this SigningRefusal refusal) => refusal switch
     {
         SigningRefusal.UnknownStatement => "no replica signs this",

@@ -3,34 +3,29 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>Which of a replica's keys signs a statement.</summary>
+/// <summary>The key that signs a statement.</summary>
 internal enum SigningKey : byte
 {
-    /// <summary>The identity key.</summary>
     Identity,
 
     /// <summary>The key of the quorum signature scheme.</summary>
     Share,
 }
 
-/// <summary>What a signer process does with a kind of statement.</summary>
+/// <summary>The signer's policy for a kind of statement.</summary>
 internal enum SigningPolicy
 {
-    /// <summary>Signs what does not contradict its <see cref="SigningRecord"/>.</summary>
+    /// <summary>Signed if consistent with the <see cref="SigningRecord"/>.</summary>
     Recorded,
 
-    /// <summary>Signs all.</summary>
+    /// <summary>Always signed.</summary>
     Free,
 
-    /// <summary>Signs none for a node.</summary>
+    /// <summary>Never signed for a node.</summary>
     Withheld,
 }
 
-/// <summary>A kind of statement that a replica signs: the tag with which its bytes begin, and how a signer process treats it.</summary>
-/// <param name="Name">What operators call it.</param>
-/// <param name="Tag">The tag.</param>
-/// <param name="Key">The key that signs it.</param>
-/// <param name="Policy">Whether a node gets a signature.</param>
+/// <summary>A kind of signed statement: display name, leading domain tag, key and policy.</summary>
 internal sealed record StatementKind(string Name, string Tag, SigningKey Key, SigningPolicy Policy)
 {
     private readonly byte[] _tag = Encoding.ASCII.GetBytes(Tag);
@@ -45,10 +40,10 @@ internal sealed record StatementKind(string Name, string Tag, SigningKey Key, Si
 
     public static StatementKind End { get; } = new("end of an epoch", "hotstuff/end/1", SigningKey.Share, SigningPolicy.Recorded);
 
-    /// <summary>What a client is told that asks something. It can ask again, or another replica.</summary>
+    /// <summary>An answer to a client's query. The client can retry or ask another replica.</summary>
     public static StatementKind Answer { get; } = new("answer", "hotstuff/answer/1", SigningKey.Identity, SigningPolicy.Free);
 
-    /// <summary>All kinds. What begins with another tag is refused.</summary>
+    /// <summary>All kinds. Other tags are refused.</summary>
     public static IReadOnlyList<StatementKind> All { get; } =
     [
         Vote,
@@ -56,25 +51,25 @@ internal sealed record StatementKind(string Name, string Tag, SigningKey Key, Si
         Proposal,
         Checkpoint,
         End,
-        // A false one counts as one of a faulty replica. What it promises, the complaint that goes with it records.
+        // A false status is a tolerated Byzantine fault. The accompanying complaint records its promise.
         new("status", "hotstuff/status/1", SigningKey.Identity, SigningPolicy.Free),
-        // A client believes f+1 replicas: the lies of one are lies of a faulty replica.
+        // Clients need f+1 matching replies, so one lying replica is tolerated.
         new("reply", "hotstuff/reply/1", SigningKey.Identity, SigningPolicy.Free),
         new("reply", "hotstuff/reply/2", SigningKey.Identity, SigningPolicy.Free),
         new("state at a checkpoint", "hotstuff/entries/1", SigningKey.Identity, SigningPolicy.Free),
         Answer,
-        // They say that the node speaks for the replica, which it does. They hold for one nonce.
+        // Handshakes only confirm that the node represents the replica, and are bound to one nonce.
         new("handshake", "hotstuff/hello/1", SigningKey.Identity, SigningPolicy.Free),
         new("handshake", "hotstuff/link-proof/2", SigningKey.Identity, SigningPolicy.Free),
-        // The same for the key of a TLS connection.
+        // Likewise, bound to one TLS key.
         new("TLS certificate", "hotstuff/certificate/1", SigningKey.Identity, SigningPolicy.Free),
-        // A later notice replaces a false one, and who follows it asks for a handshake.
+        // A later notice replaces a false one, and peers require a handshake at the new address.
         new("address", "hotstuff/address/1", SigningKey.Identity, SigningPolicy.Free),
-        // Enough approvals replace all replicas. Operators give them with the key file, and not a node.
+        // Enough approvals can replace all replicas, so only operators give them, with the key file.
         new("approval of an epoch", "hotstuff/approval/1", SigningKey.Identity, SigningPolicy.Withheld),
     ];
 
-    /// <summary>The kind of a statement, whose bytes may be anything; null when there is none.</summary>
+    /// <summary>Classifies untrusted bytes; null for an unknown tag.</summary>
     public static StatementKind? Of(ReadOnlySpan<byte> statement)
     {
         var reader = new CanonicalReader(statement);
@@ -88,7 +83,7 @@ internal sealed record StatementKind(string Name, string Tag, SigningKey Key, Si
         return null;
     }
 
-    /// <summary>Whether a statement is about a chain, whose id follows the tag in all kinds.</summary>
+    /// <summary>Checks the chain id, which follows the tag in every statement.</summary>
     public static bool IsOf(ChainId chain, ReadOnlySpan<byte> statement)
     {
         var reader = new CanonicalReader(statement);

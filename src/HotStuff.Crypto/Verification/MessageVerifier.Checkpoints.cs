@@ -3,36 +3,35 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <content>What does not move the protocol: checkpoints of the state, and evidence against replicas.</content>
+/// <content>Checkpoints and evidence, which do not advance consensus.</content>
 public sealed partial class MessageVerifier
 {
-    /// <summary>Verifies a replica's part of a checkpoint certificate.</summary>
+    /// <summary>Verifies a checkpoint share.</summary>
     public Verification<CheckpointShare> Verify(Unverified<CheckpointShare> share) => new(share.Value, Check(share.Value));
 
     /// <summary>Verifies a checkpoint certificate.</summary>
-    public Verification<CheckpointCertificate> Verify(Unverified<CheckpointCertificate> certificate) => new(certificate.Value, Check(certificate.Value));
+    public Verification<CheckpointCertificate> Verify(Unverified<CheckpointCertificate> certificate) =>
+        new(certificate.Value, Check(certificate.Value));
 
-    /// <summary>Combines a quorum's parts.</summary>
-    /// <param name="statement">What they said.</param>
-    /// <param name="shares">Their shares: of distinct signers, not fewer than a quorum.</param>
+    /// <summary>Combines checkpoint shares from at least a quorum of distinct signers.</summary>
     public Combination<CheckpointCertificate> Combine(CheckpointStatement statement, IReadOnlyList<SignatureShare> shares) =>
         Combine(SignedBytes.Checkpoint(_committee.Chain, statement), shares, signature => new CheckpointCertificate(statement, signature));
 
-    /// <summary>Verifies that a block is the one that a checkpoint certificate names; null when it is another.</summary>
+    /// <summary>Verifies a block against a checkpoint certificate; null on a mismatch.</summary>
     public static Verified<Block>? VerifyRoot(Verified<CheckpointCertificate> certificate, Block block)
     {
         var statement = certificate.Value.Statement;
-        return block.Id == statement.Block && block.Height == statement.Height && block.Epoch == statement.Epoch ? new Verified<Block>(block) : null;
+        return block.Id == statement.Block && block.Height == statement.Height && block.Epoch == statement.Epoch
+            ? new Verified<Block>(block)
+            : null;
     }
 
     /// <summary>
-    /// Verifies blocks that were fetched by height: each the parent of the next, the last one certified, and so all (<see cref="VerifyChain"/>).
+    /// Verifies fetched blocks from height <paramref name="first"/> against the last block's certificate (<see cref="VerifyChain"/>).
+    /// Returns them oldest first; null if invalid.
     /// </summary>
-    /// <param name="first">The height that the first block must have.</param>
-    /// <param name="oldestFirst">What was fetched.</param>
-    /// <param name="certificate">Of the last block.</param>
-    /// <returns>The blocks oldest first; null when they are no such chain.</returns>
-    public ImmutableArray<Verified<Block>>? VerifyRange(Height first, IReadOnlyList<Block> oldestFirst, Unverified<QuorumCertificate> certificate) =>
+    public ImmutableArray<Verified<Block>>? VerifyRange(
+        Height first, IReadOnlyList<Block> oldestFirst, Unverified<QuorumCertificate> certificate) =>
         oldestFirst.Count > 0 && oldestFirst[0].Height == first
         && VerifyChain(certificate.Value.Block, [.. oldestFirst.Reverse()]) is { } chain
         && oldestFirst[^1].View == certificate.Value.View
@@ -41,7 +40,7 @@ public sealed partial class MessageVerifier
             : null;
 
     /// <summary>
-    /// Whether evidence proves what it says, to everybody. What a replica saw with its own eyes only (<see cref="DoubleProcess"/>) proves nothing to others.
+    /// Whether the evidence is valid proof for third parties. Local observations (<see cref="DoubleProcess"/>) never are.
     /// </summary>
     public bool Proves(Evidence evidence) => evidence switch
     {
@@ -78,7 +77,9 @@ public sealed partial class MessageVerifier
 
     private Refusal? Check(CheckpointCertificate certificate) =>
         CheckNumbers(certificate.Statement)
-        ?? (IsCertified(SignedBytes.Checkpoint(_committee.Chain, certificate.Statement), certificate.Signature) ? null : Refusal.BadCertificate);
+        ?? (IsCertified(SignedBytes.Checkpoint(_committee.Chain, certificate.Statement), certificate.Signature)
+            ? null
+            : Refusal.BadCertificate);
 
     private Refusal? CheckNumbers(CheckpointStatement statement) =>
         statement.Epoch != _committee.Epoch ? Refusal.WrongEpoch

@@ -2,30 +2,27 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <content>Clients' commands: who gave them is checked once by each replica, wherever it sees them first.</content>
+/// <content>Client commands. Each replica authenticates them once, on first sight.</content>
 public sealed partial class MessageVerifier
 {
-    // As many segments as may wait: a gateway or a leader has checked those of a block before it comes.
+    // Covers all batches that can be pending: gateways and leaders verify them before their block arrives.
     private const int MaxSegments = 65_536;
 
-    // Below it threads cost more than they bring.
+    // For fewer batches, parallelism costs more than it saves.
     private const int ParallelFrom = 16;
 
     private readonly DigestCache _segments = new(MaxSegments);
     private readonly IClientKeys? _clients;
 
-    /// <summary>Verifies with a scheme that the caller made, on a chain whose clients sign their commands.</summary>
-    /// <param name="committee">The validators.</param>
-    /// <param name="scheme">How their shares become certificates.</param>
-    /// <param name="identities">Their identity keys.</param>
-    /// <param name="shares">The same cache that the scheme asks, so that what one verified the other knows.</param>
-    /// <param name="clients">Verifies the signatures of clients; null where they do not sign.</param>
+    /// <summary>
+    /// Also verifies client signatures, unless <paramref name="clients"/> is null. Pass the share cache that the scheme uses.
+    /// </summary>
     public MessageVerifier(Committee committee, IQuorumScheme scheme, IIdentityKeys identities, IShareCache shares, IClientKeys? clients)
         : this(committee, scheme, identities, shares) => _clients = clients;
 
     /// <summary>
-    /// Verifies that a client gave these commands: the identifier is bound to the key, and the key signed them for this chain. It asks for
-    /// no state, so all replicas answer alike. Where clients do not sign, unsigned commands are all there is.
+    /// Verifies that the client id is bound to the session key, and that this key signed the commands for this chain. The check is
+    /// stateless, so all replicas agree. Chains without client signatures accept only unsigned commands.
     /// </summary>
     public Verification<CommandSegment> Verify(Unverified<CommandSegment> segment) => new(segment.Value, Check(segment.Value));
 
@@ -38,8 +35,9 @@ public sealed partial class MessageVerifier
         if (_clients is null)
             return Refusal.Malformed;
         var client = segment.Client;
-        var statement = SignedBytes.Commands(_committee.Chain, client, segment.FirstSequence, segment.Count, proof.ValidUntil, segment.BodyDigest);
-        // With the session key: a wrong one beside a good signature is refused by those who have not seen the commands, and so by all.
+        var statement = SignedBytes.Commands(
+            _committee.Chain, client, segment.FirstSequence, segment.Count, proof.ValidUntil, segment.BodyDigest);
+        // The cache key covers the session key, so that replicas refuse a wrong one whether or not they cached the commands.
         var key = DigestCache.KeyOf(-1, statement, segment.EncodedProof.Span);
         if (_segments.Contains(key))
             return null;
@@ -53,9 +51,7 @@ public sealed partial class MessageVerifier
         return null;
     }
 
-    /// <summary>
-    /// Whether clients gave all commands of a block, and allow them at its height. A block with one that nobody gave gets no vote.
-    /// </summary>
+    /// <summary>Requires all commands to be authentic and unexpired at the block's height. Otherwise the block gets no vote.</summary>
     private Refusal? CheckCommands(Block block)
     {
         if (EpochChange.In(block) is { } change)

@@ -2,19 +2,19 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <content>Changes of the epoch, and how it ended.</content>
+/// <content>Epoch changes and end certificates.</content>
 public sealed partial class MessageVerifier
 {
     private readonly IEpochChanges? _changes;
 
-    /// <summary>Verifies for one epoch of a chain, with a scheme that the caller made.</summary>
+    /// <summary>Creates a verifier for one epoch with a given scheme.</summary>
     /// <param name="committee">The validators.</param>
-    /// <param name="scheme">How their shares become certificates.</param>
+    /// <param name="scheme">Their quorum signature scheme.</param>
     /// <param name="identities">Their identity keys.</param>
-    /// <param name="shares">The same cache that the scheme asks, so that what one verified the other knows.</param>
-    /// <param name="clients">Verifies the signatures of clients; null where they do not sign.</param>
+    /// <param name="shares">The cache that the scheme uses, to avoid repeated verification.</param>
+    /// <param name="clients">Verifies client signatures; null for unsigned commands.</param>
     /// <param name="opening">The certificate of the epoch's first block; that of the genesis block when null.</param>
-    /// <param name="changes">Which changes to a next epoch are allowed; none when null.</param>
+    /// <param name="changes">Validates epoch changes; null refuses all.</param>
     public MessageVerifier(
         Committee committee,
         IQuorumScheme scheme,
@@ -29,17 +29,19 @@ public sealed partial class MessageVerifier
         _changes = changes;
     }
 
-    /// <summary>Verifies for one epoch of a chain.</summary>
-    /// <param name="configuration">What the epoch agrees on.</param>
-    /// <param name="before">How the epoch before it ended; null for epoch 0.</param>
-    /// <param name="shares">Where verified shares are remembered; a place of its own when null.</param>
-    /// <param name="clients">Verifies the signatures of clients; null where they do not sign.</param>
-    /// <param name="latestVersion">
-    /// The latest version of the state machine's rules that this program knows; no change to a later one is approved.
-    /// </param>
-    /// <exception cref="ArgumentException">The epoch before is another one.</exception>
+    /// <summary>Creates a verifier for one epoch.</summary>
+    /// <param name="configuration">The epoch.</param>
+    /// <param name="before">End certificate of the previous epoch; null for epoch 0.</param>
+    /// <param name="shares">Cache of verified shares; null creates one.</param>
+    /// <param name="clients">Verifies client signatures; null for unsigned commands.</param>
+    /// <param name="latestVersion">Highest supported state machine version. Changes beyond it are refused.</param>
+    /// <exception cref="ArgumentException">The certificate does not end the previous epoch.</exception>
     public static MessageVerifier Create(
-        EpochConfiguration configuration, EndCertificate? before, ShareCache? shares = null, IClientKeys? clients = null, int latestVersion = int.MaxValue)
+        EpochConfiguration configuration,
+        EndCertificate? before,
+        ShareCache? shares = null,
+        IClientKeys? clients = null,
+        int latestVersion = int.MaxValue)
     {
         ArgumentNullException.ThrowIfNull(configuration);
         if ((before?.Epoch.Next ?? Epoch.Genesis) != configuration.Epoch)
@@ -58,15 +60,13 @@ public sealed partial class MessageVerifier
     /// <summary>Verifies that a replica executed the closing block.</summary>
     public Verification<EndShare> Verify(Unverified<EndShare> share) => new(share.Value, Check(share.Value));
 
-    /// <summary>Verifies how the epoch ended. It proves itself, whoever sent it.</summary>
+    /// <summary>Verifies an epoch's handover, regardless of its sender.</summary>
     public Verification<EpochEnd> Verify(Unverified<EpochEnd> end) => new(end.Value, Check(end.Value.Handover));
 
-    /// <summary>Verifies how the epoch ended.</summary>
+    /// <summary>Verifies an end certificate.</summary>
     public Verification<EndCertificate> Verify(Unverified<EndCertificate> certificate) => new(certificate.Value, Check(certificate.Value));
 
-    /// <summary>Combines what a quorum says of the end of the epoch.</summary>
-    /// <param name="statement">What they said.</param>
-    /// <param name="shares">Their shares: of distinct signers, not fewer than a quorum.</param>
+    /// <summary>Combines end shares from at least a quorum of distinct signers.</summary>
     public Combination<EndCertificate> Combine(EndStatement statement, IReadOnlyList<SignatureShare> shares) =>
         Combine(SignedBytes.End(_committee.Chain, statement), shares, signature => new EndCertificate(statement, signature));
 

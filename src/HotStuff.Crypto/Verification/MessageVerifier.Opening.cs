@@ -2,13 +2,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <content>The one place where messages of other replicas become events, for nodes and for the simulator.</content>
+/// <content>The only conversion of peer messages into events, shared by nodes and the simulator.</content>
 public sealed partial class MessageVerifier
 {
-    /// <summary>Verifies a message of another replica.</summary>
-    /// <param name="message">Any message of the protocol.</param>
-    /// <param name="refusal">The reason when there is no event.</param>
-    /// <returns>Its arrival, for the receiving replica; null when it is refused.</returns>
+    /// <summary>Verifies a peer message and returns its event; null if refused.</summary>
     internal ReplicaEvent? Open(ConsensusMessage message, out Refusal refusal)
     {
         (var happened, refusal) = message switch

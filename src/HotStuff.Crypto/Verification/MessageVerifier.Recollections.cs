@@ -2,18 +2,18 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <content>What replicas ask and answer after a start.</content>
+/// <content>Recovery requests and responses.</content>
 public sealed partial class MessageVerifier
 {
     /// <summary>
-    /// Verifies a question. Anybody who has a link may ask, also who only follows the chain: who is answered wrongly learns what others
-    /// hold of somebody else, and has no use for it.
+    /// Verifies a recovery request. Any connected peer may ask, including followers: an impostor only learns another replica's signatures,
+    /// which are useless to it.
     /// </summary>
     public Verification<Inquiry> Verify(Unverified<Inquiry> inquiry) =>
         new(inquiry.Value, inquiry.Value.InEpoch == _committee.Epoch ? null : Refusal.WrongEpoch);
 
     /// <summary>
-    /// Verifies an answer: every signature that is said to be held, so that nobody can make a replica silent by inventing one, and the certificates.
+    /// Verifies every signature and certificate of a recovery response, so that a forgery cannot stop a replica from voting.
     /// </summary>
     public Verification<Recollection> Verify(Unverified<Recollection> recollection) => new(recollection.Value, Check(recollection.Value));
 
@@ -26,7 +26,10 @@ public sealed partial class MessageVerifier
         if (!_committee.Contains(held.Signer))
             return Refusal.UnknownReplica;
         return (held.Vote is { } vote
-                ? Check(vote.Statement.Epoch, vote.Statement.View, vote.From == held.Signer && vote.Statement.Phase <= Phase.Commit && Signed(vote))
+                ? Check(
+                    vote.Statement.Epoch,
+                    vote.Statement.View,
+                    vote.From == held.Signer && vote.Statement.Phase <= Phase.Commit && Signed(vote))
                 : null)
             ?? (held.Complaint is { } complaint
                 ? Check(complaint.Statement.Epoch, complaint.Statement.View, complaint.Share.Signer == held.Signer && Signed(complaint))

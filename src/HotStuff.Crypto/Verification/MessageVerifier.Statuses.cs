@@ -2,10 +2,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <content>What replicas last voted for, in the one-round protocol.</content>
+/// <content>Statuses (last votes) of the one-round protocol.</content>
 public sealed partial class MessageVerifier
 {
-    /// <summary>Verifies a proposal that another replica than its proposer sends.</summary>
+    /// <summary>Verifies a forwarded proposal.</summary>
     public Verification<Proposal> Verify(Unverified<ForwardedProposal> forwarded) =>
         new(
             forwarded.Value.Proposal,
@@ -33,8 +33,8 @@ public sealed partial class MessageVerifier
     }
 
     /// <summary>
-    /// Verifies the statuses that are the justify of a block: each signed, and each for a block that somebody proposed. Whether there are
-    /// enough, and which block they choose, are the protocol's questions.
+    /// Verifies that each status in a block's justify is signed, and that any block it names was proposed. The protocol checks their number
+    /// and the block that they select.
     /// </summary>
     private Refusal? CheckStatuses(Block block)
     {

@@ -4,20 +4,18 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// The one way from <see cref="Unverified{T}"/> to <see cref="Verified{T}"/>: checks epochs, members, ranges, signatures and certificates, cheap checks
-/// first. Who leads a view and where a block belongs in the tree are the protocol's own questions and not asked here. Safe to use from several
-/// threads; never throws on what a peer sent.
+/// The only path from <see cref="Unverified{T}"/> to <see cref="Verified{T}"/>. Checks epochs, membership, ranges, signatures and
+/// certificates, cheapest first. The protocol checks leadership and tree position. Thread-safe; never throws on peer input.
 /// </summary>
 /// <remarks>
-/// What verified once is remembered in bounded memory: a certificate by all bytes of its statement and signature, a share also by its signer. So
-/// a certificate that comes in every message of a view costs one verification, and the votes that a collector verified cost nothing again
-/// when they are combined.
+/// Bounded caches hold valid certificates by statement and signature, and shares also by signer. A repeated certificate is thus verified
+/// once, and verified votes are not verified again when combined.
 /// </remarks>
 public sealed partial class MessageVerifier
 {
     private const int MaxCertificates = 1_024;
 
-    // Above all views and heights that will ever be, and far enough from the end that nobody's arithmetic overflows.
+    // Above any real view or height, with headroom against overflow.
     private const long MaxNumber = long.MaxValue / 2;
 
     private readonly Committee _committee;
@@ -29,17 +27,13 @@ public sealed partial class MessageVerifier
     private long _certificateHits;
     private long _certificateVerifications;
 
-    /// <summary>Verifies for the chain of a genesis file.</summary>
+    /// <summary>Creates a verifier for epoch 0.</summary>
     public MessageVerifier(Genesis genesis)
         : this(genesis, new ShareCache())
     {
     }
 
-    /// <summary>Verifies with a scheme that the caller made.</summary>
-    /// <param name="committee">The validators.</param>
-    /// <param name="scheme">How their shares become certificates.</param>
-    /// <param name="identities">Their identity keys.</param>
-    /// <param name="shares">The same cache that the scheme asks, so that what one verified the other knows.</param>
+    /// <summary>Creates a verifier with a given scheme and the share cache that it uses.</summary>
     public MessageVerifier(Committee committee, IQuorumScheme scheme, IIdentityKeys identities, IShareCache shares)
     {
         _committee = committee;
@@ -50,20 +44,22 @@ public sealed partial class MessageVerifier
     }
 
     private MessageVerifier(Genesis genesis, ShareCache shares)
-        : this(genesis.Committee, genesis.CreateScheme(shares), new IdentityKeys(genesis), shares, genesis.Limits.SignedCommands ? new ClientKeys() : null)
+        : this(
+            genesis.Committee,
+            genesis.CreateScheme(shares),
+            new IdentityKeys(genesis),
+            shares,
+            genesis.Limits.SignedCommands ? new ClientKeys() : null)
     {
     }
 
-    /// <summary>How many certificates were known already.</summary>
+    /// <summary>Number of certificate cache hits.</summary>
     public long CertificateHits => Interlocked.Read(ref _certificateHits);
 
-    /// <summary>How many certificates had to be verified.</summary>
+    /// <summary>Number of certificate verifications.</summary>
     public long CertificateVerifications => Interlocked.Read(ref _certificateVerifications);
 
-    /// <summary>
-    /// Verifies a proposal: its proposer's signature, its block's justify, its entry certificate, and the clients' signatures over the
-    /// commands.
-    /// </summary>
+    /// <summary>Verifies a proposal's signature, justify, entry certificate and client signatures.</summary>
     /// <remarks>The block's payload and its digest were checked when it was decoded (<see cref="Block.TryDecode"/>).</remarks>
     public Verification<Proposal> Verify(Unverified<Proposal> proposal) => new(proposal.Value, Check(proposal.Value));
 
@@ -76,26 +72,26 @@ public sealed partial class MessageVerifier
     /// <summary>Verifies a status and all that it carries.</summary>
     public Verification<ViewStatus> Verify(Unverified<ViewStatus> status) => new(status.Value, Check(status.Value));
 
-    /// <summary>Verifies the certificates of a NextView message, which prove themselves whoever sent them.</summary>
+    /// <summary>Verifies the certificates of a NextView message, which need no signature of the sender.</summary>
     public Verification<NextView> Verify(Unverified<NextView> nextView) => new(nextView.Value, Check(nextView.Value));
 
-    /// <summary>
-    /// Verifies a quorum certificate. That of the epoch's first block is valid by definition, and nothing else of view 0 is.
-    /// </summary>
-    public Verification<QuorumCertificate> Verify(Unverified<QuorumCertificate> certificate) => new(certificate.Value, Check(certificate.Value));
+    /// <summary>Verifies a quorum certificate. In view 0, only the epoch's opening certificate is valid, by definition.</summary>
+    public Verification<QuorumCertificate> Verify(Unverified<QuorumCertificate> certificate) =>
+        new(certificate.Value, Check(certificate.Value));
 
     /// <summary>Verifies a timeout certificate.</summary>
-    public Verification<TimeoutCertificate> Verify(Unverified<TimeoutCertificate> certificate) => new(certificate.Value, Check(certificate.Value));
+    public Verification<TimeoutCertificate> Verify(Unverified<TimeoutCertificate> certificate) =>
+        new(certificate.Value, Check(certificate.Value));
 
     /// <summary>Whether combining verified shares costs next to nothing (<see cref="IQuorumScheme.CombinesAtOnce"/>).</summary>
     public bool CombinesAtOnce => _scheme.CombinesAtOnce;
 
-    /// <summary>Does what a Combine effect asks for.</summary>
+    /// <summary>Executes a Combine effect.</summary>
     /// <param name="combine">
     /// A <see cref="Effect.CombineVotes"/>, an <see cref="Effect.CombineComplaints"/> or an <see cref="Effect.CombineEnds"/>.
     /// </param>
-    /// <returns>The answer that the protocol expects.</returns>
-    /// <exception cref="ArgumentException">The effect is another one.</exception>
+    /// <returns>The resulting protocol event.</returns>
+    /// <exception cref="ArgumentException">The effect has another type.</exception>
     public ReplicaEvent Combine(Effect combine)
     {
         switch (combine)
@@ -120,30 +116,23 @@ public sealed partial class MessageVerifier
         }
     }
 
-    /// <summary>Combines a quorum's votes.</summary>
-    /// <param name="statement">What they voted for.</param>
-    /// <param name="shares">Their shares: of distinct signers, not fewer than a quorum.</param>
+    /// <summary>Combines votes from at least a quorum of distinct signers.</summary>
     public Combination<QuorumCertificate> Combine(VoteStatement statement, IReadOnlyList<SignatureShare> shares) =>
         Combine(SignedBytes.Vote(_committee.Chain, statement), shares, signature => new QuorumCertificate(statement, signature));
 
-    /// <summary>Combines a quorum's complaints.</summary>
-    /// <param name="statement">What they complained about.</param>
-    /// <param name="shares">Their shares: of distinct signers, not fewer than a quorum.</param>
+    /// <summary>Combines complaints from at least a quorum of distinct signers.</summary>
     public Combination<TimeoutCertificate> Combine(ComplaintStatement statement, IReadOnlyList<SignatureShare> shares) =>
         Combine(SignedBytes.Complaint(_committee.Chain, statement), shares, signature => new TimeoutCertificate(statement, signature));
 
     /// <summary>
-    /// Verifies blocks that were fetched: the first must be <paramref name="head"/>, which the caller knows to be certified, each next one the
-    /// parent of the one before, one height lower and of an earlier view.
+    /// Verifies that fetched blocks are <paramref name="head"/> and its successive parents, with matching heights and views. The caller
+    /// must know that the head is certified.
     /// </summary>
     /// <remarks>
-    /// No signature needs checking. A certified block got the votes of a quorum, the honest ones among which verified the block's justify before
-    /// they voted; the justify is part of the header, which the id is the digest of. So a block with the certified id is certified with all that
-    /// its header says, its parent, named and certified by that justify, is so too, and so on down.
+    /// No signature needs checking. A quorum voted for a certified block, and its honest members verified the block's justify first. The
+    /// block id is the digest of the header, which includes the justify. So the parent is certified too, and by induction every ancestor.
     /// </remarks>
-    /// <param name="head">The id of a certified block.</param>
-    /// <param name="newestFirst">What was fetched, newest first.</param>
-    /// <returns>The blocks oldest first, as <see cref="ReplicaEvent.BlocksFetched"/> wants them; null when they are no such chain.</returns>
+    /// <returns>The blocks oldest first, for <see cref="ReplicaEvent.BlocksFetched"/>; null if invalid.</returns>
     public static ImmutableArray<Verified<Block>>? VerifyChain(BlockId head, IReadOnlyList<Block> newestFirst)
     {
         if (newestFirst.Count == 0 || newestFirst[0].Id != head)
@@ -151,14 +140,16 @@ public sealed partial class MessageVerifier
         for (var i = 1; i < newestFirst.Count; i++)
         {
             var (child, parent) = (newestFirst[i - 1], newestFirst[i]);
-            if (child.Parent != parent.Id || child.Height != parent.Height.Next || !(child.Justify.View == parent.View || Opens(child, parent)))
+            if (child.Parent != parent.Id
+                || child.Height != parent.Height.Next
+                || !(child.Justify.View == parent.View || Opens(child, parent)))
                 return null;
         }
 
         return [.. newestFirst.Reverse().Select(block => new Verified<Block>(block))];
     }
 
-    /// <summary>The first block of an epoch names the last one of the epoch before, and no view of it.</summary>
+    /// <summary>An epoch's first block names the previous epoch's last block, but not its view.</summary>
     private static bool Opens(Block child, Block parent) => child.View == View.Genesis && child.Epoch == parent.Epoch.Next;
 
     private static bool IsNumber(long number) => number is > 0 and <= MaxNumber;
@@ -246,7 +237,7 @@ public sealed partial class MessageVerifier
 
     private bool IsCertified(ReadOnlySpan<byte> statement, Signature signature)
     {
-        // Nobody's share and nobody's index: the signers are inside the signature.
+        // Signer -1: the combined signature covers all signers.
         var key = DigestCache.KeyOf(-1, statement, signature.Bytes.Span);
         if (_certificates.Contains(key))
         {

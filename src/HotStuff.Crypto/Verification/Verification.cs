@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>What came of verifying something: exactly one of <see cref="Value"/> and <see cref="Reason"/> is there.</summary>
+/// <summary>Verification result: exactly one of <see cref="Value"/> and <see cref="Reason"/> is set.</summary>
 public readonly record struct Verification<T>
     where T : class
 {
@@ -13,14 +13,14 @@ public readonly record struct Verification<T>
         Reason = reason;
     }
 
-    /// <summary>What verified, or null.</summary>
+    /// <summary>The verified value, or null.</summary>
     public Verified<T>? Value { get; }
 
-    /// <summary>Why it did not verify, or null.</summary>
+    /// <summary>The refusal, or null.</summary>
     public Refusal? Reason { get; }
 }
 
-/// <summary>What came of combining shares: a certificate, or the signers whose shares are bad.</summary>
+/// <summary>Result of combining shares: a certificate, or the signers of invalid shares.</summary>
 public readonly record struct Combination<T>
     where T : class
 {
@@ -35,6 +35,6 @@ public readonly record struct Combination<T>
     /// <summary>The certificate, or null when shares were bad.</summary>
     public Verified<T>? Certificate { get; }
 
-    /// <summary>Whose shares were bad; empty when there is a certificate.</summary>
+    /// <summary>Signers of invalid shares; empty on success.</summary>
     public ImmutableArray<ReplicaId> BadSigners { get; }
 }
