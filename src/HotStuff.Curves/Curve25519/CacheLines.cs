@@ -2,12 +2,12 @@ using System.Runtime.InteropServices;
 
 namespace HotStuff.Curves;
 
-/// <summary>Memory that begins where a line of the processor's cache does, and is moved by no collection.</summary>
+/// <summary>Pinned memory aligned to cache lines.</summary>
 internal static class CacheLines
 {
     private const int LineSize = 64;
 
-    /// <summary>An array, and where in it <paramref name="count"/> elements begin that are aligned.</summary>
+    /// <summary>Allocates <paramref name="count"/> elements, aligned from index <paramref name="start"/>.</summary>
     public static T[] Allocate<T>(int count, out int start)
         where T : unmanaged
     {

@@ -3,21 +3,24 @@ using System.Security.Cryptography;
 
 namespace HotStuff.Curves;
 
-/// <summary>Verifies Ed25519 signatures of one key that is known beforehand, several times as fast as without tables. Immutable, and safe to use from several threads.</summary>
+/// <summary>
+/// Verifies one key's Ed25519 signatures with precomputed tables, several times as fast as without. Immutable and thread-safe.
+/// </summary>
 /// <remarks>
 /// <para>
-/// Accepts what libsodium's crypto_sign_verify_detached accepts, and nothing else: S below L; a key that is written in its one way and has no small order; R of no small order, and the
-/// bytes of R those of s B - h A. (So there is no cofactor in the equation: RFC 8032, 5.1.7, allows that. Tests compare both with the version of libsodium that NSec brings.)
+/// Accepts exactly the same signatures as libsodium's crypto_sign_verify_detached: S is below L, the key is canonical, neither key nor R
+/// has small order, and R is the encoding of s B - h A. RFC 8032, 5.1.7, allows this cofactorless equation. Tests compare with NSec's
+/// libsodium.
 /// </para>
-/// <para>All that it works on is public: how long it takes depends on it.</para>
+/// <para>Variable-time: all inputs are public.</para>
 /// </remarks>
 internal sealed class Ed25519Verifier
 {
     public const int KeySize = EdwardsPoint.Size;
     public const int SignatureSize = EdwardsPoint.Size + Scalar.Size;
 
-    // 512 KiB for the base point, once, 5 ms; 52 KiB a key, 0.25 ms. Wider digits save no more than a tenth while their tables are in the
-    // cache, and cost more when they are not.
+    // The base table costs 512 KiB and 5 ms once; each key costs 52 KiB and 0.25 ms. Wider digits save at most a tenth while cached, and
+    // are slower otherwise.
     private const int BaseWidth = 8;
     private const int KeyWidth = 5;
     private const int KeySpacing = 2;
@@ -27,17 +30,14 @@ internal sealed class Ed25519Verifier
     private readonly byte[] _key;
     private readonly Lazy<WindowTable?> _table;
 
-    /// <summary>Takes a key; one that is none verifies nothing. Its table is made when it is first used.</summary>
-    /// <param name="key">32 bytes.</param>
+    /// <summary>Takes a 32-byte key; an invalid one verifies nothing. The table is built on first use.</summary>
     public Ed25519Verifier(ReadOnlySpan<byte> key)
     {
         _key = key.ToArray();
         _table = new Lazy<WindowTable?>(MakeTable);
     }
 
-    /// <summary>Whether the signature is the key's over the message.</summary>
-    /// <param name="message">Any bytes.</param>
-    /// <param name="signature">Any bytes.</param>
+    /// <summary>Verifies a signature. Both inputs may be arbitrary bytes.</summary>
     public bool Verify(ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature)
     {
         if (!TryExpect(message, signature, out var expected))
@@ -46,20 +46,24 @@ internal sealed class Ed25519Verifier
         return IsCommitment(expected, inverse, signature);
     }
 
-    /// <summary>What R must be: s B - h A. False when there is no such R, because key or S is none.</summary>
+    /// <summary>Computes the expected R = s B - h A; false if the key or S is invalid.</summary>
     public bool TryExpect(ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature, out EdwardsPoint expected) =>
-        LaneSum.IsSupported ? TryExpect(new LaneSum(), message, signature, out expected) : TryExpect(new PlainSum(), message, signature, out expected);
+        LaneSum.IsSupported
+            ? TryExpect(new LaneSum(), message, signature, out expected)
+            : TryExpect(new PlainSum(), message, signature, out expected);
 
-    /// <summary>Whether the signature's R is what it must be, by that point and its 1/Z, and has no small order.</summary>
+    /// <summary>Whether the signature's R encodes the expected point, which must not have small order.</summary>
     public static bool IsCommitment(in EdwardsPoint expected, in FieldElement inverseZ, ReadOnlySpan<byte> signature) =>
         EdwardsPoint.IsEncodedBy(expected, inverseZ, signature[..EdwardsPoint.Size]) && !EdwardsPoint.HasSmallOrder(expected);
 
-    /// <summary>The same in a sum of the caller's choice, which is neutral.</summary>
+    /// <summary>Computes the expected R in the given accumulator, which must be neutral.</summary>
     internal bool TryExpect<T>(T sum, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature, out EdwardsPoint expected)
         where T : struct, IPointSum
     {
         expected = default;
-        if (signature.Length != SignatureSize || !Scalar.TryRead(signature[EdwardsPoint.Size..], out var s) || _table.Value is not { } table)
+        if (signature.Length != SignatureSize
+            || !Scalar.TryRead(signature[EdwardsPoint.Size..], out var s)
+            || _table.Value is not { } table)
             return false;
 
         table.AddTo(ref sum, Hash(signature[..EdwardsPoint.Size], message));
@@ -68,7 +72,6 @@ internal sealed class Ed25519Verifier
         return true;
     }
 
-    /// <summary>Reads a key; false if it verifies nothing.</summary>
     internal static bool TryReadKey(ReadOnlySpan<byte> key, out EdwardsPoint point) =>
         EdwardsPoint.TryRead(key, out point) && FieldElement.IsCanonical(point.Y) && !EdwardsPoint.HasSmallOrder(point);
 
@@ -89,7 +92,7 @@ internal sealed class Ed25519Verifier
         return Scalar.Reduce(hash);
     }
 
-    /// <summary>Multiples of the key's negative; null when the key verifies nothing.</summary>
+    /// <summary>Multiples of -A; null for an invalid key.</summary>
     private WindowTable? MakeTable()
     {
         if (!TryReadKey(_key, out var point))

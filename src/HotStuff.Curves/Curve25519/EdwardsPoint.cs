@@ -1,10 +1,10 @@
 namespace HotStuff.Curves;
 
 /// <summary>
-/// A point of the curve -x^2 + y^2 = 1 + d x^2 y^2 of Ed25519 in extended coordinates: x = X/Z, y = Y/Z, T = XY/Z. Formulas of Hisil, Wong, Carter and Dawson
-/// (2008) for a = -1, which are right for all points.
+/// A point of the Ed25519 curve -x^2 + y^2 = 1 + d x^2 y^2 in extended coordinates: x = X/Z, y = Y/Z, T = XY/Z. Uses the complete formulas
+/// of Hisil, Wong, Carter and Dawson (2008) for a = -1.
 /// </summary>
-/// <remarks>All coordinates are reduced (<see cref="FieldElement"/>); comments on sums give the bound of limbs, in bits and a little.</remarks>
+/// <remarks>Coordinates are reduced (<see cref="FieldElement"/>). Comments give limb bounds in bits, ignoring a small excess.</remarks>
 internal struct EdwardsPoint
 {
     /// <summary>Length of the encoding: y, and the sign of x in the highest bit.</summary>
@@ -14,7 +14,7 @@ internal struct EdwardsPoint
 
     public static EdwardsPoint Neutral => new() { Y = FieldElement.One, Z = FieldElement.One };
 
-    /// <summary>The point B of which signers make multiples: y = 4/5, and x even.</summary>
+    /// <summary>The base point B: y = 4/5, x even.</summary>
     public static EdwardsPoint Base
     {
         get
@@ -28,7 +28,8 @@ internal struct EdwardsPoint
     }
 
     /// <summary>
-    /// Reads a point; false if no point has such a y. As libsodium does it: y may be p or above (<see cref="FieldElement.IsCanonical"/> says whether it is), and 0 may have a sign.
+    /// Decodes a point; false if none has this y. Like libsodium, accepts y of p or above (see <see cref="FieldElement.IsCanonical"/>) and
+    /// x = 0 with the sign bit set.
     /// </summary>
     public static bool TryRead(ReadOnlySpan<byte> source, out EdwardsPoint r)
     {
@@ -54,7 +55,7 @@ internal struct EdwardsPoint
     /// <summary>1/Z of several points by one inversion.</summary>
     public static void InvertZ(ReadOnlySpan<EdwardsPoint> points, Span<FieldElement> inverses)
     {
-        // Montgomery's trick (1987). Before each number the product of those before it; then the inverse of the product of all, from which the last are taken out one by one.
+        // Montgomery's trick (1987): store prefix products, invert the total, then remove the factors in reverse.
         var product = FieldElement.One;
         for (var i = 0; i < points.Length; i++)
         {
@@ -70,7 +71,7 @@ internal struct EdwardsPoint
         }
     }
 
-    /// <summary>Whether the point and 1/Z, which the caller found, make this encoding.</summary>
+    /// <summary>Compares the point's encoding, given its 1/Z.</summary>
     public static bool IsEncodedBy(in EdwardsPoint p, in FieldElement inverseZ, ReadOnlySpan<byte> encoding)
     {
         FieldElement.Mul(p.X, inverseZ, out var x);
@@ -94,7 +95,6 @@ internal struct EdwardsPoint
         return FieldElement.IsZero(product);
     }
 
-    /// <summary>r = -p.</summary>
     public static void Neg(in EdwardsPoint p, out EdwardsPoint r)
     {
         FieldElement.Neg(p.X, out var x);
@@ -115,8 +115,9 @@ internal struct EdwardsPoint
         Add(p, minus, plus, t2d, z, out r);
     }
 
-    /// <summary>r = p + q or p - q, for a q with Z = 1 by its Y - X, Y + X and 2d T, all reduced. r may be p.</summary>
-    public static void AddAffine(in EdwardsPoint p, in FieldElement minus, in FieldElement plus, in FieldElement t2d, bool negative, out EdwardsPoint r)
+    /// <summary>r = p + q or p - q, where q has Z = 1 and is given as reduced Y - X, Y + X and 2d T. r may alias p.</summary>
+    public static void AddAffine(
+        in EdwardsPoint p, in FieldElement minus, in FieldElement plus, in FieldElement t2d, bool negative, out EdwardsPoint r)
     {
         if (negative)
         {
@@ -145,7 +146,7 @@ internal struct EdwardsPoint
         Finish(e, f, g, h, out r);
     }
 
-    /// <summary>The sum with a point by its Y - X, Y + X, 2d T, and Z times p's.</summary>
+    /// <summary>Adds a point given as Y - X, Y + X, 2d T and Z * p.Z.</summary>
     private static void Add(
         in EdwardsPoint p, in FieldElement minus, in FieldElement plus, in FieldElement t2d, in FieldElement z, out EdwardsPoint r)
     {

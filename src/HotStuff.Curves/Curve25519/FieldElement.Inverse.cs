@@ -24,7 +24,7 @@ internal readonly partial struct FieldElement
         DivisionSteps.Split([reduced.L0, reduced.L1, reduced.L2, reduced.L3, reduced.L4, 0], LimbBits, number);
         DivisionSteps.Invert(Modulus, StepInverse, number, inverse);
 
-        // The last limb is what lies above 2^255.
+        // The last limb has weight 2^255.
         Span<ulong> limbs = stackalloc ulong[6];
         DivisionSteps.Join(inverse, LimbBits, limbs);
         Carry(limbs[0] + (19 * limbs[5]), limbs[1], limbs[2], limbs[3], limbs[4], out r);

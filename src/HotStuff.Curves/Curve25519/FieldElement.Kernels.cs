@@ -3,12 +3,13 @@ using System.Runtime.Intrinsics.X86;
 
 namespace HotStuff.Curves;
 
-/// <summary>The multiplication and the square, unrolled by columns.</summary>
+/// <summary>Multiplication and squaring, unrolled by columns.</summary>
 /// <remarks>
-/// Column k is the sum of all a_i * b_j with i + j = k, and of 19 a_i * b_j with i + j = k + 5, because 2^255 is 19. It is kept in two plain 64-bit sums: of the products modulo
-/// 2^64, and of floor(a_i * b_j / 2^51), which is the high half of (a_i * 2^9) * (b_j * 2^4). The first minus 2^51 times the second is the exact sum of the products' low 51 bits,
-/// below 5 * 2^51. There is no carry flag anywhere: the compiler has no instruction for it.
-/// With limbs below 2^54, 19 b_j * 2^4 is below 2^63, a floor is below 2^62 where 19 is in it and below 2^57 where not, and the sums of five are below 2^64; so is 19 times the last one.
+/// Column k sums a_i * b_j for i + j = k, and 19 a_i * b_j for i + j = k + 5, because 2^255 = 19 modulo p. One 64-bit accumulator sums the
+/// products modulo 2^64. Another sums floor(a_i * b_j / 2^51), the high half of (a_i * 2^9) * (b_j * 2^4). The first minus 2^51 times the
+/// second is the exact sum of the products' low 51 bits, below 5 * 2^51. This avoids the carry flag, which the compiler does not expose.
+/// With limbs below 2^54, 19 b_j * 2^4 is below 2^63. A floor term is below 2^62 with the factor 19, and below 2^57 without. Each sum of
+/// five is below 2^64, as is 19 times the last sum.
 /// </remarks>
 internal readonly partial struct FieldElement
 {
@@ -44,7 +45,8 @@ internal readonly partial struct FieldElement
         ulong a0 = a.L0, a1 = a.L1, a2 = a.L2, a3 = a.L3, a4 = a.L4;
         ulong c3 = 19 * a3, c4 = 19 * a4, d1 = 2 * a1, d2 = 2 * a2, d3 = 2 * a3, d4 = 2 * a4, e3 = 38 * a3, e4 = 38 * a4;
         ulong s0 = a0 << 9, s1 = a1 << 9, s2 = a2 << 9, s3 = a3 << 9, s4 = a4 << 9;
-        ulong b0s = a0 << 4, b1s = a1 << 4, b2s = a2 << 4, c3s = c3 << 4, c4s = c4 << 4, d1s = d1 << 4, d2s = d2 << 4, d3s = d3 << 4, d4s = d4 << 4, e3s = e3 << 4, e4s = e4 << 4;
+        ulong b0s = a0 << 4, b1s = a1 << 4, b2s = a2 << 4, c3s = c3 << 4, c4s = c4 << 4,
+            d1s = d1 << 4, d2s = d2 << 4, d3s = d3 << 4, d4s = d4 << 4, e3s = e3 << 4, e4s = e4 << 4;
 
         var h0 = High(s0, b0s) + High(s1, e4s) + High(s2, e3s);
         var l0 = (a0 * a0) + (a1 * e4) + (a2 * e3) - (h0 << LimbBits);

@@ -1,10 +1,10 @@
 namespace HotStuff.Curves;
 
-/// <summary>The root that a point's encoding leaves out, by a power with a fixed exponent.</summary>
+/// <summary>Square roots for point decompression, by a fixed exponent.</summary>
 internal readonly partial struct FieldElement
 {
     /// <summary>A square root of u / v, reduced; false if there is none. RFC 8032, 5.1.3.</summary>
-    /// <remarks>u v^3 (u v^7)^((p - 5) / 8) is a root of u / v or of -u / v; in the second case a root of -1 makes of it one of u / v.</remarks>
+    /// <remarks>u v^3 (u v^7)^((p - 5) / 8) is sqrt(u / v) or sqrt(-u / v). The latter is multiplied by sqrt(-1).</remarks>
     public static bool TryRootOfRatio(in FieldElement u, in FieldElement v, out FieldElement r)
     {
         Sqr(v, out var v3);
@@ -46,7 +46,7 @@ internal readonly partial struct FieldElement
         Extend(ones200, 50, ones50, out r);
     }
 
-    /// <summary>An exponent of ones, longer by some: a^(2^count) * b.</summary>
+    /// <summary>a^(2^count) * b, which extends an all-ones exponent.</summary>
     private static void Extend(in FieldElement a, int count, in FieldElement b, out FieldElement r)
     {
         Sqr(a, count, out r);

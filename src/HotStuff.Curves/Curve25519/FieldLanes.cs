@@ -6,22 +6,22 @@ namespace HotStuff.Curves;
 
 /// <summary>Eight numbers modulo p = 2^255 - 19 side by side, for AVX-512.</summary>
 /// <remarks>
-/// Five limbs of 51 bits as whole numbers in doubles, each eight wide; limbs may be negative. Sums and differences of limbs are exact and
-/// need no carry. A <em>reduced</em> number has limbs of at most 2^50 + 2^14 in magnitude; products take limbs of which any two that are
-/// multiplied make less than 2^103, and give reduced numbers.
+/// Five signed 51-bit limbs, as integers in doubles. Sums and differences are exact and need no carry. A <em>reduced</em> number has limb
+/// magnitudes of at most 2^50 + 2^14. Multiplication requires every limb product below 2^103, and returns reduced numbers.
 /// </remarks>
 internal readonly struct FieldLanes
 {
-    // 1.5 * 2^104: what is added to it is rounded to a multiple of 2^52, of which its lowest bits then tell the number.
+    // Adding 1.5 * 2^104 rounds to a multiple of 2^52, and leaves the quotient in the low mantissa bits.
     private const double HighBias = 1.5 * (1UL << 52) * (1UL << 52);
 
-    // 1.5 * 2^103: what is added to it is rounded to a multiple of 2^51.
+    // Adding 1.5 * 2^103 rounds to a multiple of 2^51.
     private const double RoundingBias = 1.5 * (1UL << 52) * (1UL << 51);
 
-    // 2^52: whole numbers from 0 to 2^52 are in the lowest bits of what they make with it.
+    // Adding 2^52 puts an integer from 0 to 2^52 into the mantissa bits.
     private const double LimbBias = 1UL << 52;
 
-    // Columns are below 2^60 in magnitude. With so much more none is negative, nor is any carry, which is by 2^9 too large; with half a limb more, limbs are around 0 and carries rounded.
+    // Columns are below 2^60 in magnitude. Adding 2^60 makes them and their carries non-negative, and each carry 2^9 too large. The extra
+    // half limb centres limbs on 0 and rounds the carries.
     private const long ColumnBias = (1L << 60) + (1L << 50);
     private const double CarryBias = 1UL << 9;
 
@@ -41,10 +41,10 @@ internal readonly struct FieldLanes
 
     /// <summary>a * b lane by lane, reduced.</summary>
     /// <remarks>
-    /// A product of two doubles has no more than 103 bits; one fused multiplication gives the upper ones and a second one what is left, with a sign, both exactly (Emmart, Zheng and Weems 2018).
-    /// Column k has the low parts of all a_i * b_j with i + j = k, and twice the high parts of those with i + j = k - 1, which weigh 2^52 and not 2^51; columns from 5 upwards count 19
-    /// times five columns below. Low parts, at most 2^51 each, are summed up as doubles, no more than four; high parts as integers with their biases, of which the sums are known
-    /// (<see cref="Bias"/>). All in all less than 2^60 in magnitude.
+    /// A limb product has at most 103 bits. Two fused multiply-adds give its high part and signed low part exactly (Emmart, Zheng and Weems
+    /// 2018). Column k sums the low parts of a_i * b_j for i + j = k, and twice the high parts for i + j = k - 1, which weigh 2^52 instead
+    /// of 2^51. Column k + 5 is added to column k, times 19. Up to four low parts, each at most 2^51, are summed as doubles. High parts are
+    /// summed as integers, including their known biases (<see cref="Bias"/>). The total is below 2^60 in magnitude.
     /// </remarks>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static void Mul(in FieldLanes a, in FieldLanes b, out FieldLanes r)
@@ -111,11 +111,14 @@ internal readonly struct FieldLanes
         var r1 = s1 + (nineteen * s6) + Vector512.Create(Bias(1));
         var r0 = c0 + (nineteen * s5) + Vector512.Create(Bias(0));
         r = new FieldLanes(
-            ToLimb(r0, nineteen * (r4 >>> 51), 19 * CarryBias), ToLimb(r1, r0 >>> 51, CarryBias), ToLimb(r2, r1 >>> 51, CarryBias), ToLimb(r3, r2 >>> 51, CarryBias),
+            ToLimb(r0, nineteen * (r4 >>> 51), 19 * CarryBias),
+            ToLimb(r1, r0 >>> 51, CarryBias),
+            ToLimb(r2, r1 >>> 51, CarryBias),
+            ToLimb(r3, r2 >>> 51, CarryBias),
             ToLimb(r4, r3 >>> 51, CarryBias));
     }
 
-    /// <summary>The same numbers reduced, from limbs of at most 2^53 in magnitude.</summary>
+    /// <summary>Reduces limbs of at most 2^53 in magnitude.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static FieldLanes Carry(FieldLanes a)
     {
@@ -123,14 +126,19 @@ internal readonly struct FieldLanes
         var (c0, c1, c2, c3, c4) = (a.L0 + bias - bias, a.L1 + bias - bias, a.L2 + bias - bias, a.L3 + bias - bias, a.L4 + bias - bias);
         var scale = Vector512.Create(1.0 / (1UL << 51));
         return new FieldLanes(
-            a.L0 - c0 + (c4 * (19 * scale)), a.L1 - c1 + (c0 * scale), a.L2 - c2 + (c1 * scale), a.L3 - c3 + (c2 * scale), a.L4 - c4 + (c3 * scale));
+            a.L0 - c0 + (c4 * (19 * scale)),
+            a.L1 - c1 + (c0 * scale),
+            a.L2 - c2 + (c1 * scale),
+            a.L3 - c3 + (c2 * scale),
+            a.L4 - c4 + (c3 * scale));
     }
 
-    /// <summary>Adds <see cref="ColumnBias"/>, and takes off what the biases of column <paramref name="k"/> add up to, modulo 2^64.</summary>
+    /// <summary><see cref="ColumnBias"/> minus the accumulated biases of column <paramref name="k"/>, modulo 2^64.</summary>
     private static long Bias(int k)
     {
-        // Twice as many biases as a column below has products.
-        static long Sum(int column) => column is < 1 or > 9 ? 0 : unchecked(2 * Math.Min(column, 10 - column) * BitConverter.DoubleToInt64Bits(HighBias));
+        // Two biases per product of the previous column.
+        static long Sum(int column) =>
+            column is < 1 or > 9 ? 0 : unchecked(2 * Math.Min(column, 10 - column) * BitConverter.DoubleToInt64Bits(HighBias));
         return unchecked(ColumnBias - Sum(k) - (19 * Sum(k + 5)));
     }
 
@@ -154,7 +162,7 @@ internal readonly struct FieldLanes
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector512<long> Whole(Vector512<double> v) => Avx512DQ.ConvertToVector512Int64(v);
 
-    /// <summary>The lowest 51 bits plus the carry from below, less what both have too much.</summary>
+    /// <summary>The low 51 bits plus the incoming carry, minus both biases.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector512<double> ToLimb(Vector512<long> column, Vector512<long> carry, double carryBias)
     {

@@ -7,12 +7,11 @@ using System.Runtime.Intrinsics.X86;
 namespace HotStuff.Curves;
 
 /// <summary>
-/// A sum of table entries as two sums of half of them, with four coordinates of each side by side, for AVX-512: the formulas of
-/// <see cref="EdwardsPoint"/>, of each of which four products and then four more are independent. Several times as fast as
-/// <see cref="PlainSum"/>.
+/// AVX-512 accumulator, several times as fast as <see cref="PlainSum"/>. It keeps two partial sums in four lanes each, since the
+/// <see cref="EdwardsPoint"/> formulas have two rounds of four independent products.
 /// </summary>
 /// <remarks>
-/// Lanes are X, Y, T, Z of both, all reduced (<see cref="FieldLanes"/>); comments give the bound of limbs, in bits and a little.
+/// Lanes hold X, Y, T, Z of both sums, reduced (<see cref="FieldLanes"/>). Comments give limb bounds in bits, ignoring a small excess.
 /// </remarks>
 internal readonly struct LaneSum : IPointSum
 {
@@ -21,8 +20,8 @@ internal readonly struct LaneSum : IPointSum
     private const int LaneDoubles = 40;
     private const int MemorySize = 3 * LaneDoubles;
 
-    // The sums, and factors on their way to a multiplication, each vector in one line of the cache. On the stack all of them could lie
-    // across two, and the runtime would clear them in each call: a fifth more time in all.
+    // Cache-aligned sums and factors. On the stack they could straddle cache lines and would be cleared on every call, which takes a fifth
+    // more time.
     [ThreadStatic]
     private static double[]? s_memory;
 
@@ -66,7 +65,8 @@ internal readonly struct LaneSum : IPointSum
         FieldLanes.Mul(left, right, out left);
 
         // E = B - A, H = B + A, F = D - C, G = D + C: 51.
-        Finish(new FieldLanes(Cross(left.L0), Cross(left.L1), Cross(left.L2), Cross(left.L3), Cross(left.L4)), ref left, ref right, out point);
+        Finish(
+            new FieldLanes(Cross(left.L0), Cross(left.L1), Cross(left.L2), Cross(left.L3), Cross(left.L4)), ref left, ref right, out point);
     }
 
     /// <inheritdoc/>
@@ -79,16 +79,19 @@ internal readonly struct LaneSum : IPointSum
 
         // X, Y, X, Z times X, Y, Y, Z.
         left = new FieldLanes(
-            Permute(point.L0, 0b11_00_01_00), Permute(point.L1, 0b11_00_01_00), Permute(point.L2, 0b11_00_01_00), Permute(point.L3, 0b11_00_01_00),
+            Permute(point.L0, 0b11_00_01_00), Permute(point.L1, 0b11_00_01_00),
+            Permute(point.L2, 0b11_00_01_00), Permute(point.L3, 0b11_00_01_00),
             Permute(point.L4, 0b11_00_01_00));
         right = new FieldLanes(
-            Permute(point.L0, 0b11_01_01_00), Permute(point.L1, 0b11_01_01_00), Permute(point.L2, 0b11_01_01_00), Permute(point.L3, 0b11_01_01_00),
+            Permute(point.L0, 0b11_01_01_00), Permute(point.L1, 0b11_01_01_00),
+            Permute(point.L2, 0b11_01_01_00), Permute(point.L3, 0b11_01_01_00),
             Permute(point.L4, 0b11_01_01_00));
         FieldLanes.Mul(left, right, out left);
 
         // E = 2 XY, H = -XX - YY, F = YY - XX - 2 ZZ, G = YY - XX: 52, and so carried.
-        Finish(FieldLanes.Carry(
-            new FieldLanes(Combine(left.L0), Combine(left.L1), Combine(left.L2), Combine(left.L3), Combine(left.L4))), ref left, ref right, out point);
+        Finish(
+            FieldLanes.Carry(new FieldLanes(Combine(left.L0), Combine(left.L1), Combine(left.L2), Combine(left.L3), Combine(left.L4))),
+            ref left, ref right, out point);
     }
 
     /// <inheritdoc/>
@@ -103,17 +106,17 @@ internal readonly struct LaneSum : IPointSum
     private static void Finish(FieldLanes sums, ref FieldLanes left, ref FieldLanes right, out FieldLanes point)
     {
         left = new FieldLanes(
-            Permute(sums.L0, 0b10_00_01_00), Permute(sums.L1, 0b10_00_01_00), Permute(sums.L2, 0b10_00_01_00), Permute(sums.L3, 0b10_00_01_00),
+            Permute(sums.L0, 0b10_00_01_00), Permute(sums.L1, 0b10_00_01_00),
+            Permute(sums.L2, 0b10_00_01_00), Permute(sums.L3, 0b10_00_01_00),
             Permute(sums.L4, 0b10_00_01_00));
         right = new FieldLanes(
-            Permute(sums.L0, 0b11_01_11_10), Permute(sums.L1, 0b11_01_11_10), Permute(sums.L2, 0b11_01_11_10), Permute(sums.L3, 0b11_01_11_10),
+            Permute(sums.L0, 0b11_01_11_10), Permute(sums.L1, 0b11_01_11_10),
+            Permute(sums.L2, 0b11_01_11_10), Permute(sums.L3, 0b11_01_11_10),
             Permute(sums.L4, 0b11_01_11_10));
         FieldLanes.Mul(left, right, out point);
     }
 
-    /// <summary>
-    /// A row of two entries or of their negatives, which have Y - X and Y + X swapped and the other T; and 0 in place of Z.
-    /// </summary>
+    /// <summary>Loads one row of two entries, with 0 for Z. Negation swaps Y - X with Y + X and negates T.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector512<double> Row(
         ReadOnlySpan<ulong> first, ReadOnlySpan<ulong> second, int row, Vector512<long> swap, Vector512<long> sign)
@@ -143,7 +146,7 @@ internal readonly struct LaneSum : IPointSum
             + (Permute(v, 0b00_00_00_10) * Vector512.Create(1.0, -1, -1, -1, 1.0, -1, -1, -1))
             + (Permute(v, 0b11_11_01_11) * Vector512.Create(0.0, -2, -2, 0, 0.0, -2, -2, 0));
 
-    /// <summary>Lane i of each half of the result from the lane of that half that bits 2i and 2i + 1 say.</summary>
+    /// <summary>Permutes each half: bits 2i and 2i + 1 select the source of lane i.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector512<double> Permute(Vector512<double> v, [ConstantExpected] byte lanes) => Avx512F.Permute4x64(v, lanes);
 
@@ -157,9 +160,12 @@ internal readonly struct LaneSum : IPointSum
 
     private static FieldElement Coordinate(in FieldLanes point, int lane)
     {
-        // 4p more, and no limb is negative.
+        // Adding 4p makes every limb non-negative.
         var limbs = new FieldElement(
-            Limb(point.L0[lane], 4 * FieldElement.P0), Limb(point.L1[lane], FourMask), Limb(point.L2[lane], FourMask), Limb(point.L3[lane], FourMask),
+            Limb(point.L0[lane], 4 * FieldElement.P0),
+            Limb(point.L1[lane], FourMask),
+            Limb(point.L2[lane], FourMask),
+            Limb(point.L3[lane], FourMask),
             Limb(point.L4[lane], FourMask));
         FieldElement.Normalize(limbs, out var r);
         return r;

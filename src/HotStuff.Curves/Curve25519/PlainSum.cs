@@ -1,6 +1,6 @@
 namespace HotStuff.Curves;
 
-/// <summary>A sum of table entries by the processor's plain multiplication: for all processors.</summary>
+/// <summary>Portable accumulator without vector instructions.</summary>
 internal struct PlainSum : IPointSum
 {
     private EdwardsPoint _point;
@@ -24,5 +24,9 @@ internal struct PlainSum : IPointSum
         EdwardsPoint.AddAffine(_point, Column(entry), Column(entry[1..]), Column(entry[2..]), isNegative, out _point);
 
     private static FieldElement Column(ReadOnlySpan<ulong> entry) => new(
-        entry[0], entry[WindowTable.RowSize], entry[2 * WindowTable.RowSize], entry[3 * WindowTable.RowSize], entry[4 * WindowTable.RowSize]);
+        entry[0],
+        entry[WindowTable.RowSize],
+        entry[2 * WindowTable.RowSize],
+        entry[3 * WindowTable.RowSize],
+        entry[4 * WindowTable.RowSize]);
 }

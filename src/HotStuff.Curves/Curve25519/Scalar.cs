@@ -2,16 +2,18 @@ using System.Buffers.Binary;
 
 namespace HotStuff.Curves;
 
-/// <summary>A number below L = 2^252 + 27742317777372353535851937790883648493, the order of the base point: four words of 64 bits, the least significant first.</summary>
+/// <summary>
+/// A number below the base point's order L = 2^252 + 27742317777372353535851937790883648493, in four 64-bit words, least significant first.
+/// </summary>
 internal readonly struct Scalar
 {
     /// <summary>Length of the encoding: little-endian.</summary>
     public const int Size = 32;
 
-    /// <summary>Length of what is reduced by <see cref="Reduce"/>.</summary>
+    /// <summary>Input bytes of <see cref="Reduce"/>.</summary>
     public const int WideSize = 64;
 
-    /// <summary>A number is below 2^this.</summary>
+    /// <summary>Maximum bit length.</summary>
     public const int Bits = 253;
 
     private const int TopBits = 60;
@@ -55,12 +57,13 @@ internal readonly struct Scalar
     /// <summary>64 bytes modulo L.</summary>
     public static Scalar Reduce(ReadOnlySpan<byte> source)
     {
-        // The upper four words each times its power of 2 modulo L, onto the lower four: below 2^256 + 4 * 2^64 * 2^252.
+        // Add each upper word times its weight modulo L to the lower four. The sum is below 2^256 + 4 * 2^64 * 2^252.
         Span<ulong> sum = [Word(source, 0), Word(source, 1), Word(source, 2), Word(source, 3), 0];
         for (var i = 0; i < 4; i++)
             AddProduct(Word(source, 4 + i), Powers.Slice(4 * i, 4), sum);
 
-        // high * 2^252 + low is low - high * (L - 2^252) modulo L. high has 67 bits, a word and a small one, so the product has 192, and the difference is above -L.
+        // high * 2^252 + low = low - high * (L - 2^252) modulo L. high has 67 bits in two words, so the product has 192 bits and the
+        // difference is above -L.
         var high = (sum[3] >> TopBits) | (sum[4] << (64 - TopBits));
         Span<ulong> product = [0, 0, 0, 0, 0];
         AddProduct(high, Fold, product);
@@ -78,7 +81,10 @@ internal readonly struct Scalar
         return new Scalar(r0, r1, r2, r3 + L3 + carry);
     }
 
-    /// <summary>Signed digits of some bits, the lowest first: each from -2^(width - 1) to 2^(width - 1) - 1 but the last, of which <paramref name="width"/> times their number is 255 or more.</summary>
+    /// <summary>
+    /// Recodes to signed digits, lowest first. All but the last are from -2^(width - 1) to 2^(width - 1) - 1. The digits must cover at
+    /// least 255 bits.
+    /// </summary>
     public void ToDigits(int width, Span<int> digits)
     {
         ReadOnlySpan<ulong> words = [_w0, _w1, _w2, _w3, 0];

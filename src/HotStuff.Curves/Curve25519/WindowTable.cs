@@ -1,21 +1,20 @@
 namespace HotStuff.Curves;
 
 /// <summary>
-/// Multiples of a point that is known beforehand, so that its multiplication takes additions and almost no doublings: a scalar's signed digits of some bits, and for every so many of them
-/// the multiples by which one digit is looked up. Immutable.
+/// Precomputed multiples of a fixed point, looked up by signed digits. Scalar multiplication then needs almost no doublings. Immutable.
 /// </summary>
 /// <remarks>
-/// With digits of w bits and a spacing of s, table i has the multiples 1 to 2^(w-1) of 2^(w s i) times the point. It serves digits s i to s i + s - 1: sums are made of the
-/// highest digits of each table first, and multiplied by 2^w before those of the next follow.
-/// An entry is a point with Z = 1 by (Y - X, Y + X, 2dXY), in words of which three in a row are the limbs of one weight: five rows, and one word of padding. Entry 0 is the
-/// neutral point, for all digits 0. Words, and not a struct, because <see cref="LaneSum"/> reads rows as vectors.
+/// With width w and spacing s, table i holds the multiples 1 to 2^(w-1) of 2^(w s i) times the point. It serves digits s i to s i + s - 1.
+/// Each round adds one digit per table, highest first. Between rounds, the sum is multiplied by 2^w.
+/// An entry is (Y - X, Y + X, 2dXY) with Z = 1: five rows of three limbs of equal weight, and one padding word. Entry 0, the neutral point,
+/// serves all zero digits. Entries are plain words because <see cref="LaneSum"/> loads rows as vectors.
 /// </remarks>
 internal sealed class WindowTable
 {
-    /// <summary>Words of an entry.</summary>
+    /// <summary>Words per entry.</summary>
     public const int EntrySize = 16;
 
-    /// <summary>Words of a row of an entry.</summary>
+    /// <summary>Words per row.</summary>
     public const int RowSize = 3;
 
     private readonly int _width;
@@ -24,10 +23,7 @@ internal sealed class WindowTable
     private readonly ulong[] _entries;
     private readonly int _start;
 
-    /// <summary>Makes the multiples of a point.</summary>
-    /// <param name="point">The point.</param>
-    /// <param name="width">Bits of a digit.</param>
-    /// <param name="spacing">How many digits one table serves.</param>
+    /// <summary>Builds the tables. Width is in bits per digit, spacing in digits per table.</summary>
     public WindowTable(in EdwardsPoint point, int width, int spacing)
     {
         (_width, _spacing) = (width, spacing);
@@ -44,7 +40,7 @@ internal sealed class WindowTable
             for (var i = 1; i < half; i++)
                 EdwardsPoint.Add(multiples[i - 1], first, out multiples[i]);
 
-            // The last multiple is 2^(w-1): one doubling to 2^w, and w for each digit that the table serves, too.
+            // The last multiple is 2^(w-1). Double once to reach 2^w, then w times per further digit of this table.
             first = multiples[^1];
             for (var i = 0; i < 1 + (width * (spacing - 1)); i++)
                 EdwardsPoint.Double(first, out first);
@@ -64,7 +60,7 @@ internal sealed class WindowTable
         digits.Clear();
         scalar.ToDigits(_width, digits[.._digits]);
 
-        // Digits become places of entries. Each entry's two lines of the cache are asked for at once, so that what is not there comes while others are still on their way.
+        // Prefetch both cache lines of every entry, so that the misses overlap.
         Span<int> places = stackalloc int[digits.Length];
         for (var i = 0; i < digits.Length; i++)
         {
@@ -87,7 +83,7 @@ internal sealed class WindowTable
         }
     }
 
-    /// <summary>Where the entry for a digit or its negative begins; without a branch, which would be guessed wrong half of the time.</summary>
+    /// <summary>Offset of the entry for |digit|. A branch on the sign would be mispredicted half of the time.</summary>
     private int PlaceOf(int table, int digit)
     {
         var magnitude = (digit ^ (digit >> 31)) - (digit >> 31);

@@ -2,13 +2,13 @@ using HotStuff.Bls12381.Fields;
 
 namespace HotStuff.Bls12381.Curves;
 
-/// <summary>What belongs to the whole family: the parameter x = -0xd201000000010000, from which p, r and the cofactors follow.</summary>
+/// <summary>The curve parameter x = -0xd201000000010000, which determines p, r and the cofactors.</summary>
 internal static class Curve
 {
     /// <summary>|x|; x is negative.</summary>
     public const ulong X = 0xd201000000010000;
 
-    /// <summary>r = |x| p. Public: the sequence of operations depends on x alone.</summary>
+    /// <summary>r = |x| p. The operation sequence depends only on the public x.</summary>
     public static void TimesX<T>(in Point<T> p, out Point<T> r)
         where T : unmanaged, IField<T>
     {

@@ -5,10 +5,8 @@ namespace HotStuff.Bls12381.Curves;
 /// <summary>The group of signatures: points of order r on y^2 = x^3 + 4 over Fp.</summary>
 internal static class G1
 {
-    /// <summary>Bytes of a compressed point.</summary>
     public const int CompressedSize = Fp.Size;
 
-    /// <summary>Bytes of an uncompressed point.</summary>
     public const int UncompressedSize = 2 * Fp.Size;
 
     /// <summary>The standard generator.</summary>
@@ -18,17 +16,18 @@ internal static class G1
         Y = Fp.FromHex("08b3f481e3aaa0f1a09e30ed741d8ae4fcf5e095d5d00af600db18cb2c04b3edd03cc744a2888ae40caa232946c5e7e1"),
     };
 
-    /// <summary>A third root of 1: (x, y) to (Beta x, y) is multiplication by -x^2 in the group.</summary>
+    /// <summary>A cube root of unity. Mapping (x, y) to (Beta x, y) multiplies by -x^2 in G1.</summary>
     public static readonly Fp Beta =
         Fp.FromHex("5f19672fdf76ce51ba69c6076a0f77eaddb3a93be6f89688de17d813620a00022e01fffffffefffe");
 
     private static readonly Fp B = Fp.FromHex("4");
 
-    /// <summary>Reads a compressed point; false unless it is the one encoding of a point of the curve other than infinity. The subgroup is not checked.</summary>
+    /// <summary>Accepts only canonical encodings of finite curve points. Does not check the subgroup.</summary>
     public static bool TryReadCompressed(ReadOnlySpan<byte> source, out Affine<Fp> point)
     {
         point = default;
-        if (source.Length != CompressedSize || (source[0] & (PointEncoding.Compressed | PointEncoding.Infinity)) != PointEncoding.Compressed)
+        if (source.Length != CompressedSize
+            || (source[0] & (PointEncoding.Compressed | PointEncoding.Infinity)) != PointEncoding.Compressed)
             return false;
         if (!TryReadWithoutFlags(source, out point.X))
             return false;
@@ -41,7 +40,7 @@ internal static class G1
         return true;
     }
 
-    /// <summary>Reads an uncompressed point; false unless it is the one encoding of a point of the curve other than infinity. The subgroup is not checked.</summary>
+    /// <summary>Accepts only canonical encodings of finite curve points. Does not check the subgroup.</summary>
     public static bool TryReadUncompressed(ReadOnlySpan<byte> source, out Affine<Fp> point)
     {
         point = default;
@@ -66,7 +65,6 @@ internal static class G1
         Fp.Write(point.Y, destination[Fp.Size..]);
     }
 
-    /// <summary>Whether the coordinates satisfy the equation of the curve.</summary>
     public static bool IsOnCurve(in Affine<Fp> point)
     {
         RightSide(point.X, out var right);
@@ -74,10 +72,10 @@ internal static class G1
         return Fp.Equal(left, right);
     }
 
-    /// <summary>Whether a point of the curve is of order r: Scott, "A note on group membership tests", 2021. Two multiplications by x.</summary>
+    /// <summary>Tests for order r with two multiplications by x (Scott, "A note on group membership tests", 2021).</summary>
     public static bool IsInSubgroup(in Affine<Fp> point) => IsInSubgroup(Point<Fp>.From(point));
 
-    /// <summary>Whether a point of the curve, which may be infinity, is in the group.</summary>
+    /// <summary>Tests a curve point, which may be infinity.</summary>
     public static bool IsInSubgroup(in Point<Fp> point)
     {
         Curve.TimesX(point, out var q);
@@ -87,7 +85,7 @@ internal static class G1
         return Point<Fp>.IsInfinity(q);
     }
 
-    /// <summary>r = -x^2 p, for a p of the group.</summary>
+    /// <summary>r = -x^2 p, for p in G1.</summary>
     public static void Endomorphism(in Point<Fp> p, out Point<Fp> r)
     {
         Fp.Mul(p.X, Beta, out r.X);
@@ -95,7 +93,7 @@ internal static class G1
         r.Z = p.Z;
     }
 
-    /// <summary>r = (1 - x) p, which is in the group for any p of the curve.</summary>
+    /// <summary>r = (1 - x) p, which maps any curve point into G1.</summary>
     public static void ClearCofactor(in Point<Fp> p, out Point<Fp> r)
     {
         Curve.TimesX(p, out var multiple);

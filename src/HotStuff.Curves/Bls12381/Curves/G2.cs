@@ -5,10 +5,8 @@ namespace HotStuff.Bls12381.Curves;
 /// <summary>The group of public keys: points of order r on y^2 = x^3 + 4 (1 + u) over Fp2.</summary>
 internal static class G2
 {
-    /// <summary>Bytes of a compressed point.</summary>
     public const int CompressedSize = 2 * Fp.Size;
 
-    /// <summary>Bytes of an uncompressed point.</summary>
     public const int UncompressedSize = 4 * Fp.Size;
 
     /// <summary>The standard generator.</summary>
@@ -28,11 +26,12 @@ internal static class G2
 
     private static readonly Fp2 B = new() { C0 = Fp.FromHex("4"), C1 = Fp.FromHex("4") };
 
-    /// <summary>Reads a compressed point; false unless it is the one encoding of a point of the curve other than infinity. The subgroup is not checked.</summary>
+    /// <summary>Accepts only canonical encodings of finite curve points. Does not check the subgroup.</summary>
     public static bool TryReadCompressed(ReadOnlySpan<byte> source, out Affine<Fp2> point)
     {
         point = default;
-        if (source.Length != CompressedSize || (source[0] & (PointEncoding.Compressed | PointEncoding.Infinity)) != PointEncoding.Compressed)
+        if (source.Length != CompressedSize
+            || (source[0] & (PointEncoding.Compressed | PointEncoding.Infinity)) != PointEncoding.Compressed)
             return false;
         Span<byte> plain = stackalloc byte[CompressedSize];
         source.CopyTo(plain);
@@ -48,7 +47,7 @@ internal static class G2
         return true;
     }
 
-    /// <summary>Reads an uncompressed point; false unless it is the one encoding of a point of the curve other than infinity. The subgroup is not checked.</summary>
+    /// <summary>Accepts only canonical encodings of finite curve points. Does not check the subgroup.</summary>
     public static bool TryReadUncompressed(ReadOnlySpan<byte> source, out Affine<Fp2> point)
     {
         point = default;
@@ -73,7 +72,6 @@ internal static class G2
         Write(point.Y, destination[CompressedSize..]);
     }
 
-    /// <summary>Whether the coordinates satisfy the equation of the curve.</summary>
     public static bool IsOnCurve(in Affine<Fp2> point)
     {
         RightSide(point.X, out var right);
@@ -81,7 +79,7 @@ internal static class G2
         return Fp2.Equal(left, right);
     }
 
-    /// <summary>Whether a point of the curve is of order r: Scott, "A note on group membership tests", 2021. One multiplication by x.</summary>
+    /// <summary>Tests for order r with one multiplication by x (Scott, "A note on group membership tests", 2021).</summary>
     public static bool IsInSubgroup(in Affine<Fp2> point)
     {
         var p = Point<Fp2>.From(point);
@@ -91,7 +89,7 @@ internal static class G2
         return Point<Fp2>.IsInfinity(p);
     }
 
-    /// <summary>The p-power map, carried over from the curve that this one is a twist of. r = x p, for a p of the group.</summary>
+    /// <summary>The untwist-Frobenius-twist map psi: r = x p, for p in G2.</summary>
     public static void Endomorphism(in Point<Fp2> p, out Point<Fp2> r)
     {
         Fp2.Times(p.X, 1, out var x);
@@ -102,7 +100,9 @@ internal static class G2
         Fp2.Conjugate(p.Z, out r.Z);
     }
 
-    /// <summary>r = (x^2 - x - 1) p + (x - 1) psi(p) + psi(psi(2p)), which is in the group for any p of the curve: Budroni and Pintore, 2017; RFC 9380 G.3.</summary>
+    /// <summary>
+    /// r = (x^2 - x - 1) p + (x - 1) psi(p) + psi(psi(2p)), which maps any curve point into G2 (Budroni and Pintore, 2017; RFC 9380 G.3).
+    /// </summary>
     public static void ClearCofactor(in Point<Fp2> p, out Point<Fp2> r)
     {
         // x is negative: with m = |x| this is m (m p + p) - p - (m + 1) psi(p) + psi(psi(2p)).

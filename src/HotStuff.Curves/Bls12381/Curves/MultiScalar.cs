@@ -4,7 +4,9 @@ using HotStuff.Bls12381.Fields;
 
 namespace HotStuff.Bls12381.Curves;
 
-/// <summary>Sums of multiples of a few points by public numbers: one run of doublings for all (Straus), signed digits, odd multiples in a table for each point.</summary>
+/// <summary>
+/// Multi-scalar multiplication for a few points and public scalars: shared doublings (Straus), signed digits, tables of odd multiples.
+/// </summary>
 internal static class MultiScalar
 {
     private const int WindowBits = 4;
@@ -12,15 +14,12 @@ internal static class MultiScalar
     // P, 3P, 5P, 7P.
     private const int TableSize = 1 << (WindowBits - 2);
 
-    /// <summary>How many digits a number of so many bits may have.</summary>
     public static int DigitsOf(int bits) => bits + 1;
 
     /// <summary>
-    /// The number in signed digits: zero or odd from -7 to 7, the least significant first, with at least three zeros after each other digit (wNAF).
+    /// Recodes to wNAF, least significant first. Nonzero digits are odd, from -7 to 7, and followed by at least three zeros. The magnitude
+    /// has at most 256 bits, and fewer bits than there are digits.
     /// </summary>
-    /// <param name="magnitude">At most 256 bits, and fewer than there are digits.</param>
-    /// <param name="negative">The sign.</param>
-    /// <param name="digits">Receives them.</param>
     public static void Recode(ReadOnlySpan<ulong> magnitude, bool negative, Span<sbyte> digits)
     {
         Span<ulong> rest = stackalloc ulong[5];
@@ -47,7 +46,6 @@ internal static class MultiScalar
         }
     }
 
-    /// <summary>As the other; of a number that is held as an integer.</summary>
     public static void Recode(BigInteger number, Span<sbyte> digits)
     {
         if (DigitsOf((int)number.GetBitLength()) > digits.Length || number.GetBitLength() > 256)
@@ -59,7 +57,7 @@ internal static class MultiScalar
         Recode(limbs, number.Sign < 0, digits);
     }
 
-    /// <summary>r = the sum of number i times point i, where the digits of number i are those from i * length on.</summary>
+    /// <summary>r = sum of scalar i times point i. The digits of scalar i start at i * length.</summary>
     public static void Sum<T>(ReadOnlySpan<Point<T>> points, ReadOnlySpan<sbyte> digits, int length, out Point<T> r)
         where T : unmanaged, IField<T>
     {

@@ -6,21 +6,18 @@ namespace HotStuff.Bls12381.Curves;
 /// A point of y^2 = x^3 + b over <typeparamref name="T"/>, as (X : Y : Z) with x = X / Z and y = Y / Z; infinity has Z = 0.
 /// </summary>
 /// <remarks>
-/// The formulas are the complete ones of Renes, Costello and Batina (2016), algorithms 7 and 9. They hold for all points of a curve of odd order,
-/// as both of ours are, infinity and equal points included: there is no special case and so no branch. Bounds: X (12, 1), Y and Z (8, 1).
+/// Uses the complete formulas of Renes, Costello and Batina (2016), algorithms 7 and 9. Both curves have odd order, so the formulas cover
+/// infinity and equal points without branches. Bounds: X (12, 1), Y and Z (8, 1).
 /// </remarks>
 internal struct Point<T>
     where T : unmanaged, IField<T>
 {
     internal T X, Y, Z;
 
-    /// <summary>The neutral element.</summary>
     public static Point<T> Infinity => new() { Y = T.One };
 
-    /// <summary>The point of affine coordinates.</summary>
     public static Point<T> From(in Affine<T> p) => new() { X = p.X, Y = p.Y, Z = T.One };
 
-    /// <summary>r = p + q.</summary>
     public static void Add(in Point<T> p, in Point<T> q, out Point<T> r)
     {
         T.Mul(p.X, q.X, out var t0);
@@ -49,7 +46,6 @@ internal struct Point<T>
         T.AddCarried(z, t0, out r.Z);     // (8, 1)
     }
 
-    /// <summary>r = 2p.</summary>
     public static void Double(in Point<T> p, out Point<T> r)
     {
         T.Sqr(p.Y, out var t0);
@@ -69,7 +65,6 @@ internal struct Point<T>
         T.AddCarried(x, x, out r.X);      // (8, 1)
     }
 
-    /// <summary>r = -p.</summary>
     public static void Neg(in Point<T> p, out Point<T> r)
     {
         r.X = p.X;
@@ -77,7 +72,7 @@ internal struct Point<T>
         r.Z = p.Z;
     }
 
-    /// <summary>r = q where all bits of <paramref name="mask"/> are set, p where none is; without a branch.</summary>
+    /// <summary>r = q for an all-ones mask, p for zero. Branch-free.</summary>
     public static void Select(in Point<T> p, in Point<T> q, ulong mask, out Point<T> r)
     {
         T.Select(p.X, q.X, mask, out r.X);
@@ -85,10 +80,8 @@ internal struct Point<T>
         T.Select(p.Z, q.Z, mask, out r.Z);
     }
 
-    /// <summary>Whether p is the neutral element.</summary>
     public static bool IsInfinity(in Point<T> p) => T.IsZero(p.Z);
 
-    /// <summary>Whether p and q are the same point.</summary>
     public static bool Equal(in Point<T> p, in Point<T> q)
     {
         Neg(q, out var difference);
@@ -116,7 +109,7 @@ internal struct Point<T>
     }
 }
 
-/// <summary>A point other than infinity by its affine coordinates.</summary>
+/// <summary>A finite point in affine coordinates.</summary>
 internal struct Affine<T>
     where T : unmanaged, IField<T>
 {

@@ -6,22 +6,24 @@ using HotStuff.Bls12381.Fields;
 namespace HotStuff.Bls12381.Curves;
 
 /// <summary>
-/// Multiplication by secret numbers: the sequence of operations and of addresses is the same for all of them. Windows of four bits; each read of the table touches all of
-/// its entries and keeps one by a mask.
+/// Multiplication by secret scalars, with a fixed sequence of operations and memory addresses. It uses four-bit windows. Each lookup reads
+/// the whole table and selects by mask.
 /// </summary>
-/// <remarks>Managed code cannot promise constant time: the compiler may see what we hide. So <see cref="MultiplyBlinded"/> also splits the number at random.</remarks>
+/// <remarks>
+/// Managed code cannot guarantee constant time, because the compiler may optimize masks away. <see cref="MultiplyBlinded"/> therefore also
+/// splits the scalar randomly.
+/// </remarks>
 internal static class SecretMultiplication
 {
     private const int WindowBits = 4;
     private const int TableSize = 1 << WindowBits;
 
-    /// <summary>Limbs of each half of a number that is split: below 2^191.</summary>
+    /// <summary>Limbs per half of a split scalar, which is below 2^191.</summary>
     private const int HalfLimbs = 3;
 
-    // x^2, and both its halves.
+    // The two halves of x^2.
     private const ulong SquareHigh = 0xac45a4010001a402, SquareLow = 0x0000000100000000;
 
-    /// <summary>r = scalar * p.</summary>
     public static void Multiply<T>(in Point<T> p, in Fr scalar, out Point<T> r)
         where T : unmanaged, IField<T>
     {
@@ -42,7 +44,9 @@ internal static class SecretMultiplication
         Clear(limbs);
     }
 
-    /// <summary>r = scalar * p for a p of G1, by two numbers of 191 bits that are random but for their sum: scalar = k0 + k1 x^2, and x^2 p costs nothing.</summary>
+    /// <summary>
+    /// r = scalar * p in G1, with a random split scalar = k0 + k1 x^2 into 191-bit halves. The endomorphism gives x^2 p almost for free.
+    /// </summary>
     public static void MultiplyBlinded(in Point<Fp> p, in Fr scalar, out Point<Fp> r)
     {
         Span<Point<Fp>> table = stackalloc Point<Fp>[TableSize];
@@ -69,8 +73,8 @@ internal static class SecretMultiplication
     }
 
     /// <summary>
-    /// k0 + k1 x^2 = scalar modulo r. With scalar = q x^2 + rest and random 0 &lt; b &lt; a below 2^63: k0 = rest + (a - b) x^2 + b and k1 = q + b x^2 - a, which adds
-    /// b (x^4 - x^2 + 1) = b r.
+    /// k0 + k1 x^2 = scalar modulo r. With scalar = q x^2 + rest and random 0 &lt; b &lt; a below 2^63: k0 = rest + (a - b) x^2 + b and k1
+    /// = q + b x^2 - a, which adds b (x^4 - x^2 + 1) = b r.
     /// </summary>
     internal static void Split(in Fr scalar, Span<ulong> k0, Span<ulong> k1)
     {
@@ -87,7 +91,7 @@ internal static class SecretMultiplication
         Clear(random);
     }
 
-    /// <summary>Bit by bit, each step the same: take x^2 off or not, by a mask.</summary>
+    /// <summary>Branch-free binary long division by x^2.</summary>
     private static void DivideBySquare(in Fr scalar, out UInt128 quotient, out UInt128 rest)
     {
         Span<ulong> limbs = stackalloc ulong[4];

@@ -3,24 +3,21 @@ using System.Numerics;
 namespace HotStuff.Bls12381.Fields;
 
 /// <summary>
-/// Inverses of public numbers modulo a prime, several times as fast as by a power: Bernstein and Yang's division steps (2019), thirty at a time on single words, whose
-/// combined effect is then applied to the long numbers. How long it takes depends on the number: never for secrets.
+/// Inversion modulo a prime by division steps (Bernstein and Yang, 2019), several times as fast as exponentiation. Thirty steps run on
+/// single words, then their matrix is applied to the full numbers. Variable-time: never use it for secrets.
 /// </summary>
-/// <remarks>Numbers are in limbs of 30 bits, the least significant first, so many that they hold twice the modulus with a sign.</remarks>
+/// <remarks>Limbs have 30 bits, least significant first. They must hold twice the modulus with a sign.</remarks>
 internal static class DivisionSteps
 {
     private const int StepBits = 30;
     private const long StepMask = (1L << StepBits) - 1;
     private const int MaxLimbs = 13;
 
-    /// <summary>The inverse of a number, from p to 5p, and a multiple of p for 0.</summary>
-    /// <param name="modulus">p.</param>
-    /// <param name="modulusInverse">1/p modulo 2^30.</param>
-    /// <param name="number">Below p; is used up.</param>
-    /// <param name="inverse">Becomes the inverse; as long as the others.</param>
+    /// <summary>Inverts a number below p, destroying it. The result is from p to 5p, and a multiple of p for 0.</summary>
+    /// <remarks><paramref name="modulusInverse"/> is 1/p modulo 2^30. All spans have equal length.</remarks>
     public static void Invert(ReadOnlySpan<long> modulus, long modulusInverse, Span<long> number, Span<long> inverse)
     {
-        // f and g go to 1 or -1 and 0, with f = d a and g = e a modulo p all the while.
+        // Invariant: f = d a and g = e a modulo p. At the end, f is 1 or -1 and g is 0.
         var g = number;
         var d = inverse;
         Span<long> f = stackalloc long[MaxLimbs];
@@ -40,7 +37,7 @@ internal static class DivisionSteps
             Apply(matrix, f, g);
         }
 
-        // The sign of f is that of d. d is from -2p to p: with three p more it is from p to 5p.
+        // d takes the sign of f. It is from -2p to p; adding 3p gives p to 5p.
         var sign = f[^1] < 0 ? -1 : 1;
         var carry = 0L;
         for (var i = 0; i < d.Length; i++)
@@ -53,10 +50,7 @@ internal static class DivisionSteps
         d[^1] += carry << StepBits;
     }
 
-    /// <summary>Takes a number apart.</summary>
-    /// <param name="source">Its limbs, and a zero.</param>
-    /// <param name="limbBits">How many bits those have.</param>
-    /// <param name="limbs">Become those of 30 bits.</param>
+    /// <summary>Converts to 30-bit limbs. The source must end with an extra zero limb.</summary>
     public static void Split(ReadOnlySpan<ulong> source, int limbBits, Span<long> limbs)
     {
         for (var i = 0; i < limbs.Length; i++)
@@ -67,10 +61,7 @@ internal static class DivisionSteps
         }
     }
 
-    /// <summary>Puts a number together.</summary>
-    /// <param name="limbs">Of 30 bits, none negative.</param>
-    /// <param name="limbBits">How many bits those of the result have.</param>
-    /// <param name="result">Has room for all bits of <paramref name="limbs"/>.</param>
+    /// <summary>Converts from non-negative 30-bit limbs. The result must have room for all their bits.</summary>
     public static void Join(ReadOnlySpan<long> limbs, int limbBits, Span<ulong> result)
     {
         result.Clear();
@@ -83,14 +74,14 @@ internal static class DivisionSteps
         }
     }
 
-    /// <summary>Thirty division steps on the low words, and what they did as a matrix.</summary>
+    /// <summary>Runs thirty division steps on the low words, yielding their transition matrix.</summary>
     private static int Steps(int eta, uint f, uint g, out StepMatrix matrix)
     {
         uint u = 1, v = 0, q = 0, r = 1;
         var left = StepBits;
         while (true)
         {
-            // As many halvings of g as there are zeros below.
+            // Halve g once per trailing zero.
             var zeros = BitOperations.TrailingZeroCount(g | (uint.MaxValue << left));
             g >>= zeros;
             u <<= zeros;
@@ -108,7 +99,7 @@ internal static class DivisionSteps
                 (v, r) = (r, 0 - v);
             }
 
-            // A multiple of f that clears as many low bits of g as steps may follow, up to six: g / -f modulo a power of 2.
+            // Add a multiple of f that clears one low bit of g per permitted step, up to six: g / -f modulo a power of 2.
             var limit = Math.Min(Math.Min(eta + 1, left), 6);
             var multiple = f * g * ((f * f) - 2) & ((1u << limit) - 1);
             g += f * multiple;
@@ -139,7 +130,7 @@ internal static class DivisionSteps
         g[^1] = carryG;
     }
 
-    /// <summary>The same modulo p, from -2p to p: multiples of p make it exact.</summary>
+    /// <summary>Applies the matrix modulo p, with results from -2p to p. Added multiples of p make the division exact.</summary>
     private static void ApplyModulo(StepMatrix m, ReadOnlySpan<long> modulus, long modulusInverse, Span<long> d, Span<long> e)
     {
         var signD = d[^1] >> 63;

@@ -1,18 +1,17 @@
 namespace HotStuff.Bls12381.Fields;
 
-/// <summary>Numbers that the tower of extensions needs, each from its definition.</summary>
+/// <summary>Constants of the extension tower, computed from their definitions.</summary>
 internal static class FieldConstants
 {
-    /// <summary>1/2.</summary>
     public static readonly Fp Half = MakeHalf();
 
     /// <summary>sqrt(-11), where 11 is the Z of the map to G1.</summary>
     public static readonly Fp RootOfMinusEleven = MakeRoot();
 
-    /// <summary>xi^(i (p - 1) / 6) for i from 0 to 5: w^i to the power of p is this times w^i.</summary>
+    /// <summary>xi^(i (p - 1) / 6) for i from 0 to 5, which equals (w^i)^p / w^i.</summary>
     public static readonly Fp2[] Frobenius = MakeFrobenius();
 
-    /// <summary>The norms of <see cref="Frobenius"/>: w^i to the power of p^2 is this times w^i.</summary>
+    /// <summary>The norms of <see cref="Frobenius"/>, which equal (w^i)^(p^2) / w^i.</summary>
     public static readonly Fp[] FrobeniusTwice = [.. Frobenius.Select(Norm)];
 
     /// <summary>xi^(-(p - 1) / 3).</summary>

@@ -4,13 +4,13 @@ using System.Runtime.Intrinsics.X86;
 
 namespace HotStuff.Bls12381.Fields;
 
-/// <summary>The multiplication and the square, unrolled by columns.</summary>
+/// <summary>Multiplication and squaring, unrolled by columns.</summary>
 /// <remarks>
-/// Column k is the sum of all a_i * b_j with i + j = k. It is kept in two plain 64-bit sums: <c>lo</c> of the products modulo 2^64, and <c>hi</c> of
-/// floor(a_i * b_j / 2^56), which is the high half of (a_i * 8) * (b_j * 32). The exact sum of the products' low 56 bits is lo - hi * 2^56 modulo 2^64: it
-/// is below 14 * 2^56 and so it fits. There is no carry flag and no comparison anywhere, and nothing depends on the values.
-/// Montgomery's reduction is interleaved. Columns 0 to 5 use the multiple Q * 2^56 - 1 of p instead of p: with it the quotient digit of a column is the
-/// column's own low limb, and only the columns above change. The last digit uses p itself, to keep the result small.
+/// Column k sums all a_i * b_j with i + j = k in two 64-bit accumulators. <c>lo</c> sums the products modulo 2^64. <c>hi</c> sums floor(a_i
+/// * b_j / 2^56), the high half of (a_i * 8) * (b_j * 32). Then lo - hi * 2^56 modulo 2^64 is the exact sum of the products' low 56 bits,
+/// which fits because it is below 14 * 2^56. There are no carry flags, comparisons or value-dependent steps.
+/// Montgomery reduction is interleaved. Columns 0 to 5 use Q * 2^56 - 1, a multiple of p, instead of p. The quotient digit is then the
+/// column's own low limb, and only higher columns change. The last digit uses p itself, to keep the result small.
 /// </remarks>
 internal readonly partial struct Fp
 {
@@ -38,7 +38,7 @@ internal readonly partial struct Fp
     // -1/p modulo 2^56.
     internal const ulong Inverse = 0xf3fffcfffcfffd;
 
-    /// <summary>a * b / R. Result below 3p with limbs below 2^56, when the operands' bounds multiply to at most 2520 and their limbs' to at most 33.</summary>
+    /// <summary>a * b / R: (3, 1). The operands' value bounds must multiply to at most 2520, their limb bounds to at most 33.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static void Mul(in Fp a, in Fp b, out Fp r)
     {
@@ -253,7 +253,6 @@ internal readonly partial struct Fp
         lo += a * b;
     }
 
-    /// <summary>The high 64 bits of a product.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong HighHalf(ulong a, ulong b)
     {

@@ -16,7 +16,7 @@ internal readonly partial struct Fp
         0x2cd76477, 0x1ed90d2e, 0x29a4b1ba, 0x3a8e5ff9, 0x1a0111,
     ];
 
-    /// <summary>1 / a, and 0 for 0. How long it takes depends on a: never for secrets.</summary>
+    /// <summary>1 / a, and 0 for 0. Variable-time: never use it for secrets.</summary>
     public static void InvertPublic(in Fp a, out Fp r)
     {
         Times(a, 1, out var reduced);
@@ -26,7 +26,7 @@ internal readonly partial struct Fp
         DivisionSteps.Split([reduced.L0, reduced.L1, reduced.L2, reduced.L3, reduced.L4, reduced.L5, reduced.L6, 0], LimbBits, number);
         DivisionSteps.Invert(Modulus, StepInverse, number, inverse);
 
-        // It is 1 / (a R): two powers of R more than what is wanted are missing.
+        // This is 1 / (a R). The Montgomery form R / a needs a further factor R^2.
         Span<ulong> limbs = stackalloc ulong[8];
         DivisionSteps.Join(inverse, LimbBits, limbs);
         Mul(new Fp(limbs[0], limbs[1], limbs[2], limbs[3], limbs[4], limbs[5], limbs[6], new FpBound(5, 1)), FpConstants.RCubed, out r);

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace HotStuff.Bls12381.Fields;
 
-/// <summary>What the final exponentiation needs: powers of p, and squares in the subgroup of order p^4 - p^2 + 1.</summary>
+/// <summary>Frobenius maps, and squaring in the subgroup of order p^4 - p^2 + 1, for the final exponentiation.</summary>
 internal partial struct Fp12
 {
     /// <summary>r = a^p.</summary>
@@ -37,7 +37,7 @@ internal partial struct Fp12
         ThreePlusTwo(t1, a.C1.C1, out r.C1.C1);
     }
 
-    /// <summary>Of r = a * a all but two coefficients, the constant one and that of v w, on which the others do not depend: Karabina, 2013.</summary>
+    /// <summary>Compressed squaring (Karabina, 2013). Omits the coefficients of 1 and v w, on which the others do not depend.</summary>
     public static void CompressedSqr(in Fp12 a, ref Fp12 r)
     {
         SqrFp4(a.C1.C0, a.C0.C2, out var t0, out var t1);
@@ -51,10 +51,11 @@ internal partial struct Fp12
         ThreePlusTwo(t3, a.C1.C0, out r.C1.C0);
     }
 
-    /// <summary>Finds the two coefficients that <see cref="CompressedSqr"/> leaves out, in two elements with one inversion.</summary>
+    /// <summary>Recovers the coefficients omitted by <see cref="CompressedSqr"/> in two elements, with one inversion.</summary>
     public static void Decompress(ref Fp12 a, ref Fp12 b)
     {
-        // Denominators are zero only in 1, and then in both: they are powers of each other of odd order. The inverse of zero is zero, which gives 1.
+        // Only the element 1 has a zero denominator. Both elements are then 1, being powers of each other with odd order. Inverting zero
+        // gives zero, which correctly yields 1.
         MissingFraction(a, out var numeratorA, out var denominatorA);
         MissingFraction(b, out var numeratorB, out var denominatorB);
         Fp2.Mul(denominatorA, denominatorB, out var inverse);
@@ -66,7 +67,8 @@ internal partial struct Fp12
     }
 
     /// <summary>
-    /// With g2 to g5 for the coefficients of w, v^2, v, v^2 w: that of v w is (xi g5^2 + 3 g4^2 - 2 g3) / 4 g2, or 2 g4 g5 / g3 where g2 is zero.
+    /// Let g2 to g5 be the coefficients of w, v^2, v, v^2 w. The coefficient of v w is (xi g5^2 + 3 g4^2 - 2 g3) / 4 g2, or 2 g4 g5 / g3 if
+    /// g2 is zero.
     /// </summary>
     private static void MissingFraction(in Fp12 a, out Fp2 numerator, out Fp2 denominator)
     {

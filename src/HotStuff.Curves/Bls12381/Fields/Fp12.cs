@@ -1,11 +1,10 @@
 namespace HotStuff.Bls12381.Fields;
 
-/// <summary>c0 + c1 w with w^2 = v: where pairings take their values.</summary>
+/// <summary>The pairing's target field: c0 + c1 w with w^2 = v.</summary>
 internal partial struct Fp12
 {
     internal Fp6 C0, C1;
 
-    /// <summary>1.</summary>
     public static Fp12 One
     {
         get
@@ -84,9 +83,8 @@ internal partial struct Fp12
         Fp6.Mul(negative, inverse, out r.C1);
     }
 
-    /// <summary>Whether a and b are the same. b at most (8, any).</summary>
+    /// <summary>Requires b at most (8, any).</summary>
     public static bool Equal(in Fp12 a, in Fp12 b) => Fp6.Equal(a.C0, b.C0) & Fp6.Equal(a.C1, b.C1);
 
-    /// <summary>Whether a is 1.</summary>
     public static bool IsOne(in Fp12 a) => Equal(a, One);
 }

@@ -4,8 +4,8 @@ namespace HotStuff.Bls12381.Fields;
 
 /// <summary>c0 + c1 u with u^2 = -1.</summary>
 /// <remarks>
-/// Here and in what is built upon it the fields are not readonly, so that operations write results where they belong: a copy that follows its stores by a few
-/// cycles stalls. Values are treated as immutable all the same.
+/// Fields here and higher in the tower are writable so that results are stored in place: a copy right after a store stalls. Values are
+/// still treated as immutable.
 /// </remarks>
 internal struct Fp2 : IMapField<Fp2>
 {
@@ -34,7 +34,6 @@ internal struct Fp2 : IMapField<Fp2>
         Fp2Wide.Reduce(wide, out r);
     }
 
-    /// <summary>r = a times a number of the base field.</summary>
     public static void Mul(in Fp2 a, in Fp b, out Fp2 r)
     {
         Fp.Mul(a.C0, b, out r.C0);
@@ -55,7 +54,7 @@ internal struct Fp2 : IMapField<Fp2>
         Fp.AddCarried(a.C1, b.C1, out r.C1);
     }
 
-    /// <summary>r = a + b, brought down to (2, 1).</summary>
+    /// <summary>r = a + b, partially reduced to (2, 1).</summary>
     public static void AddLowered(in Fp2 a, in Fp2 b, out Fp2 r)
     {
         Fp.AddLowered(a.C0, b.C0, out r.C0);
@@ -130,7 +129,7 @@ internal struct Fp2 : IMapField<Fp2>
     /// <inheritdoc/>
     public static bool IsZero(in Fp2 a) => Fp.IsZero(a.C0) & Fp.IsZero(a.C1);
 
-    /// <summary>Whether a and b are the same. b at most (8, any).</summary>
+    /// <summary>Requires b at most (8, any).</summary>
     public static bool Equal(in Fp2 a, in Fp2 b) => Fp.Equal(a.C0, b.C0) & Fp.Equal(a.C1, b.C1);
 
     /// <inheritdoc/>
@@ -141,7 +140,8 @@ internal struct Fp2 : IMapField<Fp2>
 
     /// <summary>A square root of a public number; false if there is none.</summary>
     /// <remarks>
-    /// With the root s of the norm c0^2 + c1^2: x^2 = (c0 + s) / 2 or (c0 - s) / 2, whichever is a square, and y = c1 / 2x. If x is zero then c1 is, and -c0 is a square.
+    /// Let s = sqrt(c0^2 + c1^2). Then x^2 = (c0 + s) / 2 or (c0 - s) / 2, whichever is a square, and y = c1 / 2x. If x = 0, then c1 = 0
+    /// and -c0 is a square.
     /// </remarks>
     public static bool TrySqrt(in Fp2 a, out Fp2 r)
     {

@@ -3,7 +3,7 @@ using System.Runtime.Intrinsics;
 
 namespace HotStuff.Bls12381.Fields;
 
-/// <summary>An element of <see cref="Fp2"/> before its reduction.</summary>
+/// <summary>An unreduced <see cref="Fp2"/>.</summary>
 internal struct Fp2Wide
 {
     internal FpWide C0, C1;
@@ -26,9 +26,12 @@ internal struct Fp2Wide
             (t2 - t0 - t1).StoreUnsafe(ref r.C1.Limbs[0], (nuint)i);
         }
 
-        // c1 is a0 b1 + a1 b0 and so it is not negative, which differences of bounds cannot tell.
+        // c1 = a0 b1 + a1 b0 is non-negative, which subtracting bounds cannot show.
         r.C0.Bound = WideBound.OfDifference(v0.Bound, v1.Bound);
-        r.C1.Bound = new WideBound(0, (a.C0.Bound.Value * b.C1.Bound.Value) + (a.C1.Bound.Value * b.C0.Bound.Value), v0.Bound.Limb + v1.Bound.Limb + v2.Bound.Limb);
+        r.C1.Bound = new WideBound(
+            0,
+            (a.C0.Bound.Value * b.C1.Bound.Value) + (a.C1.Bound.Value * b.C0.Bound.Value),
+            v0.Bound.Limb + v1.Bound.Limb + v2.Bound.Limb);
     }
 
     /// <summary>r = a * a: (a0 + a1)(a0 - a1) + 2 a0 a1 u. a at most (8, 4).</summary>
@@ -41,14 +44,12 @@ internal struct Fp2Wide
         FpWide.Mul(twice, a.C1, out r.C1);
     }
 
-    /// <summary>r = a + b.</summary>
     public static void Add(in Fp2Wide a, in Fp2Wide b, out Fp2Wide r)
     {
         FpWide.Add(a.C0, b.C0, out r.C0);
         FpWide.Add(a.C1, b.C1, out r.C1);
     }
 
-    /// <summary>r = a - b.</summary>
     public static void Sub(in Fp2Wide a, in Fp2Wide b, out Fp2Wide r)
     {
         FpWide.Sub(a.C0, b.C0, out r.C0);
@@ -80,7 +81,9 @@ internal struct Fp2Wide
     {
         var bound0 = WideBound.OfDifference(b.C0.Bound, WideBound.OfSum(c.C0.Bound, d.C0.Bound));
         var bound1 = WideBound.OfDifference(b.C1.Bound, WideBound.OfSum(c.C1.Bound, d.C1.Bound));
-        (bound0, bound1) = (WideBound.OfSum(a.C0.Bound, WideBound.OfDifference(bound0, bound1)), WideBound.OfSum(a.C1.Bound, WideBound.OfSum(bound0, bound1)));
+        (bound0, bound1) = (
+            WideBound.OfSum(a.C0.Bound, WideBound.OfDifference(bound0, bound1)),
+            WideBound.OfSum(a.C1.Bound, WideBound.OfSum(bound0, bound1)));
         Unsafe.SkipInit(out r);
         for (var i = 0; i < FpWide.VectorLimbs; i += 4)
         {
@@ -110,7 +113,7 @@ internal struct Fp2Wide
         AddXi(t, d, out r);
     }
 
-    /// <summary>r = a - (1 + u) b, which is not in the place of b.</summary>
+    /// <summary>r = a - (1 + u) b. r must not alias b.</summary>
     public static void SubXi(in Fp2Wide a, in Fp2Wide b, out Fp2Wide r)
     {
         FpWide.Sub(a.C0, b.C0, out r.C0);
@@ -119,7 +122,7 @@ internal struct Fp2Wide
         FpWide.Sub(r.C1, b.C1, out r.C1);
     }
 
-    /// <summary>Reduces both: below 4p for what fits <see cref="FpWide.Reduce"/>'s bound.</summary>
+    /// <summary>Reduces both coefficients to below 4p, within the bound of <see cref="FpWide.Reduce"/>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Reduce(in Fp2Wide w, out Fp2 r)
     {
@@ -127,7 +130,7 @@ internal struct Fp2Wide
         FpWide.Reduce(w.C1, out r.C1);
     }
 
-    /// <summary>Says in debug builds what is known of both parts, which may be tighter than what the operations can tell.</summary>
+    /// <summary>Replaces the tracked debug bounds with known, tighter ones.</summary>
     internal void Know(int low0, int high0, int low1, int high1)
     {
         C0.Bound = C0.Bound with { Low = low0, High = high0 };

@@ -8,7 +8,6 @@ internal struct Fp6
     /// <summary>The largest of the coefficients' bounds; 0 in release builds.</summary>
     internal readonly int MaxBound => Math.Max(C0.MaxBound, Math.Max(C1.MaxBound, C2.MaxBound));
 
-    /// <summary>r = a * b.</summary>
     public static void Mul(in Fp6 a, in Fp6 b, out Fp6 r)
     {
         Fp6Wide.Mul(a, b, out var wide);
@@ -23,7 +22,6 @@ internal struct Fp6
         Fp2.Add(a.C2, b.C2, out r.C2);
     }
 
-    /// <summary>r = a + b with carried limbs.</summary>
     public static void AddCarried(in Fp6 a, in Fp6 b, out Fp6 r)
     {
         Fp2.AddCarried(a.C0, b.C0, out r.C0);
@@ -31,7 +29,7 @@ internal struct Fp6
         Fp2.AddCarried(a.C2, b.C2, out r.C2);
     }
 
-    /// <summary>r = a + b, brought down to (2, 1).</summary>
+    /// <summary>r = a + b, partially reduced to (2, 1).</summary>
     public static void AddLowered(in Fp6 a, in Fp6 b, out Fp6 r)
     {
         Fp2.AddLowered(a.C0, b.C0, out r.C0);
@@ -39,7 +37,7 @@ internal struct Fp6
         Fp2.AddLowered(a.C2, b.C2, out r.C2);
     }
 
-    /// <summary>r = a, brought down to (2, 1).</summary>
+    /// <summary>r = a, partially reduced to (2, 1).</summary>
     public static void Lower(in Fp6 a, out Fp6 r)
     {
         Fp2.Times(a.C0, 1, out r.C0);
@@ -100,6 +98,6 @@ internal struct Fp6
         Fp2.Mul(t2, inverse, out r.C2);
     }
 
-    /// <summary>Whether a and b are the same. b at most (8, any).</summary>
+    /// <summary>Requires b at most (8, any).</summary>
     public static bool Equal(in Fp6 a, in Fp6 b) => Fp2.Equal(a.C0, b.C0) & Fp2.Equal(a.C1, b.C1) & Fp2.Equal(a.C2, b.C2);
 }

@@ -1,6 +1,6 @@
 namespace HotStuff.Bls12381.Fields;
 
-/// <summary>An element of <see cref="Fp6"/> before its reduction.</summary>
+/// <summary>An unreduced <see cref="Fp6"/>.</summary>
 internal struct Fp6Wide
 {
     internal Fp2Wide C0, C1, C2;
@@ -55,7 +55,6 @@ internal struct Fp6Wide
         KnowProduct(a.MaxBound * Math.Max(b0.MaxBound, b1.MaxBound), ref r);
     }
 
-    /// <summary>r = a + b.</summary>
     public static void Add(in Fp6Wide a, in Fp6Wide b, out Fp6Wide r)
     {
         Fp2Wide.Add(a.C0, b.C0, out r.C0);
@@ -63,7 +62,6 @@ internal struct Fp6Wide
         Fp2Wide.Add(a.C2, b.C2, out r.C2);
     }
 
-    /// <summary>r = a - b.</summary>
     public static void Sub(in Fp6Wide a, in Fp6Wide b, out Fp6Wide r)
     {
         Fp2Wide.Sub(a.C0, b.C0, out r.C0);
@@ -79,7 +77,7 @@ internal struct Fp6Wide
         Fp2Wide.SubBoth(a.C2, b.C2, c.C2, out r.C2);
     }
 
-    /// <summary>r = a + v b, which is not in the place of b.</summary>
+    /// <summary>r = a + v b. r must not alias b.</summary>
     public static void AddTimesV(in Fp6Wide a, in Fp6Wide b, out Fp6Wide r)
     {
         Fp2Wide.AddXi(a.C0, b.C2, out r.C0);
@@ -87,7 +85,7 @@ internal struct Fp6Wide
         Fp2Wide.Add(a.C2, b.C1, out r.C2);
     }
 
-    /// <summary>r = a - v b, which is not in the place of b.</summary>
+    /// <summary>r = a - v b. r must not alias b.</summary>
     public static void SubTimesV(in Fp6Wide a, in Fp6Wide b, out Fp6Wide r)
     {
         Fp2Wide.SubXi(a.C0, b.C2, out r.C0);
@@ -95,7 +93,6 @@ internal struct Fp6Wide
         Fp2Wide.Sub(a.C2, b.C1, out r.C2);
     }
 
-    /// <summary>Reduces all six.</summary>
     public static void Reduce(in Fp6Wide w, out Fp6 r)
     {
         Fp2Wide.Reduce(w.C0, out r.C0);
@@ -104,8 +101,8 @@ internal struct Fp6Wide
     }
 
     /// <summary>
-    /// Written out as sums of products a_i b_j, without the detours above: each is from -1 to 1 and from 0 to 2 units (the product of the bounds), xi times it from -3
-    /// to 1 and from -1 to 3; c0 has one and two with xi, c1 two and one, c2 three.
+    /// Sets the bounds of the schoolbook product, in units of the operand bounds' product. The parts of a term a_i b_j lie in [-1, 1] and
+    /// [0, 2]; times xi, in [-3, 1] and [-1, 3]. c0 has one plain term and two with xi, c1 two plain and one with xi, c2 three plain.
     /// </summary>
     private static void KnowProduct(int unit, ref Fp6Wide r)
     {

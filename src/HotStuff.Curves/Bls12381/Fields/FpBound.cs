@@ -3,19 +3,18 @@ using System.Diagnostics;
 namespace HotStuff.Bls12381.Fields;
 
 /// <summary>
-/// The worst case of a value's size: below <see cref="Value"/> times p, each limb below <see cref="Limb"/> times 2^56. Debug builds carry it with every value and
-/// check it before each operation, for the worst case and not for the numbers at hand, so that one run of a formula proves it for all inputs. Release
-/// builds carry nothing.
+/// Worst-case bound: value below <see cref="Value"/> * p, limbs below <see cref="Limb"/> * 2^56. Only debug builds track and check it. It
+/// is independent of the actual values, so one run of a formula proves its bounds for all inputs.
 /// </summary>
 internal readonly record struct FpBound(int Value, int Limb)
 {
-    /// <summary>R / p, rounded down: products of values whose bounds multiply to at most this are reduced to below 3p.</summary>
+    /// <summary>floor(R / p). Products with at most this bound reduce to below 3p.</summary>
     public const int MaxProduct = 2520;
 
-    /// <summary>Seven products of limbs, as many of the reduction, and the carries of the column below stay under 256 * 2^56.</summary>
+    /// <summary>Keeps seven limb products, seven reduction products and the incoming carry below 256 * 2^56.</summary>
     public const int MaxLimbProduct = 33;
 
-    /// <summary>A multiple of p that <see cref="Fp.Sub"/> adds, and so the largest bound of what it can subtract.</summary>
+    /// <summary>The multiple of p that <see cref="Fp.Sub"/> adds, and thus the subtrahend's maximum bound.</summary>
     public const int Subtrahend = 8;
 
     public static FpBound OfSum(FpBound a, FpBound b) => new(a.Value + b.Value, a.Limb + b.Limb);
@@ -36,7 +35,7 @@ internal readonly record struct FpBound(int Value, int Limb)
 
     public static FpBound OfMultiple(FpBound a, int factor)
     {
-        // The quotient is below the value, and its products with the limbs of p are taken off: limbs stay in the 64 bits with their sign.
+        // The quotient is below the value bound, so subtracting quotient * p keeps limbs within signed 64 bits.
         Check(a.Limb * factor <= 120);
         Check(a.Value * factor <= 120);
         return new FpBound(2, 1);
@@ -49,7 +48,7 @@ internal readonly record struct FpBound(int Value, int Limb)
         return new FpBound(2, 1);
     }
 
-    /// <summary>The factors are shifted by 3 and by 5 bits, which may not push anything out of 64.</summary>
+    /// <summary>The factors must fit 64 bits after shifts by 3 and 5.</summary>
     [Conditional("DEBUG")]
     public static void CheckLimbs(FpBound a, FpBound b)
     {

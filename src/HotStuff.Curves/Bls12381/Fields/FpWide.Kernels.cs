@@ -3,7 +3,7 @@ using static HotStuff.Bls12381.Fields.Fp;
 
 namespace HotStuff.Bls12381.Fields;
 
-/// <summary>The product, the square and the reduction, by the same columns as those of <see cref="Fp"/>.</summary>
+/// <summary>Multiplication and reduction, by columns as in <see cref="Fp"/>.</summary>
 internal partial struct FpWide
 {
     /// <summary>r = a * b with limbs below 2^56, when the bounds of the operands' limbs multiply to at most 33.</summary>
@@ -102,8 +102,8 @@ internal partial struct FpWide
     }
 
     /// <summary>
-    /// r = w / R + p modulo p. With the bounds [low, high] of w in units of p^2, of which low is at least -2520, r is below (3 + high / 2520) p; limbs below 2^56.
-    /// The one p that is added makes up for a negative w.
+    /// r = w / R + p modulo p; the added p offsets a negative w. For w in [low, high] p^2 with low at least -2520, r is below (3 + high /
+    /// 2520) p, with limbs below 2^56.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static void Reduce(in FpWide w, out Fp r)

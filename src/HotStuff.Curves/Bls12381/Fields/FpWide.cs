@@ -4,10 +4,8 @@ using System.Runtime.Intrinsics;
 
 namespace HotStuff.Bls12381.Fields;
 
-/// <summary>
-/// A sum of products of <see cref="Fp"/> that is not reduced yet, so that one reduction serves for several products.
-/// </summary>
-/// <remarks>Fourteen limbs of 56 bits and room up and down: limbs and the number itself may be negative. Two more limbs only fill up the vectors.</remarks>
+/// <summary>An unreduced sum of <see cref="Fp"/> products, which share one reduction.</summary>
+/// <remarks>Fourteen signed 56-bit limbs with headroom, plus two of vector padding. The number may be negative.</remarks>
 internal partial struct FpWide
 {
     internal const int VectorLimbs = 16;
@@ -18,7 +16,7 @@ internal partial struct FpWide
     private WideBound _bound;
 #endif
 
-    /// <summary>The worst case of this value; default in release builds. Set it where more is known than the operations can tell.</summary>
+    /// <summary>Worst-case bound; default in release builds. Set it where a tighter one is known.</summary>
     [SuppressMessage("Performance", "CA1822", Justification = "uses the field in debug builds")]
     internal WideBound Bound
     {
@@ -39,7 +37,6 @@ internal partial struct FpWide
         }
     }
 
-    /// <summary>r = a + b.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Add(in FpWide a, in FpWide b, out FpWide r)
     {
@@ -50,7 +47,6 @@ internal partial struct FpWide
         r.Bound = bound;
     }
 
-    /// <summary>r = a - b.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Sub(in FpWide a, in FpWide b, out FpWide r)
     {
@@ -72,7 +68,6 @@ internal partial struct FpWide
         r.Bound = bound;
     }
 
-    /// <summary>Four limbs from an index on.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static Vector256<long> Load(in FpWide a, int index) => Vector256.LoadUnsafe(in a.Limbs[0], (nuint)index);
 

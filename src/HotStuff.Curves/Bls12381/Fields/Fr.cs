@@ -6,8 +6,8 @@ namespace HotStuff.Bls12381.Fields;
 /// A number modulo r, the prime order of the groups: secret keys, shares and coefficients.
 /// </summary>
 /// <remarks>
-/// Four limbs of 64 bits of the number times 2^256 (Montgomery's form), always below r. No operation branches on a value or uses one as an index, except
-/// <see cref="Power"/>, whose exponent is public.
+/// Montgomery form with factor 2^256, in four 64-bit limbs, always below r. No branch or index depends on values, except on the public
+/// exponent of <see cref="Power"/>.
 /// </remarks>
 internal readonly struct Fr : IEquatable<Fr>
 {
@@ -29,7 +29,6 @@ internal readonly struct Fr : IEquatable<Fr>
         _l3 = l3;
     }
 
-    /// <summary>1.</summary>
     public static Fr One { get; } = FromInt64(1);
 
     // 2^512 modulo r.
@@ -38,7 +37,6 @@ internal readonly struct Fr : IEquatable<Fr>
     // r - 2, the least significant limb first.
     private static ReadOnlySpan<ulong> InverseExponent => [R0 - 2, R1, R2, R3];
 
-    /// <summary>The number of a small integer.</summary>
     public static Fr FromInt64(long value)
     {
         var magnitude = new Fr((ulong)Math.Abs(value), 0, 0, 0) * RSquared;
@@ -54,10 +52,10 @@ internal readonly struct Fr : IEquatable<Fr>
         return reduced.Equals(plain);
     }
 
-    /// <summary>The number of 64 bytes, big-endian, modulo r: uniform from uniform bytes.</summary>
+    /// <summary>Reduces 64 big-endian bytes modulo r, preserving uniformity.</summary>
     public static Fr FromUniform(ReadOnlySpan<byte> source)
     {
-        // A plain half may be above r, once or twice: the product brings it below.
+        // A half may exceed r or 2r; the multiplication reduces it.
         var high = Plain(source) * RSquared * RSquared;
         return high + (Plain(source[Size..]) * RSquared);
     }
@@ -82,7 +80,6 @@ internal readonly struct Fr : IEquatable<Fr>
         destination[3] = plain._l3;
     }
 
-    /// <summary>a + b.</summary>
     public static Fr operator +(in Fr a, in Fr b)
     {
         var t = (UInt128)a._l0 + b._l0;
@@ -96,10 +93,8 @@ internal readonly struct Fr : IEquatable<Fr>
         return sum;
     }
 
-    /// <summary>-a.</summary>
     public static Fr operator -(in Fr a) => default(Fr) - a;
 
-    /// <summary>a - b.</summary>
     public static Fr operator -(in Fr a, in Fr b)
     {
         var borrow = 0UL;
@@ -118,7 +113,6 @@ internal readonly struct Fr : IEquatable<Fr>
         return new Fr(l0, l1, l2, (ulong)t);
     }
 
-    /// <summary>a * b.</summary>
     public static Fr operator *(in Fr a, in Fr b)
     {
         ReadOnlySpan<ulong> y = [b._l0, b._l1, b._l2, b._l3];
@@ -162,7 +156,6 @@ internal readonly struct Fr : IEquatable<Fr>
         return result;
     }
 
-    /// <summary>Whether this is zero.</summary>
     public bool IsZero => (_l0 | _l1 | _l2 | _l3) == 0;
 
     /// <inheritdoc/>
@@ -195,7 +188,7 @@ internal readonly struct Fr : IEquatable<Fr>
         return (ulong)difference;
     }
 
-    /// <summary>Takes r off once where the number, with the carry as its fifth limb, is not below it.</summary>
+    /// <summary>Subtracts r if the number, with the carry as fifth limb, is at least r.</summary>
     private static void SubtractR(ulong l0, ulong l1, ulong l2, ulong l3, ulong carry, out Fr result)
     {
         var borrow = 0UL;

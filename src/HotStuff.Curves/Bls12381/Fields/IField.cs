@@ -1,16 +1,14 @@
 namespace HotStuff.Bls12381.Fields;
 
 /// <summary>
-/// What the group law needs of the field under a curve: <see cref="Fp"/> for G1, <see cref="Fp2"/> for G2. Results may share their place with operands. Bounds are those of
-/// <see cref="Fp"/>, for both coefficients of an <see cref="Fp2"/>; there products take limbs whose bounds multiply to at most 8.
+/// Field operations for the group law: <see cref="Fp"/> for G1, <see cref="Fp2"/> for G2. Results may alias operands. Bounds are as in
+/// <see cref="Fp"/>, per coefficient. In <see cref="Fp2"/>, the factors' limb bounds must multiply to at most 8.
 /// </summary>
 internal interface IField<T>
     where T : unmanaged, IField<T>
 {
-    /// <summary>0.</summary>
     static abstract T Zero { get; }
 
-    /// <summary>1.</summary>
     static abstract T One { get; }
 
     /// <summary>r = a * b: (4, 1) or less.</summary>
@@ -37,12 +35,11 @@ internal interface IField<T>
     /// <summary>r = 3b * a with the b of the curve y^2 = x^3 + b over this field: (2, 1). a at most (10, 10).</summary>
     static abstract void TimesThreeB(in T a, out T r);
 
-    /// <summary>r = b where all bits of <paramref name="mask"/> are set, a where none is; without a branch.</summary>
+    /// <summary>r = b for an all-ones mask, a for zero. Branch-free.</summary>
     static abstract void Select(in T a, in T b, ulong mask, out T r);
 
     /// <summary>r = 1 / a, and 0 for 0.</summary>
     static abstract void Invert(in T a, out T r);
 
-    /// <summary>Whether a is zero.</summary>
     static abstract bool IsZero(in T a);
 }

@@ -1,8 +1,8 @@
 namespace HotStuff.Bls12381.Fields;
 
 /// <summary>
-/// The worst case of an unreduced value: from <see cref="Low"/> to <see cref="High"/> times p^2, with limbs of at most <see cref="Limb"/> times 2^56 up or down.
-/// As <see cref="FpBound"/>, debug builds only.
+/// Bound of an unreduced value: <see cref="Low"/> to <see cref="High"/> times p^2, with limb magnitudes at most <see cref="Limb"/> * 2^56.
+/// Debug builds only, like <see cref="FpBound"/>.
 /// </summary>
 internal readonly record struct WideBound(int Low, int High, int Limb)
 {
@@ -16,7 +16,7 @@ internal readonly record struct WideBound(int Low, int High, int Limb)
 
     public static WideBound OfDifference(WideBound a, WideBound b) => new(a.Low - b.High, a.High - b.Low, a.Limb + b.Limb);
 
-    /// <summary>Of the reduction, which adds one p.</summary>
+    /// <summary>The bound after reduction, which adds p.</summary>
     public FpBound Reduced()
     {
         FpBound.Check(Low >= -FpBound.MaxProduct);

@@ -10,10 +10,7 @@ internal static class ExpandMessage
     private const int BlockSize = 64;
     private const int Small = 512;
 
-    /// <summary>Fills <paramref name="output"/>, at most 8,160 bytes.</summary>
-    /// <param name="message">Of any length.</param>
-    /// <param name="tag">The domain separation tag. One above 255 bytes is hashed first, as the RFC says.</param>
-    /// <param name="output">Receives the bytes.</param>
+    /// <summary>Produces at most 8,160 bytes. Domain separation tags above 255 bytes are hashed first, per the RFC.</summary>
     public static void Fill(ReadOnlySpan<byte> message, scoped ReadOnlySpan<byte> tag, Span<byte> output)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(output.Length, byte.MaxValue * SHA256.HashSizeInBytes);

@@ -4,14 +4,14 @@ using HotStuff.Bls12381.Fields;
 namespace HotStuff.Bls12381.Hashing;
 
 /// <summary>
-/// Hashing to the groups by RFC 9380: the suites BLS12381G1_XMD:SHA-256_SSWU_RO_ and BLS12381G2_XMD:SHA-256_SSWU_RO_, and their NU_ variants. Signatures need G1 only;
-/// G2 shows with the RFC's vectors that Fp2 and the group over it are right.
+/// RFC 9380 suites BLS12381G1_XMD:SHA-256_SSWU_RO_ and BLS12381G2_XMD:SHA-256_SSWU_RO_, and their NU_ variants. Signatures need only G1. G2
+/// tests Fp2 and its group against the RFC's vectors.
 /// </summary>
 internal static class HashToCurve
 {
     private const int UniformSize = 64;
 
-    /// <summary>The message's point of G1, as if chosen at random.</summary>
+    /// <summary>Hashes uniformly (random oracle).</summary>
     public static void ToG1(ReadOnlySpan<byte> message, ReadOnlySpan<byte> tag, out Point<Fp> point)
     {
         Span<byte> uniform = stackalloc byte[2 * UniformSize];
@@ -24,7 +24,7 @@ internal static class HashToCurve
         G1.ClearCofactor(point, out point);
     }
 
-    /// <summary>The message's point of G1 by one map only, which reaches only a part of the group.</summary>
+    /// <summary>Encodes with a single map, which covers only part of G1.</summary>
     public static void EncodeToG1(ReadOnlySpan<byte> message, ReadOnlySpan<byte> tag, out Point<Fp> point)
     {
         Span<byte> uniform = stackalloc byte[UniformSize];
@@ -34,7 +34,7 @@ internal static class HashToCurve
         G1.ClearCofactor(point, out point);
     }
 
-    /// <summary>The message's point of G2, as if chosen at random.</summary>
+    /// <summary>Hashes uniformly (random oracle).</summary>
     public static void ToG2(ReadOnlySpan<byte> message, ReadOnlySpan<byte> tag, out Point<Fp2> point)
     {
         Span<byte> uniform = stackalloc byte[4 * UniformSize];
@@ -45,7 +45,7 @@ internal static class HashToCurve
         G2.ClearCofactor(point, out point);
     }
 
-    /// <summary>The message's point of G2 by one map only, which reaches only a part of the group.</summary>
+    /// <summary>Encodes with a single map, which covers only part of G2.</summary>
     public static void EncodeToG2(ReadOnlySpan<byte> message, ReadOnlySpan<byte> tag, out Point<Fp2> point)
     {
         Span<byte> uniform = stackalloc byte[2 * UniformSize];

@@ -2,13 +2,13 @@ using HotStuff.Bls12381.Fields;
 
 namespace HotStuff.Bls12381.Hashing;
 
-/// <summary>What <see cref="SwuMap{T}"/> needs of a field besides.</summary>
+/// <summary>Additional field operations for <see cref="SwuMap{T}"/>.</summary>
 internal interface IMapField<T> : IField<T>
     where T : unmanaged, IMapField<T>
 {
     /// <summary>The sign of RFC 9380, sgn0.</summary>
     static abstract bool IsOdd(in T a);
 
-    /// <summary>r = sqrt(u / v), and true; or, when u / v is no square, r = sqrt(z u / v), and false. v is not zero, z no square.</summary>
+    /// <summary>True with r = sqrt(u / v) if that exists, else false with r = sqrt(z u / v). v is nonzero, z a non-square.</summary>
     static abstract bool TryRootOfRatio(in T u, in T v, in T z, out T r);
 }

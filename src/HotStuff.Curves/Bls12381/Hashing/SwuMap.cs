@@ -3,10 +3,10 @@ using HotStuff.Bls12381.Curves;
 namespace HotStuff.Bls12381.Hashing;
 
 /// <summary>
-/// The simplified SWU map of RFC 9380 (section 6.6.3, straight-line in appendix F.2) onto an isogenous curve y^2 = x^3 + A x + B, and the isogeny from there. Fractions are
-/// kept as numerator and denominator: nothing is inverted.
+/// The simplified SWU map (RFC 9380, 6.6.3; straight-line in F.2) onto y^2 = x^3 + A x + B, followed by the isogeny. It keeps numerators
+/// and denominators apart to avoid inversions.
 /// </summary>
-/// <remarks>Messages are public: it branches on their hashes.</remarks>
+/// <remarks>Branches on hashes, which is safe because messages are public.</remarks>
 internal sealed class SwuMap<T>
     where T : unmanaged, IMapField<T>
 {
@@ -18,7 +18,9 @@ internal sealed class SwuMap<T>
     private readonly T[] _yNumerator;
     private readonly T[] _yDenominator;
 
-    /// <summary>The polynomials have the coefficient of the lowest power first. That of x has a numerator of one degree more, those of y have the same degree.</summary>
+    /// <summary>
+    /// Takes coefficients in ascending order. The x numerator's degree exceeds its denominator's by one; the y degrees are equal.
+    /// </summary>
     public SwuMap(T a, T b, T z, T[] xNumerator, T[] xDenominator, T[] yNumerator, T[] yDenominator)
     {
         _a = a;
@@ -30,7 +32,7 @@ internal sealed class SwuMap<T>
         _yDenominator = yDenominator;
     }
 
-    /// <summary>The curve's point of u. It need not be in the group.</summary>
+    /// <summary>Maps u to the curve, but not necessarily into the subgroup.</summary>
     public void Map(in T u, out Point<T> point)
     {
         ToIsogenousCurve(u, out var numerator, out var denominator, out var y);

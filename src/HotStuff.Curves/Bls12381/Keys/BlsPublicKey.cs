@@ -4,13 +4,10 @@ using HotStuff.Bls12381.Pairing;
 
 namespace HotStuff.Bls12381;
 
-/// <summary>
-/// A public key: a point of G2 of order r. The lines that verification needs, about 17 KB, are computed at first use and kept.
-/// Immutable; safe to use from several threads.
-/// </summary>
+/// <summary>A public key: a G2 point of order r. Caches its pairing lines (about 17 KB) on first use. Immutable and thread-safe.</summary>
 public sealed class BlsPublicKey : IEquatable<BlsPublicKey>
 {
-    /// <summary>Bytes of the encoding: compressed.</summary>
+    /// <summary>Compressed size in bytes.</summary>
     public const int Size = G2.CompressedSize;
 
     private readonly byte[] _encoded = new byte[Size];
@@ -28,11 +25,11 @@ public sealed class BlsPublicKey : IEquatable<BlsPublicKey>
 
     internal PreparedG2 Prepared => _prepared.Value;
 
-    /// <summary>Reads 96 bytes; null unless they are the one encoding of a point of the group other than infinity.</summary>
+    /// <summary>Reads 96 bytes; null unless they canonically encode a finite point of G2.</summary>
     public static BlsPublicKey? TryRead(ReadOnlySpan<byte> source) =>
         G2.TryReadCompressed(source, out var point) && G2.IsInSubgroup(point) ? new BlsPublicKey(point) : null;
 
-    /// <summary>The sum of keys, to verify <see cref="BlsSignature.TryAggregate"/> of their signatures with. Sound only for keys whose possession was proven.</summary>
+    /// <summary>Sums keys to verify a <see cref="BlsSignature.TryAggregate"/> result. Sound only with proofs of possession.</summary>
     /// <exception cref="ArgumentException">There is no key, or they cancel each other.</exception>
     public static BlsPublicKey Aggregate(IEnumerable<BlsPublicKey> keys)
     {
@@ -45,11 +42,11 @@ public sealed class BlsPublicKey : IEquatable<BlsPublicKey>
     /// <summary>Writes 96 bytes.</summary>
     public void Write(Span<byte> destination) => _encoded.CopyTo(destination);
 
-    /// <summary>Whether <paramref name="signature"/>, 48 or 96 bytes, is this key's over <paramref name="message"/>. No bytes make it throw.</summary>
+    /// <summary>Verifies a signature of 48 or 96 bytes. Never throws on malformed bytes.</summary>
     public bool Verify(in HashedMessage message, ReadOnlySpan<byte> signature) =>
         BlsSignature.TryRead(signature, out var point) && G1.IsInSubgroup(point) && Verify(message, Point<Fp>.From(point));
 
-    /// <summary>Whether <paramref name="proof"/> shows that whoever made it knows the secret key. Never throws.</summary>
+    /// <summary>Verifies a proof of possession. Never throws.</summary>
     public bool VerifyPossession(ReadOnlySpan<byte> proof) => Verify(HashedMessage.OfKey(_encoded), proof);
 
     /// <inheritdoc/>
@@ -62,9 +59,11 @@ public sealed class BlsPublicKey : IEquatable<BlsPublicKey>
     public override int GetHashCode() => BitConverter.ToInt32(_encoded, Size - sizeof(int));
 
     internal static BlsPublicKey FromPoint(in Point<Fp2> point) =>
-        Point<Fp2>.TryToAffine(point, out var affine) ? new BlsPublicKey(affine) : throw new ArgumentException("infinity is no public key", nameof(point));
+        Point<Fp2>.TryToAffine(point, out var affine)
+            ? new BlsPublicKey(affine)
+            : throw new ArgumentException("infinity is no public key", nameof(point));
 
-    /// <summary>e(signature, generator) = e(message, key), for a signature of the group.</summary>
+    /// <summary>Checks e(signature, generator) = e(message, key). The signature must be in G1.</summary>
     internal bool Verify(in HashedMessage message, in Point<Fp> signature)
     {
         Point<Fp>.Neg(signature, out var negative);

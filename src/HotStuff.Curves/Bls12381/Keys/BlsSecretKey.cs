@@ -5,10 +5,7 @@ using HotStuff.Bls12381.Fields;
 
 namespace HotStuff.Bls12381;
 
-/// <summary>
-/// A secret key, or a participant's share of one: a number from 1 to r - 1. It lies in memory that the collector does not move, and <see cref="Dispose"/> clears it.
-/// Safe to use from several threads, but not while it is being disposed.
-/// </summary>
+/// <summary>A secret key or key share, from 1 to r - 1, in pinned memory. Thread-safe, except during <see cref="Dispose"/>.</summary>
 public sealed class BlsSecretKey : IDisposable
 {
     /// <summary>Bytes of the encoding: big-endian.</summary>
@@ -24,8 +21,7 @@ public sealed class BlsSecretKey : IDisposable
         _scalar[0] = scalar;
     }
 
-    /// <summary>A new key.</summary>
-    /// <param name="random">Where its bytes come from; the system's generator when null.</param>
+    /// <summary>Generates a key, by default with the system's random generator.</summary>
     public static BlsSecretKey Generate(RandomNumberGenerator? random = null)
     {
         RandomScalar.Draw(random, out var scalar);
@@ -36,7 +32,7 @@ public sealed class BlsSecretKey : IDisposable
     public static BlsSecretKey? TryRead(ReadOnlySpan<byte> source) =>
         source.Length == Size && Fr.TryRead(source, out var scalar) && !scalar.IsZero ? new BlsSecretKey(scalar) : null;
 
-    /// <summary>The sum of keys, whose public key is the sum of theirs; null when it is zero, which is no key.</summary>
+    /// <summary>Sums keys, and thereby their public keys; null if the sum is zero.</summary>
     public static BlsSecretKey? TrySum(IEnumerable<BlsSecretKey> keys)
     {
         var sum = default(Fr);
@@ -55,9 +51,7 @@ public sealed class BlsSecretKey : IDisposable
         return BlsPublicKey.FromPoint(point);
     }
 
-    /// <summary>Signs.</summary>
-    /// <param name="message">What is signed.</param>
-    /// <param name="signature">Receives the signature: 48 bytes compressed, or 96 uncompressed.</param>
+    /// <summary>Writes a signature: 48 bytes compressed, or 96 uncompressed.</summary>
     public void Sign(in HashedMessage message, Span<byte> signature)
     {
         SecretMultiplication.MultiplyBlinded(message.Point, Scalar, out var point);
@@ -65,8 +59,7 @@ public sealed class BlsSecretKey : IDisposable
             throw new ArgumentException("a default value is no message", nameof(message));
     }
 
-    /// <summary>Signs the public key, under a tag of its own: without such a proof a participant could choose a key that cancels others' in an aggregate.</summary>
-    /// <param name="proof">Receives the proof: 48 or 96 bytes.</param>
+    /// <summary>Signs the public key under a separate tag (48 or 96 bytes). This proof prevents rogue-key attacks on aggregates.</summary>
     public void ProvePossession(Span<byte> proof)
     {
         Span<byte> key = stackalloc byte[BlsPublicKey.Size];
@@ -81,7 +74,6 @@ public sealed class BlsSecretKey : IDisposable
         CryptographicOperations.ZeroMemory(MemoryMarshal.AsBytes(_scalar.AsSpan()));
     }
 
-    /// <summary>Whether nothing is left of the key.</summary>
     internal bool IsCleared => _scalar[0].IsZero;
 
     private ref readonly Fr Scalar

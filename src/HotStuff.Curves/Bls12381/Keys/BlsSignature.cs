@@ -3,9 +3,7 @@ using HotStuff.Bls12381.Fields;
 
 namespace HotStuff.Bls12381;
 
-/// <summary>
-/// Lengths of signatures, and sums of them. A signature is a point of G1: 48 bytes compressed, or 96 bytes uncompressed, which spares whoever reads it a square root.
-/// </summary>
+/// <summary>Signatures are G1 points: 48 bytes compressed, or 96 uncompressed, which saves the reader a square root.</summary>
 public static class BlsSignature
 {
     /// <summary>Bytes of a compressed signature.</summary>
@@ -15,11 +13,10 @@ public static class BlsSignature
     public const int UncompressedSize = G1.UncompressedSize;
 
     /// <summary>
-    /// The sum of signatures of several keys over one message, to be verified with <see cref="BlsPublicKey.Aggregate"/> of the keys. Sound only for keys whose possession was proven.
+    /// Sums signatures over one message, for verification with <see cref="BlsPublicKey.Aggregate"/>. Sound only with proofs of possession.
+    /// Inputs and output have 48 or 96 bytes.
     /// </summary>
-    /// <param name="signatures">Of either form.</param>
-    /// <param name="aggregate">Receives the sum: 48 bytes, or 96 for the uncompressed form.</param>
-    /// <returns>False if one of them is no point of the curve, or their sum is infinity.</returns>
+    /// <returns>False if an input is not a curve point, or the sum is infinity.</returns>
     public static bool TryAggregate(IEnumerable<ReadOnlyMemory<byte>> signatures, Span<byte> aggregate)
     {
         var sum = Point<Fp>.Infinity;
@@ -33,7 +30,7 @@ public static class BlsSignature
         return TryWrite(sum, aggregate);
     }
 
-    /// <summary>Reads a point of the curve of either form. The subgroup is not checked.</summary>
+    /// <summary>Reads either encoding, without checking the subgroup.</summary>
     internal static bool TryRead(ReadOnlySpan<byte> signature, out Affine<Fp> point) =>
         signature.Length == CompressedSize ? G1.TryReadCompressed(signature, out point) : G1.TryReadUncompressed(signature, out point);
 
@@ -52,7 +49,8 @@ public static class BlsSignature
                 G1.WriteUncompressed(affine, signature);
                 return true;
             default:
-                throw new ArgumentException($"{signature.Length} bytes for a signature of {CompressedSize} or {UncompressedSize}", nameof(signature));
+                throw new ArgumentException(
+                    $"{signature.Length} bytes for a signature of {CompressedSize} or {UncompressedSize}", nameof(signature));
         }
     }
 }

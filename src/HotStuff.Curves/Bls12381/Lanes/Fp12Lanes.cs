@@ -7,12 +7,10 @@ namespace HotStuff.Bls12381.Lanes;
 /// <summary>An element of <see cref="Fp12"/>: lane i has the coefficient of w^i, with w^6 = 1 + u. Lanes 6 and 7 are zero.</summary>
 internal struct Fp12Lanes
 {
-    /// <summary>How many coefficients there are.</summary>
     internal const int Coefficients = 6;
 
     internal FpLanes C0, C1;
 
-    /// <summary>Puts a into lanes.</summary>
     public static void Write(in Fp12 a, out Fp12Lanes r)
     {
         r = default;
@@ -24,7 +22,7 @@ internal struct Fp12Lanes
         Write(a.C1.C2, ref r, 5);
     }
 
-    /// <summary>Reads a from lanes, which are reduced.</summary>
+    /// <summary>Requires reduced lanes.</summary>
     public static void Read(ref Fp12Lanes a, out Fp12 r)
     {
         Read(ref a, 0, out r.C0.C0);
@@ -47,7 +45,6 @@ internal struct Fp12Lanes
         }
     }
 
-    /// <summary>r = a with each coefficient's conjugate.</summary>
     public static void ConjugateCoefficients(in Fp12Lanes a, out Fp12Lanes r)
     {
         r.C0 = a.C0;
@@ -56,7 +53,6 @@ internal struct Fp12Lanes
             r.C1[i] = -a.C1[i];
     }
 
-    /// <summary>Puts a coefficient into a lane.</summary>
     internal static void Write(in Fp2 coefficient, ref Fp12Lanes r, int lane)
     {
         FpLanes.Write(coefficient.C0, ref r.C0, lane);

@@ -8,9 +8,9 @@ namespace HotStuff.Bls12381.Lanes;
 
 /// <summary>Eight numbers modulo p side by side, for AVX-512.</summary>
 /// <remarks>
-/// Eight limbs of 48 bits, the least significant first, as whole numbers in doubles; each vector has one limb of all eight. The numbers are
-/// not in Montgomery's form. Numbers and limbs may be negative, so sums and differences are those of the limbs. A <em>reduced</em> number
-/// is below p in magnitude, with limbs of at most 2^47 + 2^13.
+/// Eight 48-bit limbs, least significant first, as integers in doubles; not in Montgomery form. Each vector holds one limb of all eight
+/// numbers. Numbers and limbs are signed, so addition and subtraction work limb by limb. A <em>reduced</em> number is below p in magnitude,
+/// with limbs of at most 2^47 + 2^13.
 /// </remarks>
 [InlineArray(Limbs)]
 internal struct FpLanes
@@ -18,7 +18,6 @@ internal struct FpLanes
     internal const int Limbs = 8;
     internal const int LimbBits = 48;
 
-    /// <summary>How many numbers there are.</summary>
     internal const int Lanes = 8;
 
     private const long HalfLimb = 1L << (LimbBits - 1);
@@ -51,10 +50,10 @@ internal struct FpLanes
         }
     }
 
-    /// <summary>The number of a lane, which is reduced: (3, 1).</summary>
+    /// <summary>Reads a reduced lane: (3, 1).</summary>
     public static void Read(ref FpLanes lanes, int lane, out Fp number)
     {
-        // p more, and the number is positive.
+        // Adding p makes the number positive.
         Span<ulong> plain = stackalloc ulong[Limbs];
         var limbs = Doubles(ref lanes);
         var carry = 0L;

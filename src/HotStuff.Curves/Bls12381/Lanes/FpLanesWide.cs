@@ -5,10 +5,8 @@ using System.Runtime.Intrinsics.X86;
 
 namespace HotStuff.Bls12381.Lanes;
 
-/// <summary>
-/// Sums of products of <see cref="FpLanes"/> that are not reduced yet, so that one reduction serves for several products.
-/// </summary>
-/// <remarks>Sixteen columns of 48 bits as integers of 64 bits with a sign, so that sums and differences need no carry.</remarks>
+/// <summary>Unreduced sums of <see cref="FpLanes"/> products, which share one reduction.</summary>
+/// <remarks>Sixteen 48-bit columns in signed 64-bit integers, so sums and differences need no carry.</remarks>
 [InlineArray(Columns)]
 internal struct FpLanesWide
 {
@@ -16,10 +14,10 @@ internal struct FpLanesWide
 
     private const long HalfLimb = 1L << (FpLanes.LimbBits - 1);
 
-    // 1.5 * 2^100: what is added to it is rounded to a multiple of 2^48, of which its lowest bits then tell the number.
+    // Adding 1.5 * 2^100 rounds to a multiple of 2^48, and leaves the quotient in the low mantissa bits.
     private const double HighBias = 1.5 * (1UL << 52) * (1UL << FpLanes.LimbBits);
 
-    // 1.5 * 2^52: what is added to it is rounded to a whole number, which its lowest bits then tell.
+    // Adding 1.5 * 2^52 rounds to an integer, and leaves it in the low mantissa bits.
     private const double LowBias = 1.5 * (1UL << 52);
 
     private Vector512<long> _column;
@@ -40,7 +38,7 @@ internal struct FpLanesWide
         21845, 86500641359361, 10839982866433, -113459389855409, -83034393350847, -73992301405303, 27924617254986, -28591897852288,
     ];
 
-    /// <summary>The same numbers divided by p, with that of k = 7 before them.</summary>
+    /// <summary>The signed remainders of 2^(48 k), divided by p, for k from 7 to 15.</summary>
     internal static ReadOnlySpan<double> Quotients =>
     [
         3.49749430823453e-14,
@@ -50,10 +48,9 @@ internal struct FpLanesWide
 
     /// <summary>start + left * right in each lane. r may be start.</summary>
     /// <remarks>
-    /// Column k is the sum of all a_i * b_j with i + j = k. One fused multiplication adds the upper bits of such a product to those before
-    /// it, and a second one gives exactly what was rounded off, at most 2^47 (after Emmart, Zheng and Weems, 2018). The upper bits of a
-    /// column must stay below 2^99 in magnitude. So the factors' bounds multiply to at most 4, where a bound of m means: limbs of at most m
-    /// times those of a reduced number.
+    /// Column k sums all a_i * b_j with i + j = k. One fused multiply-add accumulates a product's upper bits. A second yields the exact
+    /// rounding error, at most 2^47 (after Emmart, Zheng and Weems, 2018). A column's upper bits must stay below 2^99 in magnitude, so the
+    /// factors' bounds multiply to at most 4. Bound m means limbs at most m times those of a reduced number.
     /// </remarks>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static void AddProduct(in FpLanesWide start, LaneFactor left, LaneFactor right, out FpLanesWide r)
@@ -63,7 +60,7 @@ internal struct FpLanesWide
         var (b0, b1, b2, b3) = (right.Limb(0, choice), right.Limb(1, choice), right.Limb(2, choice), right.Limb(3, choice));
         var (b4, b5, b6, b7) = (right.Limb(4, choice), right.Limb(5, choice), right.Limb(6, choice), right.Limb(7, choice));
 
-        // Each row's limb is chosen a row ahead: the choice takes as long as several products.
+        // Permute each limb one row ahead, because that takes as long as several products.
         choice = left.Choice;
         var a0 = left.Limb(0, choice);
         var a1 = left.Limb(1, choice);
@@ -217,7 +214,7 @@ internal struct FpLanesWide
         var r5 = a[5] - (b[5] & lanes) - c[5] + Whole(l5) + High(h4) + half;
         var r6 = a[6] - (b[6] & lanes) - c[6] + Whole(l6) + High(h5) + half;
 
-        // The number is below p now, so that its last limb is small: what overflows here cancels.
+        // The number is now below p, so its top limb is small and any overflow here cancels.
         var r7 = c7 + Whole(l7) + High(h6) + (High(h7) << FpLanes.LimbBits) + (r6 >> FpLanes.LimbBits);
         r[0] = ToLimb(r0, Vector512<long>.Zero);
         r[1] = ToLimb(r1, r0 >> FpLanes.LimbBits);
@@ -237,7 +234,7 @@ internal struct FpLanesWide
     private static Vector512<double> Quotient(int column) =>
         Vector512.Create(Unsafe.Add(ref MemoryMarshal.GetReference(Quotients), column - 7));
 
-    /// <summary>The lowest 48 bits plus the carry from below, less the half limb that the column has too much.</summary>
+    /// <summary>The low 48 bits plus the incoming carry, minus the half-limb bias.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector512<double> ToLimb(Vector512<long> column, Vector512<long> carry)
     {
@@ -261,11 +258,11 @@ internal struct FpLanesWide
         high = upper;
     }
 
-    /// <summary>Whole numbers as integers.</summary>
+    /// <summary>Converts integral doubles to integers.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static Vector512<long> Whole(Vector512<double> v) => Avx512DQ.ConvertToVector512Int64(v);
 
-    /// <summary>Upper bits as integers for the next column: the difference between a biased double's bits and the bias's.</summary>
+    /// <summary>Extracts the upper bits for the next column by subtracting the bias's bit pattern.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector512<long> High(Vector512<double> v) => v.AsInt64() - Vector512.Create(HighBias).AsInt64();
 }

@@ -3,14 +3,14 @@ using System.Runtime.InteropServices;
 
 namespace HotStuff.Bls12381.Lanes;
 
-/// <summary>Choices of lanes for the products of <see cref="TowerLanes"/>.</summary>
+/// <summary>Lane permutations for the products of <see cref="TowerLanes"/>.</summary>
 /// <remarks>
-/// A <see cref="LaneFactor"/> has the coefficients in 0 to 5, and in 8 to 13 what its second vector makes of them: 1 + u times the
-/// coefficient in left factors, twice the coefficient in right ones. Lanes 6 and 7 are zero.
+/// Lanes 0 to 5 of a <see cref="LaneFactor"/> hold the coefficients; 6 and 7 are zero. Lanes 8 to 13 hold the coefficients times 1 + u in
+/// left factors, and times 2 in right factors.
 /// </remarks>
 internal static class LaneChoices
 {
-    /// <summary>How many pairs of factors a square has.</summary>
+    /// <summary>Factor pairs per square.</summary>
     internal const int Pairs = 4;
 
     // The coefficients of w^row a: w^6 is 1 + u.
@@ -54,7 +54,7 @@ internal static class LaneChoices
         12, 6, 13, 6, 11, 6, 6, 7,
     ];
 
-    // The lanes have x and y from coefficients 0 and 3, 2 and 5, 1 and 4, 0 and 3, 2 and 5, 1 and 4. What the second vectors are differs.
+    // The lanes take x and y from coefficients (0, 3), (2, 5), (1, 4), (0, 3), (2, 5), (1, 4). The second vectors vary by product.
     private static ReadOnlySpan<long> CyclotomicLeft =>
     [
         3, 2, 4, 8, 5, 9, 6, 7,
@@ -77,25 +77,23 @@ internal static class LaneChoices
         -1, 0, -1, 0, -1, 0, 0, 0,
     ];
 
-    /// <summary>A mask of all lanes.</summary>
     public static ref readonly long AllLanes => ref Row(Masks, 0);
 
     /// <summary>A mask of the lanes of even powers of w.</summary>
     public static ref readonly long EvenLanes => ref Row(Masks, 1);
 
-    /// <summary>Each lane itself.</summary>
+    /// <summary>The identity permutation.</summary>
     public static ref readonly long Same => ref Row(Rotations, 0);
 
     /// <summary>Left factors multiplied by a power of w.</summary>
     public static ref readonly long Rotation(int power) => ref Row(Rotations, power);
 
-    /// <summary>The same lane everywhere.</summary>
+    /// <summary>Broadcasts one lane.</summary>
     public static ref readonly long Copy(int lane) => ref Row(Copies, lane);
 
     /// <summary>The left factors of a pair. The products of all pairs add up to a square.</summary>
     public static ref readonly long LeftOfSquare(int pair) => ref Row(SquareLeft, pair);
 
-    /// <summary>The right factors of a pair.</summary>
     public static ref readonly long RightOfSquare(int pair) => ref Row(SquareRight, pair);
 
     /// <summary>The left factors of a product for <see cref="TowerLanes.SqrTripled"/>.</summary>

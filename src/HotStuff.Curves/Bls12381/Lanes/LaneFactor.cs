@@ -4,10 +4,7 @@ using System.Runtime.Intrinsics.X86;
 
 namespace HotStuff.Bls12381.Lanes;
 
-/// <summary>A factor whose lanes are chosen from the sixteen numbers of two vectors.</summary>
-/// <param name="first">Numbers 0 to 7.</param>
-/// <param name="second">Numbers 8 to 15.</param>
-/// <param name="choice">Eight of them, from <see cref="LaneChoices"/>.</param>
+/// <summary>A factor of eight lanes, selected by <see cref="LaneChoices"/> from two vectors (indices 0 to 7 and 8 to 15).</summary>
 internal readonly ref struct LaneFactor(ref readonly FpLanes first, ref readonly FpLanes second, ref readonly long choice)
 {
     private readonly ref readonly FpLanes _first = ref first;

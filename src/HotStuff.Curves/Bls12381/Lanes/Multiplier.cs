@@ -3,10 +3,10 @@ using System.Runtime.Intrinsics;
 
 namespace HotStuff.Bls12381.Lanes;
 
-/// <summary>The right factor b0 + b1 u of products in <see cref="TowerLanes"/>, b0 + b1, and twice all of it.</summary>
+/// <summary>A right factor b0 + b1 u for <see cref="TowerLanes"/>, with b0 + b1 and the doubles of all three.</summary>
 internal struct Multiplier
 {
-    // 1.5 * 2^100: what is added to it is rounded to a multiple of 2^48.
+    // Adding 1.5 * 2^100 rounds to a multiple of 2^48.
     private const double CarryBias = 1.5 * (1UL << 52) * (1UL << FpLanes.LimbBits);
 
     internal FpLanes C0, C1, Sum;
@@ -14,7 +14,7 @@ internal struct Multiplier
     // Only after SetDoubled.
     internal FpLanes Twice0, Twice1, TwiceSum;
 
-    /// <summary>Takes a factor. Its sum's limbs are twice as large.</summary>
+    /// <summary>Sets the factor. The sum has limb bound 2.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void Set(in Fp12Lanes b)
     {
@@ -23,9 +23,7 @@ internal struct Multiplier
         AddUp();
     }
 
-    /// <summary>
-    /// Takes a factor and doubles it, too. The sum's limbs are carried for that, and only the doubled ones are twice as large.
-    /// </summary>
+    /// <summary>Sets the factor and its double. The sum is carried, so only the doubles have limb bound 2.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void SetDoubled(in Fp12Lanes b)
     {
@@ -60,7 +58,6 @@ internal struct Multiplier
         }
     }
 
-    /// <summary>Computes the sum.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void AddUp()
     {

@@ -5,13 +5,11 @@ using HotStuff.Curves;
 
 namespace HotStuff.Bls12381.Lanes;
 
-/// <summary>
-/// An accumulator in <see cref="Fp12Lanes"/>: operations replace its value. It includes the memory for their intermediate results.
-/// </summary>
-/// <remarks>Comments give bounds of limbs as <see cref="FpLanesWide.AddProduct"/> counts them, where they are not 1.</remarks>
+/// <summary>An in-place <see cref="Fp12Lanes"/> accumulator with its scratch memory.</summary>
+/// <remarks>Comments state limb bounds other than 1, as defined by <see cref="FpLanesWide.AddProduct"/>.</remarks>
 internal struct TowerLanes
 {
-    // On the stack half of the vectors would lie across two lines of the cache.
+    // On the stack, half of the vectors would straddle cache lines.
     [ThreadStatic]
     private static double[]? s_memory;
 
@@ -21,7 +19,7 @@ internal struct TowerLanes
     /// <summary>The value a0 + a1 u.</summary>
     internal Fp12Lanes Value;
 
-    // a0 + a1, a0 - a1, a1 - a0, 2 a0, 2 a1: 2.
+    // a0 + a1, a0 - a1, a1 - a0, 2 a0, 2 a1. Limb bound 2.
     private FpLanes _sum, _difference, _negative, _twice0, _twice1;
 
     private Multiplier _factor, _lines;
@@ -74,8 +72,8 @@ internal struct TowerLanes
     }
 
     /// <summary>
-    /// Computes lines for <see cref="MulByLine"/>: two of one point of G2 for lanes 0 to 3, two of another for lanes 4 to 7, times the
-    /// numbers at their lanes.
+    /// Multiplies lines by <paramref name="numbers"/>, lane by lane, for <see cref="MulByLine"/>. Lanes 0 to 3 hold two lines of one G2
+    /// point, lanes 4 to 7 two of another.
     /// </summary>
     public void EvaluateLines(ReadOnlySpan<double> first, ReadOnlySpan<double> second, in FpLanes numbers)
     {
@@ -89,8 +87,7 @@ internal struct TowerLanes
     }
 
     /// <summary>
-    /// Multiplies by b0 + b1 w^2 + w^3, the value of a line, with b0 from a lane of the lines and b1 from the next one: 6 products and 2
-    /// reductions.
+    /// Multiplies by the line value b0 + b1 w^2 + w^3, with b0 in the given lane and b1 in the next: 6 products and 2 reductions.
     /// </summary>
     public void MulByLine(int lane)
     {
@@ -102,8 +99,8 @@ internal struct TowerLanes
 
     /// <summary>Squares 3g to 3g^2, for a g of the cyclotomic subgroup: 4 products and 2 reductions (Granger and Scott, 2010).</summary>
     /// <remarks>
-    /// Of x = a_i and y = a_(i + 3) the square of g needs 3 (x^2 + xi y^2) and 6 x y, the latter times xi for i = 2, less or more twice a
-    /// coefficient of g. With 3g in place of g the threes are gone. Even lanes have x^2 + xi y^2, odd ones 2 x y.
+    /// Let x = a_i and y = a_(i + 3). g^2 consists of 3 (x^2 + xi y^2) and 6 x y (times xi for i = 2), minus or plus twice a coefficient of
+    /// g. Using 3g removes the factors of 3. Even lanes hold x^2 + xi y^2, odd ones 2 x y.
     /// </remarks>
     public void SqrTripled()
     {
@@ -126,19 +123,17 @@ internal struct TowerLanes
             new(in first, in second, in LaneChoices.RightOfCyclotomicSquare(pair));
     }
 
-    /// <summary>
-    /// Multiplies chosen coefficients of the value by chosen ones of a factor, with three products in place of four (Karatsuba).
-    /// </summary>
+    /// <summary>Multiplies selected coefficients of value and factor with three products instead of four (Karatsuba).</summary>
     private void StartProducts(in long left, in Multiplier factor, in long right)
     {
-        // The first products need only one half of the value each. They begin while the reduction before them finishes the other.
+        // The first products each need only half of the value, so they overlap with the preceding reduction.
         FpLanesWide.AddProduct(_zero, new(in Value.C0, in Value.C0, in left), new(in factor.C0, in factor.Twice0, in right), out _v0);
         FpLanesWide.AddProduct(_zero, new(in Value.C1, in Value.C1, in left), new(in factor.C1, in factor.Twice1, in right), out _v1);
         Expand();
         FpLanesWide.AddProduct(_zero, new(in _sum, in _sum, in left), new(in factor.Sum, in factor.TwiceSum, in right), out _v2);
     }
 
-    /// <summary>Adds more such products, whose left factors may be 1 + u times a coefficient.</summary>
+    /// <summary>Accumulates further products. Left factors may be multiplied by 1 + u.</summary>
     private void AddProducts(in long left, in Multiplier factor, in long right)
     {
         FpLanesWide.AddProduct(_v0, new(in Value.C0, in _difference, in left), new(in factor.C0, in factor.Twice0, in right), out _v0);

@@ -5,23 +5,23 @@ using HotStuff.Bls12381.Quorums;
 namespace HotStuff.Bls12381;
 
 /// <summary>
-/// The public side of a group in which everybody made a key for itself (Boldyreva, 2003): signatures over one message are added up, and their sum verifies with the sum of the
-/// signers' keys. So whoever verifies must know who signed.
+/// Independently generated public keys for multi-signatures (Boldyreva, 2003). The sum of signatures over one message verifies with the sum
+/// of the keys, so verifiers must know the signers.
 /// </summary>
 /// <remarks>
-/// Sound only for keys whose possession was proven (Ristenpart, Yilek, 2007): who may choose a key freely chooses one that cancels the others in the sum.
-/// A sum of keys and its lines for the pairing, about 17 KB, are kept for up to 256 sets of signers.
+/// Sound only with proofs of possession (Ristenpart, Yilek, 2007): otherwise a rogue key can cancel the others. Aggregate keys and their
+/// pairing lines (about 17 KB) are cached for up to 256 signer sets.
 /// </remarks>
 public sealed class MultiSignatureKeys : ParticipantKeys
 {
-    /// <summary>The most participants of a group.</summary>
+    /// <summary>Maximum group size.</summary>
     public const int MaxParticipants = 256;
 
     private readonly Point<Fp2> _sumOfAll;
     private readonly SignerSetCache<BlsPublicKey?> _sums;
 
-    /// <summary>Takes keys as they were published.</summary>
-    /// <param name="keys">That of participant i at index i - 1. The caller has verified that each one's secret is known (<see cref="BlsPublicKey.VerifyPossession"/>).</param>
+    /// <summary>Imports published keys.</summary>
+    /// <param name="keys">Participant i's key at index i - 1. Each must have passed <see cref="BlsPublicKey.VerifyPossession"/>.</param>
     /// <param name="threshold">How many shares make a signature.</param>
     /// <exception cref="ArgumentException">There are fewer keys than the threshold, or more than <see cref="MaxParticipants"/>.</exception>
     public MultiSignatureKeys(IEnumerable<BlsPublicKey> keys, int threshold)
@@ -34,10 +34,9 @@ public sealed class MultiSignatureKeys : ParticipantKeys
         _sums = new SignerSetCache<BlsPublicKey?>(SumOfKeys);
     }
 
-    /// <summary>Whether <paramref name="signature"/> is the sum of these participants' signatures over <paramref name="message"/>.</summary>
-    /// <param name="message">What was signed.</param>
-    /// <param name="participants">Exactly a threshold of distinct participants in ascending order; others did not sign.</param>
-    /// <param name="signature">48 or 96 bytes.</param>
+    /// <summary>
+    /// Verifies a 48- or 96-byte aggregate. False unless given exactly a threshold of distinct participants in ascending order.
+    /// </summary>
     public bool Verify(in HashedMessage message, ReadOnlySpan<int> participants, ReadOnlySpan<byte> signature) =>
         IsSignerSet(participants) && _sums.Of(participants) is { } key && key.Verify(message, signature);
 
@@ -63,7 +62,7 @@ public sealed class MultiSignatureKeys : ParticipantKeys
         return participants.Length == Threshold && previous <= Participants;
     }
 
-    /// <summary>All keys but those of who is absent, who are fewer than who is there. Null if they cancel each other.</summary>
+    /// <summary>Subtracts the absent keys from the total, since they are the minority. Null if the sum is infinity.</summary>
     private BlsPublicKey? SumOfKeys(ReadOnlySpan<int> participants)
     {
         var sum = _sumOfAll;

@@ -27,7 +27,7 @@ internal static class AtePairing
         FinalExponentiation.Power(value, out value);
     }
 
-    /// <summary>Both Miller loops in one, which squares once for both.</summary>
+    /// <summary>Runs two Miller loops with shared squarings.</summary>
     public static void MillerLoop(in PreparedG1 p1, PreparedG2 q1, in PreparedG1 p2, PreparedG2 q2, out Fp12 f)
     {
         f = Fp12.One;

@@ -6,7 +6,9 @@ namespace HotStuff.Bls12381.Pairing;
 /// <summary>The power 3 (p^12 - 1) / r, which makes values of Miller loops comparable.</summary>
 internal static class FinalExponentiation
 {
-    /// <summary>r = f^(3 (p^12 - 1) / r). Hayashida, Hayasaka, Teruya, 2020: the last part is (x - 1)^2 (x + p)(x^2 + p^2 - 1) + 3.</summary>
+    /// <summary>
+    /// r = f^(3 (p^12 - 1) / r). The hard part is (x - 1)^2 (x + p)(x^2 + p^2 - 1) + 3 (Hayashida, Hayasaka, Teruya, 2020).
+    /// </summary>
     public static void Power(in Fp12 f, out Fp12 r)
     {
         // f^(p^6 - 1), then to the power of p^2 + 1: from here on conjugates are inverses.

@@ -3,16 +3,19 @@ using HotStuff.Bls12381.Fields;
 
 namespace HotStuff.Bls12381.Pairing;
 
-/// <summary>What a Miller loop needs of a point of G1: 1 / y and x / y. Both are zero for infinity, whose lines the final exponentiation removes: its pairings are 1.</summary>
+/// <summary>
+/// A G1 point as 1 / y and x / y, for Miller loops. Both are zero for infinity, which pairs to 1 because the final exponentiation removes
+/// its lines.
+/// </summary>
 internal struct PreparedG1
 {
     internal Fp OneOverY, XOverY;
 
-    /// <summary>Of two points, with one inversion.</summary>
-    /// <exception cref="ArgumentException">One is no point at all, as a default value is.</exception>
+    /// <summary>Prepares two points with one inversion.</summary>
+    /// <exception cref="ArgumentException">A point is invalid, such as a default value.</exception>
     public static void Prepare(in Point<Fp> p, in Point<Fp> q, out PreparedG1 preparedP, out PreparedG1 preparedQ)
     {
-        // y = Y / Z is never zero: there is no point of order 2. So of infinity is Y.
+        // Y is never zero: no point has order 2, and infinity has a nonzero Y.
         Fp.Mul(p.Y, q.Y, out var inverse);
         if (Fp.IsZero(inverse))
             throw new ArgumentException("a default value is no point: it would pair to 1 with everything, and so would the other one");

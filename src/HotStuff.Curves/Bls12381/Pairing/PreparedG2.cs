@@ -5,12 +5,11 @@ using HotStuff.Bls12381.Lanes;
 
 namespace HotStuff.Bls12381.Pairing;
 
-/// <summary>
-/// The lines that a Miller loop evaluates, for a point of G2 that is used often. About 17 KB; made once for a key.
-/// </summary>
+/// <summary>Precomputed Miller loop lines of a G2 point: about 17 KB per key.</summary>
 /// <remarks>
-/// The line through T with slope s on the twist, carried to the curve and multiplied by w^3, is (s x_T - y_T) - s x_P v + y_P v w at P. Divided by y_P its last coefficient
-/// is 1, which saves a part of every product; the final exponentiation removes such factors. Slopes are affine, so that the point's part can be computed beforehand.
+/// The line through T with slope s, untwisted and multiplied by w^3, is (s x_T - y_T) - s x_P v + y_P v w at P. Dividing by y_P makes the
+/// last coefficient 1, which shortens every product. The final exponentiation removes such factors. Affine slopes allow precomputing the G2
+/// part.
 /// </remarks>
 internal sealed class PreparedG2
 {
@@ -19,11 +18,11 @@ internal sealed class PreparedG2
 
     private readonly Affine<Fp2> _point;
 
-    // The constructor keeps one of them.
+    // The constructor fills only one of these.
     private readonly double[] _lanes = [];
     private Line[]? _lines;
 
-    /// <summary>Walks from a point of order r to |x| times it.</summary>
+    /// <summary>Records the lines from multiplying a point of order r by |x|.</summary>
     public PreparedG2(in Affine<Fp2> point)
     {
         _point = point;
@@ -34,16 +33,15 @@ internal sealed class PreparedG2
             _lines = lines;
     }
 
-    /// <summary>How many there are for any point: 63 of doublings, 5 of additions.</summary>
+    /// <summary>Lines per point: 63 doublings and 5 additions.</summary>
     public const int LineCount = 68;
 
-    /// <summary>The lines in the order of the Miller loop. They are computed again where the processor has <see cref="FpLanes"/>.</summary>
+    /// <summary>The lines in Miller loop order; recomputed on first use if <see cref="FpLanes"/> is supported.</summary>
     public ReadOnlySpan<Line> Lines => _lines ??= Walk(_point);
 
     /// <summary>Lines 2i and 2i + 1 for <see cref="TowerLanes.EvaluateLines"/>, where the processor has <see cref="FpLanes"/>.</summary>
     internal ReadOnlySpan<double> PairOfLines(int i) => _lanes.AsSpan(i * PairSize, PairSize);
 
-    /// <summary>The generator's.</summary>
     public static PreparedG2 Generator { get; } = new(G2.Generator);
 
     private static Line[] Walk(in Affine<Fp2> point)
@@ -120,7 +118,7 @@ internal sealed class PreparedG2
         return lanes;
     }
 
-    /// <summary>The parts of a line that are to be multiplied by 1 / y_P and by x_P / y_P.</summary>
+    /// <summary>Line coefficients, to be multiplied by 1 / y_P and x_P / y_P.</summary>
     internal struct Line
     {
         internal Fp2 Constant, X;

@@ -6,8 +6,7 @@ using HotStuff.Bls12381.Quorums;
 namespace HotStuff.Bls12381;
 
 /// <summary>
-/// The public keys of a group's participants, any threshold of whom sign together: verifies shares, combines them, finds who spoiled a combination.
-/// Safe to use from several threads. Nothing that came from a peer makes it throw.
+/// Public keys of a threshold group. Verifies and combines shares, and identifies invalid ones. Thread-safe; never throws on peer input.
 /// </summary>
 public abstract class ParticipantKeys
 {
@@ -17,7 +16,9 @@ public abstract class ParticipantKeys
     private protected ParticipantKeys(BlsPublicKey[] shareKeys, int threshold, int mostParticipants)
     {
         if (shareKeys.Length > mostParticipants || shareKeys.Length < threshold)
-            throw new ArgumentException($"{shareKeys.Length} keys for a threshold of {threshold}; from that to {mostParticipants} are possible", nameof(shareKeys));
+            throw new ArgumentException(
+                $"{shareKeys.Length} keys for a threshold of {threshold}; from that to {mostParticipants} are possible",
+                nameof(shareKeys));
 
         Threshold = threshold;
         _shareKeys = shareKeys;
@@ -27,10 +28,10 @@ public abstract class ParticipantKeys
     /// <summary>How many shares make a signature.</summary>
     public int Threshold { get; }
 
-    /// <summary>How many participants there are; they are numbered from 1.</summary>
+    /// <summary>Group size. Participants are numbered from 1.</summary>
     public int Participants => _shareKeys.Length;
 
-    /// <summary>The public key that a participant's shares verify with.</summary>
+    /// <summary>Returns a participant's public share key.</summary>
     public BlsPublicKey ShareKey(int participant)
     {
         CheckParticipant(participant, Participants);
@@ -44,20 +45,22 @@ public abstract class ParticipantKeys
         return Volatile.Read(ref _suspects[participant - 1]);
     }
 
-    /// <summary>Whether <paramref name="share"/> is its participant's over <paramref name="message"/>.</summary>
+    /// <summary>Verifies one share.</summary>
     public bool VerifyShare(in HashedMessage message, ThresholdShare share) =>
-        share.Participant >= 1 && share.Participant <= Participants && _shareKeys[share.Participant - 1].Verify(message, share.Signature.Span);
+        share.Participant >= 1
+        && share.Participant <= Participants
+        && _shareKeys[share.Participant - 1].Verify(message, share.Signature.Span);
 
     /// <summary>
-    /// Combines shares over one message. Only the result is verified; if it is not good the bad shares are found and their participants named, and from then on shares of
-    /// those participants are verified before they are used.
+    /// Combines shares optimistically, verifying only the result. On failure, it identifies the invalid shares. Their signers' later shares
+    /// are verified before use.
     /// </summary>
-    /// <param name="message">What was signed.</param>
-    /// <param name="shares">Shares of distinct participants, at least <see cref="Threshold"/>. The first so many are combined, in the order of the participants.</param>
+    /// <param name="message">The signed message.</param>
+    /// <param name="shares">Shares of distinct participants. The first <see cref="Threshold"/> are combined, in participant order.</param>
     /// <param name="signature">Receives the signature: 48 bytes, or 96 for the uncompressed form.</param>
-    /// <param name="bad">Receives the participants whose shares are bad; none when the result is true.</param>
-    /// <returns>Whether there is a signature. If not, <paramref name="bad"/> is not empty.</returns>
-    /// <exception cref="ArgumentException">There are fewer shares than the threshold, or two of one participant, or one of a stranger.</exception>
+    /// <param name="bad">Receives the signers of invalid shares.</param>
+    /// <returns>True exactly if <paramref name="bad"/> stays empty.</returns>
+    /// <exception cref="ArgumentException">Shares are too few, or a participant is repeated or unknown.</exception>
     public bool TryCombine(in HashedMessage message, ReadOnlySpan<ThresholdShare> shares, Span<byte> signature, ICollection<int> bad)
     {
         CheckSigners(shares);
@@ -79,13 +82,13 @@ public abstract class ParticipantKeys
         ArgumentOutOfRangeException.ThrowIfGreaterThan(participant, participants);
     }
 
-    /// <summary>What the shares of these participants, distinct and in ascending order, combine to.</summary>
+    /// <summary>Requires distinct participants in ascending order.</summary>
     private protected abstract void Combine(ReadOnlySpan<int> participants, ReadOnlySpan<Point<Fp>> shares, out Point<Fp> combined);
 
-    /// <summary>The key that such a combination verifies with; null if the participants' keys make none.</summary>
+    /// <summary>The combination's verification key; null if the keys cancel.</summary>
     private protected abstract BlsPublicKey? CombinedKey(ReadOnlySpan<int> participants);
 
-    /// <summary>Combines the first shares in the order of the participants. False if one is no point, or the result is not good.</summary>
+    /// <summary>Combines the first threshold of shares; false if one is malformed or the result is invalid.</summary>
     private bool TryCombineFirst(in HashedMessage message, ReadOnlySpan<ThresholdShare> shares, Span<byte> signature)
     {
         Span<int> indices = stackalloc int[Threshold];

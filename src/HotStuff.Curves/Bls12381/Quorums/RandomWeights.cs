@@ -4,9 +4,7 @@ using HotStuff.Bls12381.Curves;
 
 namespace HotStuff.Bls12381.Quorums;
 
-/// <summary>
-/// Weights that nobody can foresee, for verifying several equations as one: bad parts that cancel each other without weights do so with them with a chance of about 2^-63.
-/// </summary>
+/// <summary>Unpredictable weights for batch verification. Weighted errors cancel with probability about 2^-63.</summary>
 internal static class RandomWeights
 {
     /// <summary>Digits of a weight.</summary>

@@ -5,12 +5,12 @@ using HotStuff.Bls12381.Pairing;
 namespace HotStuff.Bls12381.Quorums;
 
 /// <summary>
-/// Finds bad shares among many by halving: the shares of a part are verified as one equation, e(sum of w_i s_i, generator) = e(h, sum of w_i key_i), and only a part that fails is
-/// looked into. A few bad ones cost a few times the logarithm of the number of shares, rather than all of them.
+/// Finds invalid shares by bisection, at logarithmic cost for each. A range is checked as e(sum of w_i s_i, generator) = e(h, sum of w_i
+/// key_i), and split only if that fails.
 /// </summary>
 internal static class ShareBlame
 {
-    /// <summary>Adds the participants of bad shares that are not in <paramref name="bad"/> yet, in the order of the shares.</summary>
+    /// <summary>Appends newly found signers of invalid shares, in share order.</summary>
     public static void Find(ParticipantKeys keys, in HashedMessage message, ReadOnlySpan<ThresholdShare> shares, ICollection<int> bad)
     {
         var found = new bool[shares.Length];
@@ -19,7 +19,7 @@ internal static class ShareBlame
         var origin = new List<int>(shares.Length);
         for (var i = 0; i < shares.Length; i++)
         {
-            // Weights do not hide points of small order, so the subgroup is checked here.
+            // Random weights can miss small-order components, so check the subgroup.
             if (bad.Contains(shares[i].Participant))
                 continue;
             if (!BlsSignature.TryRead(shares[i].Signature.Span, out var point) || !G1.IsInSubgroup(point))
@@ -67,7 +67,7 @@ internal static class ShareBlame
             MultiScalar.Sum<Fp>(points.AsSpan(start, count), digits, RandomWeights.Length, out var signature);
             MultiScalar.Sum<Fp2>(keys.AsSpan(start, count), digits, RandomWeights.Length, out var key);
 
-            // An infinite sum of keys has no lines; its pairing is 1, and so must be the other one.
+            // A key sum at infinity has no lines. It pairs to 1, so the signature sum must too.
             Point<Fp>.Neg(signature, out signature);
             if (!Point<Fp2>.TryToAffine(key, out var affine))
                 return Point<Fp>.IsInfinity(signature);

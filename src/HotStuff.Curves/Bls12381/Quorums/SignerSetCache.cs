@@ -2,24 +2,21 @@ using System.Collections.Concurrent;
 
 namespace HotStuff.Bls12381.Quorums;
 
-/// <summary>
-/// Keeps what was computed for a set of signers, up to a number of sets: in quiet times the same quorums answer again and again. Safe to use from several threads.
-/// </summary>
-/// <param name="compute">From distinct participants, from 1 to 256, in ascending order.</param>
+/// <summary>Bounded, thread-safe cache by signer set. In steady state, the same quorums recur.</summary>
 internal sealed class SignerSetCache<T>(Func<ReadOnlySpan<int>, T> compute)
 {
     private const int Capacity = 256;
 
     private readonly ConcurrentDictionary<SignerSet, T> _known = new();
 
-    /// <summary>What belongs to these participants, who are distinct, from 1 to 256 and in ascending order.</summary>
+    /// <summary>Requires distinct participants from 1 to 256, in ascending order.</summary>
     public T Of(ReadOnlySpan<int> participants)
     {
         var set = new SignerSet(participants);
         if (_known.TryGetValue(set, out var value))
             return value;
 
-        // Rare enough that forgetting all is as good as finding the one used least.
+        // Overflow is rare, so clearing is as good as selective eviction.
         if (_known.Count >= Capacity)
             _known.Clear();
         value = compute(participants);

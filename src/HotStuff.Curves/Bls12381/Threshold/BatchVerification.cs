@@ -5,7 +5,7 @@ using HotStuff.Bls12381.Quorums;
 
 namespace HotStuff.Bls12381.Threshold;
 
-/// <summary>Verifies signatures of one key over several messages as one equation: e(sum of w_i s_i, generator) = e(sum of w_i h_i, key).</summary>
+/// <summary>Verifies one key's signatures over several messages: e(sum of w_i s_i, generator) = e(sum of w_i h_i, key).</summary>
 internal static class BatchVerification
 {
     public static bool Verify(BlsPublicKey key, ReadOnlySpan<SignedMessage> signed)
@@ -22,7 +22,7 @@ internal static class BatchVerification
         {
             for (var i = 0; i < signed.Length; i++)
             {
-                // Weights do not hide points of small order: each signature is checked for the subgroup.
+                // Random weights can miss small-order components, so check the subgroup.
                 if (!BlsSignature.TryRead(signed[i].Signature.Span, out var point) || !G1.IsInSubgroup(point))
                     return false;
                 signatures[i] = Point<Fp>.From(point);

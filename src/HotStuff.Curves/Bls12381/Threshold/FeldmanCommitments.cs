@@ -4,20 +4,20 @@ using HotStuff.Bls12381.Fields;
 namespace HotStuff.Bls12381;
 
 /// <summary>
-/// The dealer's polynomial f in the exponent: the generator times each coefficient (Feldman, 1987). Public; everybody can compute each participant's public share key from
-/// it, and so see that all shares lie on one polynomial of degree threshold - 1. Immutable.
+/// Public commitments to a polynomial f: the generator times each coefficient (Feldman, 1987). They determine all public share keys, and
+/// prove that the shares lie on one polynomial of degree threshold - 1. Immutable.
 /// </summary>
 public sealed class FeldmanCommitments
 {
     private readonly BlsPublicKey[] _coefficients;
 
-    /// <summary>From the commitments to the coefficients, that of the constant one, which is the group key, first.</summary>
-    /// <param name="coefficients">As many as the threshold; at least one.</param>
+    /// <summary>Takes a threshold of commitments, at least one. The first, for the constant term, is the group key.</summary>
     public FeldmanCommitments(IEnumerable<BlsPublicKey> coefficients)
     {
         _coefficients = [.. coefficients];
         if (_coefficients.Length is 0 or > ThresholdKeys.MaxParticipants)
-            throw new ArgumentException($"{_coefficients.Length} commitments; from 1 to {ThresholdKeys.MaxParticipants} are possible", nameof(coefficients));
+            throw new ArgumentException(
+                $"{_coefficients.Length} commitments; from 1 to {ThresholdKeys.MaxParticipants} are possible", nameof(coefficients));
     }
 
     /// <summary>How many shares make a signature.</summary>
@@ -26,15 +26,15 @@ public sealed class FeldmanCommitments
     /// <summary>The commitments, to store or to send.</summary>
     public IReadOnlyList<BlsPublicKey> Coefficients => _coefficients;
 
-    /// <summary>What the combined signatures verify with.</summary>
+    /// <summary>Verification key of combined signatures.</summary>
     public BlsPublicKey GroupKey => _coefficients[0];
 
     /// <summary>
-    /// The commitments to the sum of several dealers' polynomials, of one threshold: participant i's share of it is the sum of its shares (Pedersen, 1991). A dealer that chose its
-    /// commitments after it saw the others' can choose the sum; whoever asks for it sees to that.
+    /// Sums the commitments of several dealers; each participant sums its shares likewise (Pedersen, 1991). The caller must keep dealers
+    /// from seeing the others' commitments first, or one could choose the sum.
     /// </summary>
-    /// <returns>Null if a sum is infinity: then some dealers chose theirs to cancel others'.</returns>
-    /// <exception cref="ArgumentException">There are none, or they are of different thresholds.</exception>
+    /// <returns>Null if a sum is infinity, which indicates deliberate cancellation.</returns>
+    /// <exception cref="ArgumentException">There are no dealers, or their thresholds differ.</exception>
     public static FeldmanCommitments? TrySum(IReadOnlyCollection<FeldmanCommitments> dealers)
     {
         if (dealers.Select(dealer => dealer.Threshold).Distinct().Count() != 1)
@@ -48,7 +48,9 @@ public sealed class FeldmanCommitments
                 Point<Fp2>.Add(sums[i], Point<Fp2>.From(dealer._coefficients[i].Point), out sums[i]);
         }
 
-        return Array.Exists(sums, sum => Point<Fp2>.IsInfinity(sum)) ? null : new FeldmanCommitments(sums.Select(sum => BlsPublicKey.FromPoint(sum)));
+        return Array.Exists(sums, sum => Point<Fp2>.IsInfinity(sum))
+            ? null
+            : new FeldmanCommitments(sums.Select(sum => BlsPublicKey.FromPoint(sum)));
     }
 
     /// <summary>The public share key of a participant: the generator times f(participant).</summary>
@@ -58,10 +60,10 @@ public sealed class FeldmanCommitments
     /// <summary>Whether <paramref name="key"/> is the participant's public share key.</summary>
     public bool Verify(int participant, BlsPublicKey key) => Point<Fp2>.Equal(Evaluate(participant), Point<Fp2>.From(key.Point));
 
-    /// <summary>Whether <paramref name="share"/> is the participant's. A participant asks this of what the dealer gave it.</summary>
+    /// <summary>Verifies a participant's dealt secret share.</summary>
     public bool Verify(int participant, BlsSecretKey share) => Verify(participant, share.ToPublicKey());
 
-    /// <summary>Horner's rule, with multiplications by the small number.</summary>
+    /// <summary>Horner's rule, with double-and-add by the small participant number.</summary>
     private Point<Fp2> Evaluate(int participant)
     {
         ThresholdKeys.CheckParticipant(participant, ThresholdKeys.MaxParticipants);

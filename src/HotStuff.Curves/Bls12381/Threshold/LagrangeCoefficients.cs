@@ -5,21 +5,21 @@ using HotStuff.Bls12381.Fields;
 namespace HotStuff.Bls12381.Threshold;
 
 /// <summary>
-/// How shares of one set of signers combine: the value at zero of a polynomial is the sum of lambda_i f(i). With participants from 1 to n the lambda_i are fractions of small
-/// numbers: lambda_i = c_i / D with one denominator, so the sum of c_i f(i) is short work, and one multiplication by 1 / D modulo r remains.
+/// Lagrange interpolation for one signer set: f(0) = sum of lambda_i f(i). For participants 1 to n, lambda_i = c_i / D with small c_i and a
+/// common D. Summing c_i f(i) is thus cheap, and one multiplication by 1 / D modulo r remains.
 /// </summary>
 internal sealed class LagrangeCoefficients
 {
     private const int HalfBits = 128;
 
-    // Large groups' numbers outgrow r, and then those modulo r are smaller.
+    // In large groups the numerators exceed r, so residues modulo r are shorter.
     private const int MaxBits = 255;
 
     private readonly sbyte[] _digits;
     private readonly int _length;
     private readonly sbyte[]? _inverseDigits;
 
-    /// <summary>Of distinct participants, none of which is zero, in this order.</summary>
+    /// <summary>Takes distinct, nonzero participants.</summary>
     public LagrangeCoefficients(ReadOnlySpan<int> participants)
     {
         var (numerators, denominator) = Fractions(participants);
@@ -38,14 +38,14 @@ internal sealed class LagrangeCoefficients
         _inverseDigits = denominator.IsOne ? null : InverseDigits(denominator);
     }
 
-    /// <summary>r = the signature that the shares, in the order of the participants, belong to.</summary>
+    /// <summary>Interpolates shares given in the constructor's participant order.</summary>
     public void Combine(ReadOnlySpan<Point<Fp>> shares, out Point<Fp> r)
     {
         MultiScalar.Sum(shares, _digits, _length, out r);
         if (_inverseDigits is null)
             return;
 
-        // 1 / D = k0 + k1 x^2, and x^2 times a point of the group is its endomorphism's negative.
+        // 1 / D = k0 + k1 x^2. In G1, multiplication by x^2 is the negated endomorphism.
         G1.Endomorphism(r, out var other);
         Point<Fp>.Neg(other, out other);
         ReadOnlySpan<Point<Fp>> halves = [r, other];

@@ -5,8 +5,8 @@ using HotStuff.Bls12381.Fields;
 namespace HotStuff.Bls12381;
 
 /// <summary>
-/// A dealer's polynomial f of degree threshold - 1 (Shamir, 1979): the secret is f(0), the share of participant i is f(i), and no share is zero. It lies in memory that the
-/// collector does not move, and <see cref="Dispose"/> clears it.
+/// A dealer's polynomial f of degree threshold - 1 (Shamir, 1979), in pinned memory. The secret is f(0). Participant i's share is f(i),
+/// never zero.
 /// </summary>
 public sealed class SecretPolynomial : IDisposable
 {
@@ -23,20 +23,20 @@ public sealed class SecretPolynomial : IDisposable
         coefficients.CopyTo(_coefficients);
     }
 
-    /// <summary>How many shares determine the polynomial. One share fewer tells nothing of the secret.</summary>
+    /// <summary>Shares needed to determine the polynomial. Fewer reveal nothing about the secret.</summary>
     public int Threshold => _coefficients.Length;
 
     /// <summary>Bytes of the encoding: 32 for each coefficient.</summary>
     public int Size => Threshold * Fr.Size;
 
-    /// <summary>Whether all coefficients and shares are keys, that is, not zero. Otherwise the polynomial is not dealt; at random that does not happen in practice.</summary>
+    /// <summary>Whether all coefficients and shares are nonzero, as dealing requires. Random ones practically always are.</summary>
     internal bool GivesKeys => !Array.Exists(_coefficients, coefficient => coefficient.IsZero)
         && Enumerable.Range(1, _participants).All(participant => !Evaluate(participant).IsZero);
 
-    /// <summary>A new polynomial.</summary>
+    /// <summary>Draws a random polynomial.</summary>
     /// <param name="threshold">From 1 to <paramref name="participants"/>.</param>
-    /// <param name="participants">How many shares there are, up to <see cref="ThresholdKeys.MaxParticipants"/>; they are numbered from 1.</param>
-    /// <param name="random">Where the coefficients come from; the system's generator when null.</param>
+    /// <param name="participants">Number of shares, up to <see cref="ThresholdKeys.MaxParticipants"/>, numbered from 1.</param>
+    /// <param name="random">Random source; the system's when null.</param>
     public static SecretPolynomial Draw(int threshold, int participants, RandomNumberGenerator? random = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(threshold, 1);
@@ -59,7 +59,7 @@ public sealed class SecretPolynomial : IDisposable
         }
     }
 
-    /// <summary>Reads what <see cref="Write"/> wrote; null unless it is a polynomial of that threshold whose coefficients and shares are keys.</summary>
+    /// <summary>Reads the output of <see cref="Write"/>; null on a wrong length, or an invalid coefficient or share.</summary>
     public static SecretPolynomial? TryRead(ReadOnlySpan<byte> source, int threshold, int participants)
     {
         if (source.Length != threshold * Fr.Size)
@@ -104,7 +104,7 @@ public sealed class SecretPolynomial : IDisposable
         return new BlsSecretKey(Evaluate(participant));
     }
 
-    /// <summary>The polynomial in the exponent, to publish.</summary>
+    /// <summary>Computes the public commitments.</summary>
     public FeldmanCommitments Commit()
     {
         var commitments = new BlsPublicKey[Threshold];

@@ -4,16 +4,14 @@ using HotStuff.Bls12381.Fields;
 namespace HotStuff.Bls12381;
 
 /// <summary>
-/// New shares of the same secret (Herzberg, Jarecki, Krawczyk, Yung, Crypto 1995): dealers share zero, and participants add what they get
-/// to their shares. A polynomial that is zero at zero is x q(x). Dealers deal q, of one degree less, so nobody can deal
-/// another secret than zero.
+/// Proactive share refresh (Herzberg, Jarecki, Krawczyk, Yung, Crypto 1995): participants add shares of zero to their shares. A polynomial
+/// that vanishes at zero is x q(x). Dealers deal q, one degree lower, so they cannot share any other secret.
 /// </summary>
 internal static class ShareRefresh
 {
-    /// <summary>The commitments to f(x) + x q(x).</summary>
-    /// <param name="group">The commitments to f.</param>
-    /// <param name="dealt">The commitments to q.</param>
-    /// <returns>Null if a coefficient becomes zero, which does not happen at random.</returns>
+    /// <summary>
+    /// Commits to f(x) + x q(x), given the group's f and the dealt q. Null if a coefficient is zero, which is negligibly likely.
+    /// </summary>
     public static FeldmanCommitments? Refresh(FeldmanCommitments group, FeldmanCommitments dealt)
     {
         if (dealt.Threshold != group.Threshold - 1)
@@ -31,11 +29,7 @@ internal static class ShareRefresh
         return new FeldmanCommitments(sums);
     }
 
-    /// <summary>A participant's new share, f(i) + i q(i).</summary>
-    /// <param name="share">f(i).</param>
-    /// <param name="participant">i, from 1 on.</param>
-    /// <param name="dealt">q(i).</param>
-    /// <returns>Null if it is zero, which is no share.</returns>
+    /// <summary>Computes f(i) + i q(i) from share f(i) and dealt q(i), for participant i from 1; null if zero.</summary>
     public static BlsSecretKey? Refresh(BlsSecretKey share, int participant, BlsSecretKey dealt) =>
         BlsSecretKey.TrySum(Enumerable.Repeat(dealt, participant).Prepend(share));
 }

@@ -3,15 +3,15 @@ using System.Security.Cryptography;
 namespace HotStuff.Bls12381;
 
 /// <summary>
-/// Makes a group's keys (Shamir, 1979): shares of a secret that nobody needs again. The dealer knows the secret while it runs, so whoever runs it is trusted not to keep it; the
-/// commitments let everybody check the rest of its work.
+/// Generates group keys by secret sharing (Shamir, 1979). The dealer is trusted to erase the secret, which is never needed again. The
+/// commitments make everything else publicly verifiable.
 /// </summary>
 public static class ThresholdDealer
 {
-    /// <summary>Deals.</summary>
-    /// <param name="threshold">How many shares make a signature, from 1 to <paramref name="participants"/>. One share fewer tells nothing.</param>
-    /// <param name="participants">How many shares there are, up to <see cref="ThresholdKeys.MaxParticipants"/>; they are numbered from 1.</param>
-    /// <param name="random">Where the polynomial comes from; the system's generator when null.</param>
+    /// <summary>Deals shares of a new secret.</summary>
+    /// <param name="threshold">Shares per signature, from 1 to <paramref name="participants"/>. Fewer reveal nothing.</param>
+    /// <param name="participants">Number of shares, up to <see cref="ThresholdKeys.MaxParticipants"/>, numbered from 1.</param>
+    /// <param name="random">Random source; the system's when null.</param>
     public static ThresholdDeal Deal(int threshold, int participants, RandomNumberGenerator? random = null)
     {
         using var polynomial = SecretPolynomial.Draw(threshold, participants, random);
@@ -19,12 +19,12 @@ public static class ThresholdDealer
     }
 }
 
-/// <summary>What a dealer gives out: each participant its share, everybody the commitments. Disposing clears the shares.</summary>
+/// <summary>A dealer's output. Disposing clears the shares.</summary>
 /// <param name="Shares">The share of participant i at index i - 1.</param>
-/// <param name="Commitments">Public.</param>
+/// <param name="Commitments">The public commitments.</param>
 public sealed record ThresholdDeal(IReadOnlyList<BlsSecretKey> Shares, FeldmanCommitments Commitments) : IDisposable
 {
-    /// <summary>The public side of the group.</summary>
+    /// <summary>The group's public keys.</summary>
     public ThresholdKeys Keys() => new(Commitments, Shares.Count);
 
     /// <inheritdoc/>

@@ -5,11 +5,11 @@ using HotStuff.Bls12381.Threshold;
 
 namespace HotStuff.Bls12381;
 
-/// <summary>The public side of a group whose keys come from a dealer: a threshold of shares makes the group's signature, which verifies with one group key.</summary>
-/// <remarks>Whichever shares are combined, the signature is the same: there is one valid signature for a message.</remarks>
+/// <summary>Public keys of a dealt group. A threshold of shares yields a signature under the group key.</summary>
+/// <remarks>Signatures are unique: every set of shares yields the same one.</remarks>
 public sealed class ThresholdKeys : ParticipantKeys
 {
-    /// <summary>The most participants of a group.</summary>
+    /// <summary>Maximum group size.</summary>
     public const int MaxParticipants = 255;
 
     private readonly SignerSetCache<LagrangeCoefficients> _coefficients = new(participants => new LagrangeCoefficients(participants));
@@ -20,10 +20,8 @@ public sealed class ThresholdKeys : ParticipantKeys
     {
     }
 
-    /// <summary>Takes share keys as they were published, and checks each against the dealer's commitments.</summary>
-    /// <param name="commitments">The dealer's.</param>
-    /// <param name="shareKeys">That of participant i at index i - 1.</param>
-    /// <exception cref="ArgumentException">A key is not its participant's, or there are fewer than the threshold.</exception>
+    /// <summary>Checks published share keys against the commitments. Participant i's key is at index i - 1.</summary>
+    /// <exception cref="ArgumentException">A key does not match, or there are fewer than the threshold.</exception>
     public ThresholdKeys(FeldmanCommitments commitments, IReadOnlyList<BlsPublicKey> shareKeys)
         : this(commitments, [.. shareKeys], check: true)
     {
@@ -35,19 +33,20 @@ public sealed class ThresholdKeys : ParticipantKeys
         for (var i = 0; check && i < shareKeys.Length; i++)
         {
             if (!commitments.Verify(i + 1, shareKeys[i]))
-                throw new ArgumentException($"the key of participant {i + 1} does not agree with the dealer's commitments", nameof(shareKeys));
+                throw new ArgumentException(
+                    $"the key of participant {i + 1} does not agree with the dealer's commitments", nameof(shareKeys));
         }
 
         GroupKey = commitments.GroupKey;
     }
 
-    /// <summary>What combined signatures verify with.</summary>
+    /// <summary>Verification key of combined signatures.</summary>
     public BlsPublicKey GroupKey { get; }
 
-    /// <summary>Whether <paramref name="signature"/>, 48 or 96 bytes, is the group's over <paramref name="message"/>.</summary>
+    /// <summary>Verifies a group signature of 48 or 96 bytes.</summary>
     public bool Verify(in HashedMessage message, ReadOnlySpan<byte> signature) => GroupKey.Verify(message, signature);
 
-    /// <summary>Whether all are signatures of the group, at the price of one and about a quarter more for each further one. An empty list is.</summary>
+    /// <summary>Verifies a batch; true if empty. Each further signature costs about a quarter of the first.</summary>
     public bool VerifyAll(ReadOnlySpan<SignedMessage> signed) => BatchVerification.Verify(GroupKey, signed);
 
     private protected override void Combine(ReadOnlySpan<int> participants, ReadOnlySpan<Point<Fp>> shares, out Point<Fp> combined) =>
