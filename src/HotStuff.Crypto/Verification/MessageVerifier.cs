@@ -140,8 +140,7 @@ public sealed partial class MessageVerifier
         for (var i = 1; i < newestFirst.Count; i++)
         {
             var (child, parent) = (newestFirst[i - 1], newestFirst[i]);
-            if (child.Parent != parent.Id
-                || child.Height != parent.Height.Next
+            if (child.Parent != parent.Id || child.Height != parent.Height.Next
                 || !(child.Justify.View == parent.View || Opens(child, parent)))
                 return null;
         }
