@@ -10,7 +10,8 @@ namespace HotStuff.Storage;
 /// <remarks>
 /// The log has blocks of 32 KiB, and no record crosses their border. A record, integers little-endian: masked CRC-32C of everything behind
 /// the length (4), length of the content (2), type (1), in logs with reused files the log's number (4), content. A longer record is divided
-/// into a first, middle and last one. Writes are flushed one after the other, so no intact write follows an unfinished one.
+/// into a first, middle and last one. Writes are flushed one after the other, so no intact write follows an unfinished one. An empty
+/// log may follow it, if the next start was interrupted, too.
 /// </remarks>
 internal static class UnfinishedLog
 {
@@ -19,25 +20,21 @@ internal static class UnfinishedLog
     private const int LongHeader = 11;
     private const int TypeAt = 6;
 
-    private enum State
-    {
-        Whole,
-        Unfinished,
-        Damaged,
-    }
-
     /// <summary>Whether all that is wrong with the logs of a database is that its last write is unfinished.</summary>
     public static bool IsIn(string directory)
     {
-        string[] logs = [.. Directory.GetFiles(directory, "*.log").Order(StringComparer.Ordinal)];
-        return logs is [.. var earlier, var last] && StateOf(last) == State.Unfinished && earlier.All(log => StateOf(log) == State.Whole);
+        bool? isUnfinished = false;
+        foreach (var log in Directory.GetFiles(directory, "*.log").Order(StringComparer.Ordinal))
+            isUnfinished = isUnfinished is { } before ? IsUnfinishedAfter(log, before) : null;
+        return isUnfinished == true;
     }
 
-    private static State StateOf(string log)
+    /// <summary>Whether the last write is unfinished after one more log; null if an intact write follows an unfinished one.</summary>
+    private static bool? IsUnfinishedAfter(string log, bool isUnfinished)
     {
         using var file = File.OpenRead(log);
         var block = new byte[BlockBytes];
-        var (state, isBegun) = (State.Whole, false);
+        var isBegun = false;
         while (file.ReadAtLeast(block, block.Length, throwOnEndOfStream: false) is > 0 and var length)
         {
             // Fewer bytes than a header fill the end of a block.
@@ -46,20 +43,20 @@ internal static class UnfinishedLog
                 if (LengthOf(rest) is not { } recordLength)
                 {
                     // The next block begins with a record again.
-                    (state, isBegun) = (State.Unfinished, false);
+                    (isUnfinished, isBegun) = (true, false);
                     break;
                 }
 
                 var (isFirst, isMiddle, isLast) = PartOf(rest[TypeAt]);
                 var isComplete = isLast && (isFirst || isBegun);
-                if (isComplete && state == State.Unfinished)
-                    return State.Damaged;
+                if (isComplete && isUnfinished)
+                    return null;
                 isBegun = !isLast && (isFirst || (isMiddle && isBegun));
                 rest = rest[recordLength..];
             }
         }
 
-        return isBegun ? State.Unfinished : state;
+        return isUnfinished || isBegun;
     }
 
     /// <summary>The length of the intact record at the beginning, with its header; null when there is none.</summary>

@@ -15,15 +15,17 @@ internal sealed class ChildProcess : IDisposable
 
     public static ChildProcess Start(string what, string directory, Durability durability)
     {
-        var start = new ProcessStartInfo(Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet")
-        {
-            UseShellExecute = false,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            ArgumentList = { "exec", typeof(ChildProcess).Assembly.Location, what, directory, durability.ToString() },
-        };
+        var command = CommandOf(what, directory, durability);
+        var start = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardInput = true, RedirectStandardOutput = true };
         return new ChildProcess(Process.Start(start)!);
     }
+
+    /// <summary>The program and its arguments.</summary>
+    public static string[] CommandOf(string what, string directory, Durability durability) =>
+    [
+        Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet",
+        "exec", typeof(ChildProcess).Assembly.Location, what, directory, durability.ToString(),
+    ];
 
     /// <summary>What the process says next; null when it has ended and said everything.</summary>
     public Task<string?> ReadLineAsync() => _process.StandardOutput.ReadLineAsync();
@@ -68,6 +70,9 @@ internal sealed class ChildProcess : IDisposable
             case "write":
                 Write(store);
                 return 0;
+            case "vote":
+                Vote(store, new Random(int.Parse(arguments[3], CultureInfo.InvariantCulture)));
+                return 0;
             case "forget":
                 Forget(store);
                 return 0;
@@ -95,6 +100,32 @@ internal sealed class ChildProcess : IDisposable
                 store.Commit([parent]);
             Console.WriteLine(block.Height.Number);
         }
+    }
+
+    // Says the view of the vote that it finds, and of each that it has persisted: on standard error, which nobody need read.
+    private static void Vote(RocksDbStore store, Random random)
+    {
+        int[] sizes = [0, 0, 10, 500, 3_000, 30_000, 70_000, 300_000];
+        var block = store.LoadRecord()?.LastVote is { } vote ? store.Find(vote.Statement.Block)! : Genesis;
+        Console.Error.WriteLine($"voted {block.View.Number}");
+        for (var rest = random.Next(40); rest > 0; rest--)
+        {
+            var parent = block;
+            block = Child(parent, parent.View.Number + 1, sizes[random.Next(sizes.Length)]);
+            store.Persist(RecordOf(block), block);
+            Console.Error.WriteLine($"voted {block.View.Number}");
+            if (random.Next(3) > 0)
+                store.Commit(Uncommitted(store, parent));
+        }
+    }
+
+    /// <summary>The blocks from the last committed one, not included, to this one.</summary>
+    public static IReadOnlyList<Block> Uncommitted(RocksDbStore store, Block to)
+    {
+        var blocks = new List<Block>();
+        for (var block = to; block.Height > store.CommittedHeight; block = store.Find(block.Parent)!)
+            blocks.Insert(0, block);
+        return blocks;
     }
 
     // Says the height from which blocks are kept, before it changes and after: pruned in steps, and now and then begun anew from a checkpoint.

@@ -115,10 +115,11 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     }
 
     [Theory]
-    [InlineData(0.01)]
-    [InlineData(0.3)]
-    [InlineData(0.99)]
-    public void A_large_block_that_was_being_written_leaves_the_record_before(double written)
+    [InlineData(0.01, false)]
+    [InlineData(0.3, false)]
+    [InlineData(0.3, true)]
+    [InlineData(0.99, false)]
+    public void A_large_block_that_was_being_written_leaves_the_record_before(double written, bool nextStartWasInterrupted)
     {
         var blocks = After(Genesis, 6, size: 300_000);
         foreach (var block in blocks[..^1])
@@ -131,6 +132,8 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
         var log = File.ReadAllBytes(LogFile());
         log.AsSpan(flushed + (int)((log.Length - flushed) * written)).Clear();
         File.WriteAllBytes(Path.Combine(copy, Log), log);
+        if (nextStartWasInterrupted)
+            File.Create(Path.Combine(copy, "000999.log")).Dispose();
 
         for (var start = 0; start < 2; start++)
         {
