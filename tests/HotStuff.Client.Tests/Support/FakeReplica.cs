@@ -19,8 +19,8 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     private readonly ConcurrentQueue<CommandSegment> _received = new();
     private readonly Lock _opening = new();
 
-    // Executed before the client's session was open here: the other replicas may have been quicker.
-    private readonly List<CommandSegment> _early = [];
+    // Replies to sessions that are not open here yet: the test, or the other replicas, may have been quicker.
+    private readonly List<(ClientId Client, SegmentResults[] Batch)> _early = [];
     private ClientListener? _listener;
 
     public ReplicaId Replica => _signer.Replica;
@@ -100,23 +100,21 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     /// <summary>Answers a segment as if it had just been executed.</summary>
     public void Execute(CommandSegment segment)
     {
-        if (!Replies)
-            return;
-        ClientConnection? client;
-        lock (_opening)
-        {
-            if (!_clients.TryGetValue(segment.Client, out client))
-                _early.Add(segment);
-        }
-
-        if (client is not null)
-            Reply(client, ResultsOf(segment));
+        if (Replies)
+            Reply(segment.Client, ResultsOf(segment));
     }
 
     /// <summary>Sends signed results to a client.</summary>
     public void Reply(ClientId client, params SegmentResults[] batch)
     {
-        if (_clients.TryGetValue(client, out var connection))
+        ClientConnection? connection;
+        lock (_opening)
+        {
+            if (!_clients.TryGetValue(client, out connection))
+                _early.Add((client, batch));
+        }
+
+        if (connection is not null)
             Reply(connection, batch);
     }
 
@@ -132,16 +130,16 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     public void Connected(ClientConnection connection)
     {
         _connections[connection] = 0;
-        List<CommandSegment> early;
+        List<(ClientId Client, SegmentResults[] Batch)> early;
         lock (_opening)
         {
             _clients[connection.ClientId] = connection;
-            early = _early.FindAll(segment => segment.Client == connection.ClientId);
+            early = _early.FindAll(reply => reply.Client == connection.ClientId);
             _early.RemoveAll(early.Contains);
         }
 
-        foreach (var segment in early)
-            Reply(connection, ResultsOf(segment));
+        foreach (var (_, batch) in early)
+            Reply(connection, batch);
     }
 
     public void Submitted(ClientConnection connection, CommandSegment segment)

@@ -98,8 +98,15 @@ internal sealed class RawClient : IDisposable
 
     public async Task SendAsync(byte[] bytes)
     {
-        for (var rest = bytes.AsMemory(); !rest.IsEmpty;)
-            rest = rest[await _socket.SendAsync(rest)..];
+        try
+        {
+            for (var rest = bytes.AsMemory(); !rest.IsEmpty;)
+                rest = rest[await _socket.SendAsync(rest)..];
+        }
+        catch (SocketException e) when (e.SocketErrorCode is SocketError.Shutdown or SocketError.ConnectionReset)
+        {
+            // The replica may end the connection before a test has sent everything. ReceiveAsync reports the end.
+        }
     }
 
     /// <summary>The next frame; null when the connection has ended.</summary>
