@@ -27,6 +27,6 @@ public sealed record Mutant(string Name, Change[] Changes, string[] Hunts, strin
 
 /// <summary>One place in the sources changed.</summary>
 /// <param name="File">The source file, from the repository's root.</param>
-/// <param name="Original">Text that occurs in it exactly once.</param>
+/// <param name="Original">Code that occurs in it exactly once. White space and comments do not count.</param>
 /// <param name="Replaced">What stands there instead.</param>
 public sealed record Change(string File, string Original, string Replaced);

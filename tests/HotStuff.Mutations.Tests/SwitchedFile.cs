@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
@@ -7,7 +8,7 @@ using Microsoft.CodeAnalysis.Text;
 namespace HotStuff.Mutations.Tests;
 
 /// <summary>A source file in which members have several bodies.</summary>
-internal sealed class SwitchedFile
+internal sealed partial class SwitchedFile
 {
     private const string Switch = $"HotStuff.Mutations.Tests.{nameof(ActiveMutant)}.{nameof(ActiveMutant.Number)}";
 
@@ -34,10 +35,10 @@ internal sealed class SwitchedFile
         var text = _text;
         foreach (var (_, original, replaced) in changes)
         {
-            var first = text.IndexOf(original, StringComparison.Ordinal);
-            if (first < 0 || text.IndexOf(original, first + 1, StringComparison.Ordinal) >= 0)
-                return $"occurs {(first < 0 ? "nowhere" : "more than once")} in {_path}: {original}";
-            text = text[..first] + replaced + text[(first + original.Length)..];
+            var places = PatternOf(original).Matches(text);
+            if (places is not [var place])
+                return $"occurs {(places.Count == 0 ? "nowhere" : "more than once")} in {_path}: {original}";
+            text = text[..place.Index] + replaced + text[(place.Index + place.Length)..];
         }
 
         var bodies = BodiesOf(text);
@@ -74,6 +75,15 @@ internal sealed class SwitchedFile
 
         return text.Append(_text, end, _text.Length - end).ToString();
     }
+
+    /// <summary>Matches a quotation however its lines are wrapped and commented.</summary>
+    private static Regex PatternOf(string quotation) => new(
+        string.Join(@"(?>\s|//.*)*", Tokens().Matches(quotation).Select(token => Regex.Escape(token.Value))),
+        RegexOptions.None,
+        Eventually.Deadline);
+
+    [GeneratedRegex(@"\w+|\S", RegexOptions.None, matchTimeoutMilliseconds: 60_000)]
+    private static partial Regex Tokens();
 
     private static string Between(string text, IReadOnlyList<Body> bodies)
     {
