@@ -3,20 +3,18 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>
-/// Arguments from files: a word such as <c>@FILE</c> stands for the words in the file, and <c>@@TEXT</c> for the text <c>@TEXT</c>.
-/// </summary>
+/// <summary>Expands response files: <c>@FILE</c> stands for the file's arguments, <c>@@TEXT</c> for the literal <c>@TEXT</c>.</summary>
 internal sealed class ArgumentFiles
 {
     private string? _literal;
 
-    /// <summary>Replaces a word that begins with @, which is left out here.</summary>
+    /// <summary>Expands an argument, given without its leading @.</summary>
     public bool TryReplace(string word, out IReadOnlyList<string>? replacement, out string? error)
     {
         (replacement, error) = (null, null);
         if (word == _literal)
         {
-            // What the branch below put in place of @@; it is asked for at once.
+            // The parser immediately tries to expand the literal that replaced @@ below.
             _literal = null;
             return false;
         }
@@ -43,13 +41,12 @@ internal sealed class ArgumentFiles
             return false;
         }
 
-        // For people only, who may not have meant a file.
+        // An interactive user may not have meant a file.
         if (!Console.IsErrorRedirected)
             Console.Error.WriteLine($"hotstuff: '@{word}' took arguments from the file {word}; for the text itself write '@@{word}'");
         return true;
     }
 
-    /// <summary>The words of all lines, but for comments, which begin with #.</summary>
     private static IEnumerable<string> Words(string text)
     {
         using var reader = new StringReader(text);

@@ -15,7 +15,6 @@ internal static class CommonOptions
 
     public static Option<string?> Json() => NewOption.OptionalText("--json", "Writes the result as JSON to a file", "FILE");
 
-    /// <summary>Makes the directory of an option that names where files go.</summary>
     public static void MakeDirectory(string option, string path)
     {
         try
@@ -24,11 +23,12 @@ internal static class CommonOptions
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw ProblemException.Usage($"{option} is '{path}', which cannot be made ({e.Message}); allowed is a directory that this user may write");
+            throw ProblemException.Usage(
+                $"{option} is '{path}', which cannot be made ({e.Message}); allowed is a directory that this user may write");
         }
     }
 
-    /// <summary>Looks whether the file that an option names can be written, before there is a result to lose. What it holds stays.</summary>
+    /// <summary>Checks an output file before there is a result to lose. Preserves its content.</summary>
     public static void RequireWritable(ParseResult arguments, Option<string?> option)
     {
         if (arguments.GetValue(option) is not { } path)
@@ -45,17 +45,16 @@ internal static class CommonOptions
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw ProblemException.Usage($"{option.Name} is '{path}', which cannot be written ({e.Message}); allowed is a file that this user may write");
+            throw ProblemException.Usage(
+                $"{option.Name} is '{path}', which cannot be written ({e.Message}); allowed is a file that this user may write");
         }
     }
 
-    /// <summary>The genesis file of <c>--genesis</c>, or else that of the cluster in <c>--dir</c>.</summary>
     public static Genesis FindGenesis(string? genesisFile, string directory) => genesisFile is null
         ? new ClusterDirectory(directory).LoadGenesis()
         : HotStuff.Crypto.Genesis.Load(genesisFile);
 
-    /// <summary>The given number of replicas of a new chain.</summary>
-    /// <exception cref="ProblemException">The protocol cannot have so many.</exception>
+    /// <exception cref="ProblemException">The protocol does not support this cluster size.</exception>
     public static int ReplicasOf(ParseResult arguments, Option<int> replicas, string protocol)
     {
         var given = arguments.GetValue(replicas);
@@ -64,11 +63,9 @@ internal static class CommonOptions
             : given;
     }
 
-    /// <summary>The given leader election, or else the one that new chains of the protocol have.</summary>
     public static string ElectionOf(ParseResult arguments, Option<string> leaders, string protocol) =>
         arguments.IsGiven(leaders) ? arguments.GetRequiredValue(leaders) : LeaderElections.DefaultOf(protocol);
 
-    /// <summary>Where the replicas of a new chain are reached, from <c>--hosts</c> and <c>--base-port</c>.</summary>
     public static Func<int, ReplicaAddress> AddressesOf(string? hosts, int? basePort, int replicas)
     {
         var ports = basePort is { } port ? PortPlan.From(port) : PortPlan.Default;
@@ -81,7 +78,7 @@ internal static class CommonOptions
                 $"--hosts has '{text}'{(problem is null ? "" : $", {problem}")}; allowed: {HostNames.Allowed} for each replica")).ToArray();
         if (names.Length != replicas)
             throw ProblemException.Usage($"--hosts names {names.Length} hosts; allowed: one for each of the {replicas} replicas");
-        // Machines of their own need no ports of their own: the k-th replica on a host has the plan's k-th ports.
+        // Ports need to differ only within a host: its k-th replica gets the plan's k-th ports.
         var positions = names.Select((name, i) => names.Take(i).Count(earlier => earlier == name)).ToArray();
         return i => new ReplicaAddress(names[i], ports.Of(positions[i]));
     }

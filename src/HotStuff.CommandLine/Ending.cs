@@ -6,12 +6,10 @@ using HotStuff.Storage;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>The end of a command that failed.</summary>
-/// <param name="Reason">Why.</param>
-/// <param name="ExitCode">The program's exit code.</param>
+/// <summary>The error message and exit code of a failed command.</summary>
 internal sealed record Ending(string Reason, int ExitCode)
 {
-    /// <summary>The end after an exception; null for a mistake of the program, which needs its stack trace.</summary>
+    /// <summary>Maps an expected exception; null for a bug, which needs its stack trace.</summary>
     public static Ending? Of(Exception problem) => problem switch
     {
         ProblemException known => new(known.Message, known.ExitCode),

@@ -4,13 +4,11 @@ using System.CommandLine.Invocation;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>The program's command line, and how errors become one line and an exit code.</summary>
+/// <summary>Runs the command line, and maps errors to one line and an exit code.</summary>
 internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
 {
-    /// <summary>The command line as a whole.</summary>
     public RootCommand Create() => Create(commands);
 
-    /// <summary>Reads a command line, and the files that it takes arguments from.</summary>
     public ParseResult Parse(string[] arguments)
     {
         var configuration = new ParserConfiguration { ResponseFileTokenReplacer = new ArgumentFiles().TryReplace };
@@ -18,11 +16,11 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
         return Create(asked.Length > 0 ? asked : commands).Parse(arguments, configuration);
     }
 
-    /// <summary>Runs one command line; returns the exit code.</summary>
     public async Task<int> RunAsync(string[] arguments)
     {
         if (GivenArguments.NoText(arguments) is { } unreadable)
-            return Say($"'{unreadable}' is not UTF-8; kv takes keys and values of other bytes as hexadecimal, with --hex", ExitCode.BadUsage);
+            return Say(
+                $"'{unreadable}' is not UTF-8; kv takes keys and values of other bytes as hexadecimal, with --hex", ExitCode.BadUsage);
         var parsed = Parse(arguments.Length == 0 ? ["--help"] : arguments);
         if (parsed.Action is ParseErrorAction)
             return Say(Problem(parsed, arguments), ExitCode.BadUsage);
@@ -31,7 +29,8 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
         try
         {
             return await parsed.InvokeAsync(
-                new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null }, interruption.Token);
+                new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null },
+                interruption.Token);
         }
         catch (OperationCanceledException) when (interruption.Token.IsCancellationRequested)
         {
@@ -53,13 +52,14 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
         return root;
     }
 
-    // A mistyped word explains more than what is missing because of it.
+    // A typo is more informative than the errors that it causes.
     private static string Problem(ParseResult parsed, string[] arguments)
     {
         if (parsed.UnmatchedTokens.Count == 0)
             return parsed.Errors[0].Message;
         var (word, command) = (parsed.UnmatchedTokens[0], parsed.CommandResult.Command.Name);
-        if (parsed.CommandResult.Command is RootCommand root && OperatingCommands.Others.Contains(word) && root.Subcommands.All(other => other.Name != word))
+        if (parsed.CommandResult.Command is RootCommand root && OperatingCommands.Others.Contains(word)
+            && root.Subcommands.All(other => other.Name != word))
             return $"this build has no '{word}': the .NET tool has it, and an image that was built with --build-arg LABORATORY=true";
         return arguments.SkipWhile(argument => argument != "--").Skip(1).Contains(word, StringComparer.Ordinal)
             ? $"'{word}' is one value too many for '{command}': behind -- everything is a value, so write options before it"

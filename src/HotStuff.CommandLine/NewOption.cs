@@ -5,10 +5,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>
-/// Makes options whose errors are one line that says what was given and what is allowed. Numbers, durations, sizes and words are read
-/// as in a node's settings.
-/// </summary>
+/// <summary>Creates options that parse like node settings. Their one-line errors state the given and allowed values.</summary>
 internal static class NewOption
 {
     private static readonly Kind<int> WholeNumber = new(
@@ -51,36 +48,30 @@ internal static class NewOption
     public static Option<int> Integer(string name, string description, int defaultValue, int min, int max) =>
         Number(name, description, defaultValue, min, max, WholeNumber);
 
-    /// <summary>As <see cref="Integer"/>, without a default: null when not given.</summary>
     public static Option<int?> OptionalInteger(string name, string description, int min, int max) =>
         OptionalNumber(name, $"{description} ({min} to {max})", min, max, WholeNumber);
 
     public static Option<int> Bytes(string name, string description, int defaultValue, int min, int max) =>
         Number(name, description, defaultValue, min, max, Size);
 
-    /// <summary>As <see cref="Bytes"/>, without a default: null when not given.</summary>
     public static Option<int?> OptionalBytes(string name, string description, int min, int max) =>
         OptionalNumber(name, $"{description} ({min} to {max})", min, max, Size);
 
     public static Option<int> Milliseconds(string name, string description, int defaultValue, int min, int max) =>
         Number(name, description, defaultValue, min, max, WholeMilliseconds);
 
-    /// <summary>As <see cref="Milliseconds"/>, without a default: null when not given.</summary>
     public static Option<int?> OptionalMilliseconds(string name, string description, int min, int max) =>
         OptionalNumber(name, $"{description} ({min} to {max})", min, max, WholeMilliseconds);
 
     public static Option<double> Seconds(string name, string description, double defaultValue, double min, double max) =>
         Number(name, description, defaultValue, min, max, SecondsOfTime);
 
-    /// <summary>As <see cref="Seconds"/>, without a default: null when not given.</summary>
     public static Option<double?> OptionalSeconds(string name, string description, double min, double max) =>
         OptionalNumber(name, description, min, max, SecondsOfTime);
 
-    /// <summary>Commands per second, without a default: null when not given.</summary>
     public static Option<double?> OptionalRate(string name, string description, double min, double max) =>
         OptionalNumber(name, description, min, max, CommandsPerSecond);
 
-    /// <summary>One of some words.</summary>
     public static Option<string> Choice(string name, string description, string defaultValue, params string[] allowed) => new(name)
     {
         Description = $"{description}: {string.Join(", ", allowed)}",
@@ -89,7 +80,6 @@ internal static class NewOption
         CustomParser = result => ParseChoice(result, name, allowed),
     };
 
-    /// <summary>As <see cref="Choice"/>, without a default: null when not given.</summary>
     public static Option<string?> OptionalChoice(string name, string description, string helpName, params string[] allowed) => new(name)
     {
         Description = $"{description}: {string.Join(", ", allowed)}",
@@ -97,7 +87,7 @@ internal static class NewOption
         CustomParser = result => ParseChoice(result, name, allowed),
     };
 
-    /// <summary>Some of some words, separated by commas; all of them for the word all. Without a default.</summary>
+    /// <summary>A comma-separated subset of the allowed words, or "all". Has no default.</summary>
     public static Option<string[]> Several(string name, string description, params string[] allowed) => new(name)
     {
         Description = $"{description}, separated by commas: {string.Join(", ", allowed)}; or all, which it is if nobody says",
@@ -105,11 +95,7 @@ internal static class NewOption
         CustomParser = result => ParseSeveral(result, name, allowed, "all"),
     };
 
-    /// <summary>Reads some of some words, separated by commas; all of them for the word all.</summary>
-    /// <param name="result">What was given.</param>
-    /// <param name="name">The option.</param>
-    /// <param name="allowed">The words.</param>
-    /// <param name="others">The words for all of them, and for none if there is one.</param>
+    /// <summary>Parses a comma-separated subset. <paramref name="others"/> lists "all" and optionally a word for none.</summary>
     public static string[] ParseSeveral(ArgumentResult result, string name, string[] allowed, string others)
     {
         var text = result.Tokens[0].Value;
@@ -124,16 +110,14 @@ internal static class NewOption
     public static Option<string> Text(string name, string description, string defaultValue, string helpName) =>
         Checked(new Option<string>(name) { Description = description, HelpName = helpName, DefaultValueFactory = _ => defaultValue });
 
-    /// <summary>A path or a word without a default: null when not given.</summary>
     public static Option<string?> OptionalText(string name, string description, string helpName) =>
         Checked(new Option<string?>(name) { Description = description, HelpName = helpName });
 
     public static Option<bool> Flag(string name, string description) => new(name) { Description = description };
 
-    /// <summary>Whether the user wrote the option, rather than its default being used.</summary>
     public static bool IsGiven(this ParseResult arguments, Option option) => arguments.GetResult(option) is { Implicit: false };
 
-    /// <summary>A path that no shell has seen (<c>--data=~/data</c>) is refused.</summary>
+    /// <summary>Rejects paths that the shell did not expand, such as <c>--data=~/data</c>.</summary>
     private static Option<T> Checked<T>(Option<T> option)
     {
         if (option.HelpName is "FILE" or "DIR")
@@ -184,9 +168,6 @@ internal static class NewOption
         return null;
     }
 
-    /// <summary>What a number counts.</summary>
-    /// <param name="HelpName">What stands for it in the help.</param>
-    /// <param name="Description">What it is, in errors.</param>
-    /// <param name="TryParse">Reads it.</param>
+    /// <summary>A numeric unit: its help placeholder, its description in errors, and its parser.</summary>
     private sealed record Kind<T>(string HelpName, string Description, TryParse<T> TryParse);
 }

@@ -6,9 +6,9 @@ namespace HotStuff.CommandLine;
 internal static class OperatingCommands
 {
     /// <summary>The commands that a build without HotStuff.Laboratory lacks.</summary>
-    public static IReadOnlyList<string> Others { get; } = ["demo", "up", "down", "bench", "load", "experiment", "simulate", "replay", "chaos"];
+    public static IReadOnlyList<string> Others { get; } =
+        ["demo", "up", "down", "bench", "load", "experiment", "simulate", "replay", "chaos"];
 
-    /// <param name="extension">What <c>node</c> may do to its replica, besides; null: nothing.</param>
     public static IReadOnlyList<CommandEntry> Of(INodeExtension? extension = null) =>
     [
         new("node", () => new NodeCommand(extension)),
@@ -30,7 +30,5 @@ internal static class OperatingCommands
     ];
 }
 
-/// <summary>A command of the program.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Create">Makes it; only who asks for it, or for help, pays for its libraries.</param>
+/// <summary>A lazily created command, so that its libraries load only for that command or for help.</summary>
 internal sealed record CommandEntry(string Name, Func<Command> Create);

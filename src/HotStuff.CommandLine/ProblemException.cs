@@ -1,6 +1,6 @@
 namespace HotStuff.CommandLine;
 
-/// <summary>Something that a person can put right, said in one line. Ends the program without a stack trace.</summary>
+/// <summary>An error that the user can fix. Ends the program with one line and no stack trace.</summary>
 internal sealed class ProblemException : Exception
 {
     public ProblemException(string message, int exitCode = CommandLine.ExitCode.Failed)
@@ -17,6 +17,6 @@ internal sealed class ProblemException : Exception
 
     public int ExitCode { get; }
 
-    /// <summary>A problem with an option: what was given, what is allowed.</summary>
+    /// <summary>The message should state the given and allowed values.</summary>
     public static ProblemException Usage(string message) => new(message, CommandLine.ExitCode.BadUsage);
 }

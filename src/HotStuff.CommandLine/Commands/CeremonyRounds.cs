@@ -3,28 +3,21 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>
-/// One operator's part of a key ceremony: does all that can be done with the files that are there, and says what is missing.
-/// </summary>
-/// <param name="replica">The operator's replica.</param>
-/// <param name="exchangePath">Where the operators' messages are: public.</param>
-/// <param name="directory">Where this operator's secrets are between the rounds.</param>
+/// <summary>Runs one operator's part of a key ceremony.</summary>
+/// <remarks>The exchange holds public messages. <paramref name="directory"/> holds this operator's secrets between rounds.</remarks>
 internal sealed class CeremonyRounds(ReplicaId replica, string exchangePath, string directory)
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly ExchangeDirectory _exchange = new(exchangePath);
 
-    /// <summary>The secrets between the rounds.</summary>
     public string StateFile { get; } = Path.Combine(directory, $"replica-{replica.Index}.ceremony");
 
-    /// <summary>The state that an earlier round left; null when there is none.</summary>
     public CeremonyState? Find() => File.Exists(StateFile) ? CeremonyStateFile.Load(StateFile) : null;
 
-    /// <summary>What this replica's operator said of itself; null before the ceremony.</summary>
+    /// <summary>This replica's enrolment; null before the ceremony.</summary>
     public CeremonyBody.Enrolment? FindEnrolment() => _exchange.Read(CeremonyRound.Roster, replica)?.Body as CeremonyBody.Enrolment;
 
-    /// <summary>Begins: draws the secrets and keeps them.</summary>
     public CeremonyState Begin(Func<CeremonyState> draw)
     {
         var enrolment = _exchange.NameOf(CeremonyRound.Roster, replica);
@@ -39,9 +32,7 @@ internal sealed class CeremonyRounds(ReplicaId replica, string exchangePath, str
         return state;
     }
 
-    /// <summary>
-    /// Goes on as far as the others' messages allow, and looks for more of them for so long. Null when the keys are not made yet.
-    /// </summary>
+    /// <summary>Advances the ceremony, polling for messages until the timeout. Returns null if unfinished.</summary>
     public async Task<CeremonyStep?> RunAsync(
         CeremonyState state, IReadOnlyCollection<ReplicaId> leftOut, TimeSpan patience, CancellationToken cancellationToken)
     {
@@ -79,7 +70,7 @@ internal sealed class CeremonyRounds(ReplicaId replica, string exchangePath, str
         }
     }
 
-    /// <summary>Forgets the secrets. The state goes last: until then the command can be run again.</summary>
+    /// <summary>Deletes the secrets. Call it last, because rerunning the command needs them.</summary>
     public void End() => File.Delete(StateFile);
 
     private CeremonyState Save(CeremonyState state)

@@ -7,10 +7,6 @@ internal static class Checkpoints
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Reads it at the last checkpoint.</summary>
-    /// <param name="client">The client.</param>
-    /// <param name="get">The command that gets the key.</param>
-    /// <param name="cancellation">Gives up.</param>
     public static async Task<ProvenValue> ReadLastAsync(HotStuffClient client, byte[] get, CancellationToken cancellation)
     {
         try
@@ -23,11 +19,7 @@ internal static class Checkpoints
         }
     }
 
-    /// <summary>Reads it at a checkpoint with all earlier commands, and gives the commands that a chain at rest needs for one.</summary>
-    /// <param name="client">The client.</param>
-    /// <param name="get">The command that gets the key.</param>
-    /// <param name="bound">How long to wait.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <summary>Waits for a checkpoint that covers all earlier commands, and reads from it.</summary>
     public static async Task<ProvenValue> ReadNextAsync(HotStuffClient client, byte[] get, TimeSpan bound, CancellationToken cancellation)
     {
         var (time, start) = (TimeProvider.System, TimeProvider.System.GetTimestamp());
@@ -42,7 +34,7 @@ internal static class Checkpoints
             }
             catch (HotStuffClientException none) when (none.Reason == ClientFailure.NoCheckpoint)
             {
-                // There will be one.
+                // Keep waiting for the first checkpoint.
             }
 
             // A chain without commands makes no blocks, and so no checkpoints.

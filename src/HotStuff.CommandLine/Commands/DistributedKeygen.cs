@@ -3,17 +3,14 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff keygen --distributed</c>: the genesis file and one operator's key of a new chain.</summary>
-/// <param name="replica">The operator's replica.</param>
-/// <param name="rounds">Its part of the ceremony.</param>
-/// <param name="directory">Where this operator's files go: secrets, and in the end the genesis file.</param>
+/// <summary><c>hotstuff keygen --distributed</c>: creates a new chain's genesis file and one operator's key.</summary>
 internal sealed class DistributedKeygen(ReplicaId replica, CeremonyRounds rounds, string directory)
 {
     private string GenesisFile { get; } = Path.Combine(directory, "genesis.json");
 
     private string KeyFile { get; } = Path.Combine(directory, $"replica-{replica.Index}.key");
 
-    /// <summary>Whether this ceremony is over: its keys are there, of the identity that is in the exchange, and no state any more.</summary>
+    /// <summary>Whether the keys exist, match the enrolled identity, and no ceremony state remains.</summary>
     public bool IsFinished()
     {
         if (File.Exists(rounds.StateFile) || !File.Exists(GenesisFile) || !File.Exists(KeyFile))
@@ -29,7 +26,6 @@ internal sealed class DistributedKeygen(ReplicaId replica, CeremonyRounds rounds
         return true;
     }
 
-    /// <summary>Begins: draws the secrets and keeps them.</summary>
     public CeremonyState Begin(CeremonyTerms terms, ReplicaAddress address)
     {
         foreach (var file in new[] { GenesisFile, KeyFile }.Where(File.Exists))
@@ -37,8 +33,9 @@ internal sealed class DistributedKeygen(ReplicaId replica, CeremonyRounds rounds
         return rounds.Begin(() => CeremonyState.New(terms, replica, address));
     }
 
-    /// <summary>Goes on as far as the others' messages allow, and looks for more of them for so long. True when the keys are made.</summary>
-    public async Task<bool> RunAsync(CeremonyState state, IReadOnlyCollection<ReplicaId> leftOut, TimeSpan patience, CancellationToken cancellationToken)
+    /// <summary>Advances the ceremony; true once the keys are written.</summary>
+    public async Task<bool> RunAsync(
+        CeremonyState state, IReadOnlyCollection<ReplicaId> leftOut, TimeSpan patience, CancellationToken cancellationToken)
     {
         if (await rounds.RunAsync(state, leftOut, patience, cancellationToken) is not CeremonyStep.Finish finish)
             return false;
@@ -54,7 +51,9 @@ internal sealed class DistributedKeygen(ReplicaId replica, CeremonyRounds rounds
 
     private void Report(Genesis genesis)
     {
-        Console.Out.WriteLine($"{GenesisFile}: chain {genesis.Chain}, {genesis.Validators.Length} replicas, {genesis.Signatures}; the same for all operators, id {genesis.ChainId.Hash}");
+        Console.Out.WriteLine(
+            $"{GenesisFile}: chain {genesis.Chain}, {genesis.Validators.Length} replicas, {genesis.Signatures}; "
+            + $"the same for all operators, id {genesis.ChainId.Hash}");
         Console.Out.WriteLine($"{KeyFile}: private, for this replica only");
     }
 }

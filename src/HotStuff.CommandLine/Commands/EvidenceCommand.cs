@@ -6,7 +6,7 @@ using Spectre.Console;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff evidence</c>: what replicas have kept that shows that others contradicted themselves, checked here once more.</summary>
+/// <summary><c>hotstuff evidence</c>: collects and verifies the replicas' evidence of equivocation.</summary>
 internal sealed class EvidenceCommand : HostCommand
 {
     private readonly Option<string> _directory = CommonOptions.Directory();
@@ -21,7 +21,8 @@ internal sealed class EvidenceCommand : HostCommand
         Options.Add(_json);
     }
 
-    public override IReadOnlyList<string> Examples => ["hotstuff evidence", "hotstuff evidence --genesis ./keys/genesis.json --json evidence.json"];
+    public override IReadOnlyList<string> Examples =>
+        ["hotstuff evidence", "hotstuff evidence --genesis ./keys/genesis.json --json evidence.json"];
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
@@ -40,14 +41,16 @@ internal sealed class EvidenceCommand : HostCommand
         return reachable > 0 ? ExitCode.Ok : throw PresentReplicas.NoAnswer();
     }
 
-    /// <summary>The same piece of several replicas once. What is malformed, or proves nothing although it should, is the word of a replica that lies.</summary>
+    /// <summary>Merges duplicates. Drops malformed or invalid evidence, since the reporting replica may lie.</summary>
     internal static IReadOnlyList<EvidenceReport> Collect(Genesis genesis, IReadOnlyList<NodeStatus?> answers)
     {
         var verifier = new MessageVerifier(genesis);
         return
         [
             .. answers.OfType<NodeStatus>()
-                .SelectMany(status => status.Evidence, (status, encoded) => (status.Replica, Encoded: encoded, Evidence: EvidenceCodec.TryDecode(genesis.ChainId, encoded)))
+                .SelectMany(
+                    status => status.Evidence,
+                    (status, encoded) => (status.Replica, Encoded: encoded, Evidence: EvidenceCodec.TryDecode(genesis.ChainId, encoded)))
                 .Where(piece => piece.Evidence is DoubleProcess || (piece.Evidence is { } evidence && verifier.Proves(evidence)))
                 .GroupBy(piece => (piece.Evidence!.Culprit, Kind: KindOf(piece.Evidence), piece.Evidence.View))
                 .OrderBy(same => same.Key.Culprit).ThenBy(same => same.Key.View)
@@ -85,11 +88,6 @@ internal sealed class EvidenceCommand : HostCommand
     }
 
     /// <summary>A piece of evidence, as <c>--json</c> writes it.</summary>
-    /// <param name="Culprit">Who contradicted itself.</param>
-    /// <param name="Kind">What it did twice.</param>
-    /// <param name="View">In which view; 0 for none.</param>
-    /// <param name="KeptBy">Which replicas have it.</param>
-    /// <param name="Proven">Whether the signatures in it prove it to anybody.</param>
-    /// <param name="Encoded">All of it, hexadecimal.</param>
+    /// <remarks>View is 0 if none applies. Proven means that third parties can verify it. Encoded is hexadecimal.</remarks>
     internal sealed record EvidenceReport(int Culprit, string Kind, long View, IReadOnlyList<int> KeptBy, bool Proven, string Encoded);
 }

@@ -5,29 +5,38 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff keygen</c>: the genesis file and the replicas' key files of a new chain.</summary>
+/// <summary><c>hotstuff keygen</c>: creates a new chain's genesis file and replica keys.</summary>
 internal sealed class KeygenCommand : HostCommand
 {
     private static readonly ProtocolLimits DefaultLimits = new();
 
     private readonly Option<string> _chain = NewOption.Text("--chain", "The chain's name", "hotstuff", "NAME");
     private readonly Option<int> _replicas = NewOption.Integer("--replicas", "How many replicas", 4, 1, Committee.MaxSize);
-    private readonly Option<string> _signatures = NewOption.Choice("--signatures", "How quorums sign", "ed25519", [.. SignatureSuites.Names]);
+    private readonly Option<string> _signatures = NewOption.Choice(
+        "--signatures", "How quorums sign", "ed25519", [.. SignatureSuites.Names]);
     private readonly Option<string> _protocol = NewOption.Choice("--protocol", "Protocol variant", "chained", [.. ProtocolRules.Names]);
-    private readonly Option<string> _leaders = NewOption.Choice("--leaders", "How leaders are chosen", LeaderElections.Default, [.. LeaderElections.Names]);
+    private readonly Option<string> _leaders = NewOption.Choice(
+        "--leaders", "How leaders are chosen", LeaderElections.Default, [.. LeaderElections.Names]);
     private readonly Option<string> _out = NewOption.Text("--out", "Where the files go", ".", "DIR");
     private readonly Option<string?> _hosts = NewOption.OptionalText(
-        "--hosts", "Host names or addresses of the replicas in order, separated by commas; without it all are on 127.0.0.1, with ports of their own", "HOST,HOST");
+        "--hosts",
+        "Host names or addresses of the replicas in order, separated by commas; without it all are on 127.0.0.1, with ports of their own",
+        "HOST,HOST");
 
-    private readonly Option<int?> _basePort = NewOption.OptionalInteger("--base-port", "Moves all ports: the first of 500", 1024, PortPlan.MaxBasePort);
-    private readonly Option<int> _batch = NewOption.Integer("--batch", "The most commands in a block", DefaultLimits.MaxBlockCommands, 1, 1_000_000);
+    private readonly Option<int?> _basePort = NewOption.OptionalInteger(
+        "--base-port", "Moves all ports: the first of 500", 1024, PortPlan.MaxBasePort);
+    private readonly Option<int> _batch = NewOption.Integer(
+        "--batch", "The most commands in a block", DefaultLimits.MaxBlockCommands, 1, 1_000_000);
     private readonly Option<int> _blockBytes = NewOption.Bytes(
         "--block-bytes", "The most payload bytes in a block", DefaultLimits.MaxBlockBytes, 1024, 16 * 1024 * 1024);
     private readonly Option<int> _commandBytes = NewOption.Bytes(
         "--command-bytes", "The longest command in bytes", DefaultLimits.MaxCommandBytes, 0, 16 * 1024 * 1024);
-    private readonly Option<int> _window = NewOption.Integer("--client-window", "How many commands a client may have outstanding", DefaultLimits.ClientWindow, 1, 1_000_000);
-    private readonly Option<int> _sessions = NewOption.Integer("--sessions", "How many client sessions are remembered", DefaultLimits.MaxSessions, 1, 1_000_000);
-    private readonly Option<int> _snapshotBlocks = NewOption.Integer("--snapshot-blocks", "After how many blocks a snapshot is taken", DefaultLimits.SnapshotBlocks, 16, 1_000_000_000);
+    private readonly Option<int> _window = NewOption.Integer(
+        "--client-window", "How many commands a client may have outstanding", DefaultLimits.ClientWindow, 1, 1_000_000);
+    private readonly Option<int> _sessions = NewOption.Integer(
+        "--sessions", "How many client sessions are remembered", DefaultLimits.MaxSessions, 1, 1_000_000);
+    private readonly Option<int> _snapshotBlocks = NewOption.Integer(
+        "--snapshot-blocks", "After how many blocks a snapshot is taken", DefaultLimits.SnapshotBlocks, 16, 1_000_000_000);
     private readonly Option<int> _snapshotBytes = NewOption.Bytes(
         "--snapshot-bytes",
         "After how many bytes of commands a snapshot is taken, if that comes first",
@@ -42,13 +51,18 @@ internal sealed class KeygenCommand : HostCommand
     private readonly Option<bool> _force = NewOption.Flag("--force", "Overwrites keys that are there; what they signed for is lost");
 
     private readonly Option<bool> _distributed = NewOption.Flag(
-        "--distributed", "Makes BLS keys together with the other operators: each runs this for its own replica, again in each round, and nobody ever has the group's secret");
+        "--distributed",
+        "Makes BLS keys together with the other operators: each runs this for its own replica, again in each round, "
+        + "and nobody ever has the group's secret");
 
     private readonly Option<int?> _replica = NewOption.OptionalInteger(
         "--replica", "With --distributed: this operator's replica", 0, EpochRules.MaxReplica);
-    private readonly Option<string?> _exchange = NewOption.OptionalText("--exchange", "With --distributed: where the operators' messages are, shared or copied; public", "DIR");
-    private readonly Option<string?> _without = NewOption.OptionalText("--without", "With --distributed: replicas to go on without, as all operators agreed", "I,J");
-    private readonly Option<double?> _wait = NewOption.OptionalSeconds("--wait", "With --distributed: looks for the others' messages so long, and fails when keys are not made by then", 0.1, 86400);
+    private readonly Option<string?> _exchange = NewOption.OptionalText(
+        "--exchange", "With --distributed: where the operators' messages are, shared or copied; public", "DIR");
+    private readonly Option<string?> _without = NewOption.OptionalText(
+        "--without", "With --distributed: replicas to go on without, as all operators agreed", "I,J");
+    private readonly Option<double?> _wait = NewOption.OptionalSeconds(
+        "--wait", "With --distributed: looks for the others' messages so long, and fails when keys are not made by then", 0.1, 86400);
 
     private readonly Option<string?> _epoch = NewOption.OptionalText(
         "--epoch",
@@ -63,7 +77,8 @@ internal sealed class KeygenCommand : HostCommand
     {
         foreach (var option in (Option[])[
             _chain, _replicas, _signatures, _protocol, _leaders, _out, _hosts, _basePort, _batch, _blockBytes, _commandBytes, _window,
-            _sessions, _snapshotBlocks, _snapshotBytes, _authorities, _force, _distributed, _replica, _exchange, _without, _wait, _epoch, _key])
+            _sessions, _snapshotBlocks, _snapshotBytes, _authorities, _force, _distributed, _replica, _exchange, _without, _wait,
+            _epoch, _key])
         {
             Options.Add(option);
         }
@@ -119,7 +134,6 @@ internal sealed class KeygenCommand : HostCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>How many replicas may fail; a protocol that bears fewer than others says so.</summary>
     public static string Resilience(Committee committee)
     {
         var (most, usual) = (committee.MaxFaulty, (committee with { Resilience = Consensus.Resilience.OneThird }).MaxFaulty);
@@ -130,7 +144,9 @@ internal sealed class KeygenCommand : HostCommand
     private async Task<int> RunDistributedAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         if (arguments.IsGiven(_signatures) && arguments.GetValue(_signatures) != CeremonyTerms.Signatures)
-            throw ProblemException.Usage($"--signatures is '{arguments.GetValue(_signatures)}'; allowed with --distributed is {CeremonyTerms.Signatures}, whose keys need a dealer otherwise");
+            throw ProblemException.Usage(
+                $"--signatures is '{arguments.GetValue(_signatures)}'; "
+                + $"allowed with --distributed is {CeremonyTerms.Signatures}, whose keys need a dealer otherwise");
         if (arguments.GetValue(_force))
             throw ProblemException.Usage("--force cannot be combined with --distributed; begin again with a new --exchange and --out");
         var epoch = arguments.GetValue(_epoch);
@@ -139,10 +155,12 @@ internal sealed class KeygenCommand : HostCommand
         var number = arguments.GetValue(_replica);
         if (number is null && epoch is null)
             throw ProblemException.Usage("--replica is missing; --distributed needs the index of this operator's replica");
-        var exchange = arguments.GetValue(_exchange) ?? throw ProblemException.Usage("--exchange is missing; --distributed needs the directory of the operators' messages");
+        var exchange = arguments.GetValue(_exchange)
+            ?? throw ProblemException.Usage("--exchange is missing; --distributed needs the directory of the operators' messages");
         var directory = arguments.GetRequiredValue(_out);
         if (Path.GetFullPath(exchange) == Path.GetFullPath(directory))
-            throw ProblemException.Usage($"--exchange and --out are both '{directory}'; secrets do not belong where messages are exchanged");
+            throw ProblemException.Usage(
+                $"--exchange and --out are both '{directory}'; secrets do not belong where messages are exchanged");
 
         var leftOut = LeftOut(arguments.GetValue(_without));
         var patience = TimeSpan.FromSeconds(arguments.GetValue(_wait) ?? 0);
@@ -187,7 +205,7 @@ internal sealed class KeygenCommand : HostCommand
         return await keygen.RunAsync(state, leftOut, patience, cancellationToken);
     }
 
-    /// <summary>The terms of the options; those not given are as <paramref name="agreed"/>, or else the defaults.</summary>
+    /// <summary>Omitted options fall back to <paramref name="agreed"/>, then to their defaults.</summary>
     private CeremonyTerms Terms(ParseResult arguments, CeremonyTerms? agreed) => new(
         Given(arguments, _chain, agreed?.Chain),
         Given(arguments, _replicas, agreed?.Replicas),

@@ -58,7 +58,8 @@ internal sealed class KvCommand : HostCommand
         Add(new Operation(this, "incr", "Adds to a number and prints the sum; a key without a value counts from 0.", [key, delta], [],
             a => KeyValueCommand.Increment(Key(a, key), a.GetValue(delta))));
         Add(new Operation(this, "scan", "Prints the entries whose keys start with a prefix, in order.", [prefix], [from, limit, _read],
-            a => KeyValueCommand.ScanPrefix(Key(a, prefix, least: 0), Key(a, from.Name, a.GetValue(from) ?? "", least: 0), a.GetValue(limit))));
+            a => KeyValueCommand.ScanPrefix(
+                Key(a, prefix, least: 0), Key(a, from.Name, a.GetValue(from) ?? "", least: 0), a.GetValue(limit))));
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -75,7 +76,8 @@ internal sealed class KvCommand : HostCommand
     ];
 
     protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken) =>
-        throw ProblemException.Usage($"kv needs an operation; allowed are {string.Join(", ", Subcommands.Select(command => command.Name))}");
+        throw ProblemException.Usage(
+            $"kv needs an operation; allowed are {string.Join(", ", Subcommands.Select(command => command.Name))}");
 
     private byte[] Key(ParseResult arguments, Argument<string> argument, int least = 1) =>
         Key(arguments, argument.Name, arguments.GetRequiredValue(argument), least);
@@ -160,7 +162,7 @@ internal sealed class KvCommand : HostCommand
             return Problem(result, isHex) is { } problem ? throw new ProblemException(problem) : ExitCode.Ok;
         }
 
-        /// <summary>The answer with all entries that were asked for. The replicas give no more than 64 KiB of them at once.</summary>
+        /// <summary>Collects all pages of a scan. Replicas return at most 64 KiB at once.</summary>
         private async Task<KeyValueResult> AskAllAsync(
             HotStuffClient client, byte[] command, ParseResult arguments, CancellationToken cancellation)
         {
@@ -168,9 +170,10 @@ internal sealed class KvCommand : HostCommand
             while (true)
             {
                 var answer = KeyValueResult.TryRead(await AskAsync(client, command, arguments, cancellation))
-                    ?? throw new ProblemException("the replicas' answer is not one of a key-value store; do they run another state machine?");
+                    ?? throw new ProblemException(
+                        "the replicas' answer is not one of a key-value store; do they run another state machine?");
                 entries.AddRange(answer.Entries);
-                // A receipt is of one command.
+                // A receipt covers only one command.
                 if (arguments.GetValue(_parent._receipt) is not null || KeyValueCommand.ScanRest(command, answer) is not { } rest)
                     return answer with { Entries = entries };
                 command = rest;
@@ -199,7 +202,7 @@ internal sealed class KvCommand : HostCommand
 
         private string? ProofFile(ParseResult arguments) => Options.Contains(_parent._proof) ? arguments.GetValue(_parent._proof) : null;
 
-        /// <summary>What the command, which gets a key, would have answered at the checkpoint.</summary>
+        /// <summary>Saves the proof and encodes the value as the result of a get.</summary>
         private static async Task<ReadOnlyMemory<byte>> ReadCheckpointAsync(
             HotStuffClient client, byte[] get, string file, double? wait, CancellationToken cancellation)
         {
@@ -224,7 +227,8 @@ internal sealed class KvCommand : HostCommand
         private static async Task<ReadOnlyMemory<byte>> WriteAsync(HotStuffClient client, byte[] command, CancellationToken cancellation) =>
             await client.SubmitAsync(command, cancellation) is { Status: CommandStatus.Executed } result
                 ? result.Result
-                : throw new ProblemException("the command was executed, but the replicas no longer have its result: read the key to see what it is now");
+                : throw new ProblemException(
+                    "the command was executed, but the replicas no longer have its result: read the key to see what it is now");
 
         private object Report(KeyValueResult result, bool isHex)
         {
@@ -239,7 +243,7 @@ internal sealed class KvCommand : HostCommand
                 result.HasMore,
             };
 
-            // Bytes that are not UTF-8 are told apart, too.
+            // Escaping keeps invalid UTF-8 distinguishable.
             string Text(ReadOnlyMemory<byte> bytes) =>
                 isHex ? Convert.ToHexStringLower(bytes.Span)
                 : Utf8.IsValid(bytes.Span) ? Encoding.UTF8.GetString(bytes.Span)

@@ -8,7 +8,7 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff node</c>: one replica of the key-value store.</summary>
 internal sealed class NodeCommand : HostCommand
 {
-    // A node that was asked to stop and does not is worse than one that was killed: its parent waits.
+    // A node that hangs during shutdown would block its parent.
     private static readonly TimeSpan StopBound = TimeSpan.FromSeconds(8);
 
     private readonly Option<string?> _config = NewOption.OptionalText(
@@ -25,7 +25,8 @@ internal sealed class NodeCommand : HostCommand
     private readonly Option<string?> _movedTo = NewOption.OptionalText(
         "--moved-to", "The host where this replica is now, when that is not where the genesis file has it (hotstuff.moved-to)", "HOST");
 
-    private readonly Option<string?> _data = NewOption.OptionalText("--data", "Where blocks and the safety record are kept (hotstuff.data-directory)", "DIR");
+    private readonly Option<string?> _data = NewOption.OptionalText(
+        "--data", "Where blocks and the safety record are kept (hotstuff.data-directory)", "DIR");
     private readonly Option<string?> _record = NewOption.OptionalText(
         "--record", "Writes the replica's steps to a file, for hotstuff replay (hotstuff.record-file)", "FILE");
 
@@ -35,9 +36,9 @@ internal sealed class NodeCommand : HostCommand
     private readonly Option<bool> _ownSession = NewOption.Flag("--own-session", "Leaves the terminal that it was started from");
     private readonly INodeExtension? _extension;
 
-    /// <param name="extension">What may be done to the replica, besides; null: nothing.</param>
     public NodeCommand(INodeExtension? extension = null)
-        : base("node", "Runs one replica until SIGTERM or Ctrl-C. Every HOCON key can also be set by an environment variable (HOTSTUFF__...).")
+        : base(
+            "node", "Runs one replica until SIGTERM or Ctrl-C. Every HOCON key can also be set by an environment variable (HOTSTUFF__...).")
     {
         _extension = extension;
         foreach (var option in (Option[])[_config, _genesis, _key, _signer, _epoch, _movedTo, _data, _record])

@@ -9,19 +9,24 @@ internal sealed class PbmCommand : HostCommand
 {
     private const string DefaultHost = "127.0.0.1";
 
-    // As unknown options are values of an argument that takes any number, those of operator commands come through untouched.
+    // A variadic argument captures unknown options, so the operator command's options pass through.
     private readonly Argument<string[]> _words = new("command")
     {
         Arity = ArgumentArity.ZeroOrMore,
         HelpName = "[HOST:PORT] [COMMAND...]",
-        Description = $"The node's command port ({DefaultHost}:{PortPlan.Default.Of(0).Command} if not given) and the command; without one a prompt. 'help' lists the commands",
+        Description = $"The node's command port ({DefaultHost}:{PortPlan.Default.Of(0).Command} if not given) and the command; "
+            + "without one a prompt. 'help' lists the commands",
     };
 
     private readonly Option<bool> _json = NewOption.Flag("--json", "Writes results as JSON");
-    private readonly Option<string?> _tokenFile = NewOption.OptionalText("--token-file", "A file with the token that the node asks for; only its owner may read it", "FILE");
-    private readonly Option<string?> _trust = NewOption.OptionalText("--trust", "Speaks TLS with a node whose certificate one of these has signed (PEM)", "FILE");
-    private readonly Option<string?> _certificate = NewOption.OptionalText("--certificate", "Our own certificate, for a node that asks for one (PEM)", "FILE");
-    private readonly Option<string?> _certificateKey = NewOption.OptionalText("--certificate-key", "Its private key (PEM); only its owner may read it", "FILE");
+    private readonly Option<string?> _tokenFile = NewOption.OptionalText(
+        "--token-file", "A file with the token that the node asks for; only its owner may read it", "FILE");
+    private readonly Option<string?> _trust = NewOption.OptionalText(
+        "--trust", "Speaks TLS with a node whose certificate one of these has signed (PEM)", "FILE");
+    private readonly Option<string?> _certificate = NewOption.OptionalText(
+        "--certificate", "Our own certificate, for a node that asks for one (PEM)", "FILE");
+    private readonly Option<string?> _certificateKey = NewOption.OptionalText(
+        "--certificate-key", "Its private key (PEM); only its owner may read it", "FILE");
 
     public PbmCommand()
         : base("pbm", "Gives operator commands to a node: one, or at a prompt, or each line of standard input.")
@@ -40,7 +45,6 @@ internal sealed class PbmCommand : HostCommand
         "hotstuff pbm cluster leave -a 127.0.0.1:4055",
     ];
 
-    /// <summary>What comes after <c>pbm</c>: where, and the command.</summary>
     internal static (string Host, int Port, IReadOnlyList<string> Command) Read(string[] words)
     {
         if (words is not [var first, .. var command] || !first.Contains(':', StringComparison.Ordinal))

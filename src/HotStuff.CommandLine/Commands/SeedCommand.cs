@@ -7,17 +7,21 @@ using HotStuff.Operator;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff seed</c>: a seed of the operators' cluster without a replica, as Akka.NET's Lighthouse is one.</summary>
+/// <summary><c>hotstuff seed</c>: a standalone seed of the management cluster, like Akka.NET's Lighthouse.</summary>
 internal sealed class SeedCommand : HostCommand
 {
     private const int CommandPort = 9110;
 
     private readonly Option<string?> _config = NewOption.OptionalText(
         "--config", "A node's HOCON file, of which the sections ops, commands and log-file count", "FILE");
-    private readonly Option<string?> _host = NewOption.OptionalText("--host", "The name or address under which members reach it (hotstuff.ops.host, CLUSTER_IP)", "HOST");
-    private readonly Option<string?> _bindHost = NewOption.OptionalText("--bind-host", "The name or address to listen on (hotstuff.ops.bind-host)", "HOST");
-    private readonly Option<int?> _port = NewOption.OptionalInteger("--port", "The port (hotstuff.ops.port, CLUSTER_PORT); 4053 if nobody says", 1, 65_535);
-    private readonly Option<string?> _seeds = NewOption.OptionalText("--seeds", "All seeds, separated by commas, the first first (hotstuff.ops.seeds, CLUSTER_SEEDS); itself if nobody says", "LIST");
+    private readonly Option<string?> _host = NewOption.OptionalText(
+        "--host", "The name or address under which members reach it (hotstuff.ops.host, CLUSTER_IP)", "HOST");
+    private readonly Option<string?> _bindHost = NewOption.OptionalText(
+        "--bind-host", "The name or address to listen on (hotstuff.ops.bind-host)", "HOST");
+    private readonly Option<int?> _port = NewOption.OptionalInteger(
+        "--port", "The port (hotstuff.ops.port, CLUSTER_PORT); 4053 if nobody says", 1, 65_535);
+    private readonly Option<string?> _seeds = NewOption.OptionalText(
+        "--seeds", "All seeds, separated by commas, the first first (hotstuff.ops.seeds, CLUSTER_SEEDS); itself if nobody says", "LIST");
 
     public SeedCommand()
         : base("seed", "Runs a seed of the operators' cluster without a replica until SIGTERM or Ctrl-C.")
@@ -62,7 +66,7 @@ internal sealed class SeedCommand : HostCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>The environment with the variables that containers of Lighthouse know in our words.</summary>
+    /// <summary>Maps Lighthouse's environment variables to ours.</summary>
     internal static IDictionary Translate(IDictionary environment)
     {
         var translated = new Hashtable(environment, StringComparer.Ordinal);
@@ -73,7 +77,7 @@ internal sealed class SeedCommand : HostCommand
 
         void Set(string lighthouse, string ours)
         {
-            // Seeds stand there with the system's name: akka.tcp://ops@host:port.
+            // Lighthouse writes seeds as akka.tcp://ops@host:port.
             if (environment[lighthouse] is string { Length: > 0 } value && environment[ours] is null)
                 translated[ours] = string.Join(',', HostNames.Split(value).Select(seed => seed.Split('@')[^1]));
         }

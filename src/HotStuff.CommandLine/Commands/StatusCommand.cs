@@ -17,7 +17,8 @@ internal sealed class StatusCommand : HostCommand
         Options.Add(_json);
     }
 
-    public override IReadOnlyList<string> Examples => ["hotstuff status", "hotstuff status --genesis ./keys/genesis.json --json status.json"];
+    public override IReadOnlyList<string> Examples =>
+        ["hotstuff status", "hotstuff status --genesis ./keys/genesis.json --json status.json"];
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
@@ -27,7 +28,10 @@ internal sealed class StatusCommand : HostCommand
         if (arguments.GetValue(_json) is { } file)
         {
             var highest = answers.Max(answer => answer?.Committed.Number) ?? 0;
-            await JsonReport.WriteAsync(file, epoch.Validators.Zip(answers, (validator, answer) => Report(validator, answer, highest)).ToArray(), cancellationToken);
+            await JsonReport.WriteAsync(
+                file,
+                epoch.Validators.Zip(answers, (validator, answer) => Report(validator, answer, highest)).ToArray(),
+                cancellationToken);
         }
 
         Terminal.Output.Write(StatusTable.Of(epoch.Validators, answers));
@@ -43,9 +47,11 @@ internal sealed class StatusCommand : HostCommand
         var address = validator.Address.At(validator.Address.Ports.Client);
         return answer is { } status
             ? new StatusReport(
-                validator.Replica.Index, address, Reachable: true, status.View.Number, status.Leader.Index, status.Executed.Number, status.Committed.Number,
-                status.LockedView.Number, highest - status.Committed.Number, status.PeersProven, status.PendingCommands, status.Timeouts, status.Version)
-            : new StatusReport(validator.Replica.Index, address, Reachable: false, null, null, null, null, null, null, null, null, null, null);
+                validator.Replica.Index, address, Reachable: true, status.View.Number, status.Leader.Index, status.Executed.Number,
+                status.Committed.Number, status.LockedView.Number, highest - status.Committed.Number, status.PeersProven,
+                status.PendingCommands, status.Timeouts, status.Version)
+            : new StatusReport(
+                validator.Replica.Index, address, Reachable: false, null, null, null, null, null, null, null, null, null, null);
     }
 
     private sealed record StatusReport(

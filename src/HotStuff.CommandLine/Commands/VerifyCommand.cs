@@ -27,12 +27,14 @@ internal sealed class VerifyCommand : HostCommand
     protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         var file = arguments.GetRequiredValue(_file);
-        // Once: it may be a pipe.
+        // Read only once, because the file may be a pipe.
         var content = ConfigurationFile.Read(file, ProofFile.MaxBytes);
         var isValue = ProofFile.WhatIn(file, content) == StateProofFile.Proves;
         var genesis = CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetRequiredValue(_directory));
         if (isValue)
-            Say(genesis, new StateProof(StateProofFile.Decode(file, content)).Verify(genesis, out var problem) ?? throw Nothing(file, problem));
+            Say(
+                genesis,
+                new StateProof(StateProofFile.Decode(file, content)).Verify(genesis, out var problem) ?? throw Nothing(file, problem));
         else
             Say(genesis, new Receipt(ReceiptFile.Decode(file, content)).Verify(genesis, out var problem) ?? throw Nothing(file, problem));
         return Task.FromResult(ExitCode.Ok);
@@ -67,7 +69,6 @@ internal sealed class VerifyCommand : HostCommand
     private static string SignersOf(IReadOnlyList<ReplicaId> signers, Epoch epoch) =>
         $"{string.Join(", ", signers)}: f+1 of the replicas of epoch {epoch.Number}";
 
-    /// <summary>The words, when the bytes have some in the key-value store; else the bytes.</summary>
     private static string Shown(ReadOnlyMemory<byte> bytes, string? words)
     {
         var text = words ?? (bytes.IsEmpty ? "(no bytes)" : Printable.Of(bytes.Span));

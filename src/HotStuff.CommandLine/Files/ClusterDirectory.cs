@@ -4,20 +4,19 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>Where the files of a local cluster are.</summary>
+/// <summary>The file layout of a local cluster.</summary>
 internal sealed class ClusterDirectory(string root)
 {
     public string Root { get; } = Path.GetFullPath(root);
 
     public string GenesisFile => Path.Combine(Root, "genesis.json");
 
-    /// <summary>Whether there is a cluster in the directory.</summary>
     public bool HasCluster => File.Exists(GenesisFile);
 
     /// <summary>Settings that all nodes of the cluster share.</summary>
     public string ConfigFile => Path.Combine(Root, "node.conf");
 
-    /// <summary>The same; null where there is none, as in a directory that <c>keygen</c> made.</summary>
+    /// <summary>Null if the file is missing, as after <c>keygen</c>.</summary>
     public string? SharedSettings => File.Exists(ConfigFile) ? ConfigFile : null;
 
     public string KeyFile(ReplicaId id) => Path.Combine(Root, $"replica-{id.Index}.key");
@@ -31,12 +30,11 @@ internal sealed class ClusterDirectory(string root)
 
     public string PidFile(ReplicaId id) => Path.Combine(Root, $"replica-{id.Index}.pid");
 
-    /// <summary>The genesis file of the cluster in the directory.</summary>
     public Genesis LoadGenesis() => HasCluster
         ? Genesis.Load(GenesisFile)
-        : throw ProblemException.Usage($"--dir is '{Root}', where there is no cluster (no genesis.json); 'hotstuff up --dir {Root}' makes one");
+        : throw ProblemException.Usage(
+            $"--dir is '{Root}', where there is no cluster (no genesis.json); 'hotstuff up --dir {Root}' makes one");
 
-    /// <summary>The settings of one node, as it reads them.</summary>
     public NodeSettings NodeSettings(ReplicaId id) => Cluster.NodeSettings.From(NodeConfiguration.Load(
         SharedSettings,
         Environment.GetEnvironmentVariables(),
@@ -47,7 +45,6 @@ internal sealed class ClusterDirectory(string root)
             ["hotstuff.data-directory"] = DataDirectory(id),
         }));
 
-    /// <summary>The command line of one replica's signer process.</summary>
     public IReadOnlyList<string> SignerArguments(ReplicaId id) =>
     [
         "signer",
@@ -57,9 +54,6 @@ internal sealed class ClusterDirectory(string root)
         "--listen", SignerAddress(id),
     ];
 
-    /// <summary>The command line of one node.</summary>
-    /// <param name="id">The replica.</param>
-    /// <param name="hasSigner">Whether its keys are in a signer process.</param>
     public IReadOnlyList<string> NodeArguments(ReplicaId id, bool hasSigner = false) =>
     [
         "node",

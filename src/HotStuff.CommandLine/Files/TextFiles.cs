@@ -3,10 +3,9 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>Writes new text files. A file that is there is never replaced.</summary>
+/// <summary>Creates text files, never overwriting.</summary>
 internal static class TextFiles
 {
-    /// <summary>Writes a file without secrets.</summary>
     public static void Create(string path, string text)
     {
         using var file = new FileStream(path, FileMode.CreateNew, FileAccess.Write);

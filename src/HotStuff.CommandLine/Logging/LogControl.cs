@@ -7,7 +7,7 @@ using Serilog.Formatting.Display;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>The hold that operators have on the process's log: its level, and its lines while they are written.</summary>
+/// <summary>Lets operators set the log level and tail the log.</summary>
 internal sealed class LogControl : ILogControl, ILogEventSink
 {
     private readonly MessageTemplateTextFormatter _formatter = new(NodeLog.Template, CultureInfo.InvariantCulture);
@@ -20,7 +20,6 @@ internal sealed class LogControl : ILogControl, ILogEventSink
         Switch = new LoggingLevelSwitch(LevelOf(level));
     }
 
-    /// <summary>What the logger obeys.</summary>
     public LoggingLevelSwitch Switch { get; }
 
     public string Level

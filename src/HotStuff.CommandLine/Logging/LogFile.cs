@@ -4,8 +4,8 @@ using HotStuff.Cluster;
 namespace HotStuff.CommandLine;
 
 /// <summary>
-/// A log file that others may truncate, move away or remove while it is written, as logrotate does: the next line stands at the end of the
-/// file that has the name then. A file that becomes too large is renamed, and the oldest one is removed.
+/// A log file that rotates by size. It tolerates external truncation, renaming and deletion, as by logrotate: each write appends to the
+/// file currently at the path.
 /// </summary>
 internal sealed class LogFile : TextWriter
 {
@@ -14,7 +14,6 @@ internal sealed class LogFile : TextWriter
     private readonly LogFileSettings _settings;
     private FileStream _file;
 
-    /// <summary>Opens the file, or makes it with its directory.</summary>
     public LogFile(string path, LogFileSettings settings)
     {
         _path = Path.GetFullPath(path);
@@ -39,7 +38,7 @@ internal sealed class LogFile : TextWriter
     /// <inheritdoc/>
     public override void WriteLine(string? value) => Write(value + NewLine);
 
-    /// <summary>Writes a piece of text that no other comes into.</summary>
+    /// <summary>Concurrent writes do not interleave.</summary>
     public override void Write(ReadOnlySpan<char> buffer)
     {
         var bytes = new byte[Encoding.GetByteCount(buffer)];
@@ -48,7 +47,7 @@ internal sealed class LogFile : TextWriter
         {
             if (!_file.CanWrite)
                 return;
-            // A pipe or a terminal cannot, and needs nothing of this.
+            // Pipes and terminals need no rotation.
             if (_file.CanSeek)
                 GoToEnd(bytes.Length);
             _file.Write(bytes);
@@ -70,13 +69,11 @@ internal sealed class LogFile : TextWriter
         Follow();
         if (_file.Length > 0 && _file.Length + room > _settings.MaxBytes)
             BeginAnother();
-        // Looked for each time: the file may have been truncated.
+        // Seek every time, because the file may have been truncated.
         _file.Seek(0, SeekOrigin.End);
     }
 
-    /// <summary>
-    /// Opens the file again when the name may be another one's by now. Nobody else writes to ours, so that another length says so.
-    /// </summary>
+    /// <summary>Reopens the path if the file was replaced. This is the only writer, so a different length reveals that.</summary>
     private void Follow()
     {
         if (new FileInfo(_path) is { Exists: true } named && named.Length == _file.Length)
@@ -89,7 +86,7 @@ internal sealed class LogFile : TextWriter
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Lines in the file that was moved away are better than none.
+            // Writing to the moved file is better than losing lines.
         }
     }
 
@@ -108,7 +105,7 @@ internal sealed class LogFile : TextWriter
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It grows on: the log is worth more than its bound.
+            // Exceeding the size limit is better than losing lines.
         }
 
         Follow();

@@ -11,16 +11,12 @@ using Serilog.Sinks.SystemConsole.Themes;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>The log of a node: lines that a person can read.</summary>
+/// <summary>A node's human-readable log.</summary>
 internal static class NodeLog
 {
-    /// <summary>How a line looks.</summary>
     public const string Template = $"{{UtcTimestamp:{LogTime.Format}}} {{Level:u3}} {{Replica}} {{Message:lj}}{{NewLine}}{{Exception}}";
 
-    /// <summary>Makes the process's logger.</summary>
-    /// <param name="control">Decides what is logged, and sees it.</param>
-    /// <param name="replica">Whose log it is.</param>
-    /// <param name="settings">Where lines go.</param>
+    /// <summary>Installs the process-wide logger.</summary>
     public static Logger Create(LogControl control, string replica, LogFileSettings settings)
     {
         var configuration = new LoggerConfiguration()
@@ -29,18 +25,15 @@ internal static class NodeLog
             .WriteTo.Sink(control);
         var log = (settings.Path is { } path ? ToFile(configuration, path, settings) : ToConsole(configuration)).CreateLogger();
         Log.Logger = log;
-        AppDomain.CurrentDomain.UnhandledException += (_, unhandled) => log.Fatal(unhandled.ExceptionObject as Exception, "the node dies of an unexpected error");
+        AppDomain.CurrentDomain.UnhandledException += (_, unhandled) =>
+            log.Fatal(unhandled.ExceptionObject as Exception, "the node dies of an unexpected error");
         return log;
     }
 
     /// <summary>
-    /// Runs a node. Why it ends against its will is the last line of its log file, too: standard error may go nowhere. The file is found
-    /// also when other settings are wrong.
+    /// Runs a node with the optional HOCON file. A fatal error is also appended to the log file, since standard error may be discarded.
+    /// This works even if other settings are invalid.
     /// </summary>
-    /// <param name="file">The HOCON file; null: none.</param>
-    /// <param name="environment">The environment's variables.</param>
-    /// <param name="commandLine">The keys that the command line sets.</param>
-    /// <param name="run">Runs it with the settings.</param>
     public static async Task<int> RunAsync(
         string? file, IDictionary environment, IReadOnlyDictionary<string, string> commandLine, Func<NodeSettings, Task<int>> run)
     {
@@ -61,16 +54,14 @@ internal static class NodeLog
         }
     }
 
-    /// <summary>Writes a line for operators to standard error and to the log file, while the process has no logger yet.</summary>
-    /// <param name="path">The log file; null: none.</param>
-    /// <param name="line">The line.</param>
+    /// <summary>Writes to standard error and the optional log file before a logger exists.</summary>
     public static void Note(string? path, string line)
     {
         Console.Error.WriteLine($"hotstuff: {line}");
         WriteLine(path, log => log.Warning("{Line:l}", PlainText.Of(line)));
     }
 
-    /// <summary>Makes the process's logger for several nodes, whose lines go to a file and nowhere else.</summary>
+    /// <summary>Installs a file-only logger shared by several nodes.</summary>
     public static Logger ToFile(string file)
     {
         var log = new LoggerConfiguration()
@@ -81,7 +72,6 @@ internal static class NodeLog
         return log;
     }
 
-    /// <summary>A node's settings with the process's logger for its actors.</summary>
     public static NodeSettings WithActors(NodeSettings settings) => settings with { Log = AkkaLog.To(new SerilogLoggers()) };
 
     private static void WriteLine(string? path, Action<Logger> write)
@@ -98,7 +88,7 @@ internal static class NodeLog
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Standard error has the line. It may say that this file cannot be written.
+            // The message still reaches standard error, and may concern this very file.
         }
     }
 
@@ -115,14 +105,13 @@ internal static class NodeLog
                 $"hotstuff.log-file.path is '{path}', which cannot be written: {ConfigurationFile.WhyNot(path, problem)}", problem);
         }
 
-        // Whatever else the process writes belongs there, too.
+        // Other console output belongs in the log too.
         Console.SetOut(file);
         return configuration.WriteTo.Sink(SinkOf(file));
     }
 
     private static LoggerConfiguration ToConsole(LoggerConfiguration configuration)
     {
-        // Colours only for people: neither in files nor against their wish.
         var plain = Console.IsOutputRedirected || Environment.GetEnvironmentVariable("NO_COLOR") is { Length: > 0 };
         return configuration.WriteTo.Console(outputTemplate: Template, theme: plain ? ConsoleTheme.None : AnsiConsoleTheme.Code);
     }

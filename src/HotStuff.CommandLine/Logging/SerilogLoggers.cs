@@ -3,7 +3,7 @@ using Serilog.Events;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>Writes what libraries log to the process's logger.</summary>
+/// <summary>Forwards library logging to Serilog.</summary>
 internal sealed class SerilogLoggers : ILoggerFactory, ILogger
 {
     public ILogger CreateLogger(string categoryName) => this;

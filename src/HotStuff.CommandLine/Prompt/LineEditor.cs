@@ -2,11 +2,7 @@ using System.Text;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>Reads lines from a terminal: with a history, and completion by Tab.</summary>
-/// <param name="nextKey">Waits for a key.</param>
-/// <param name="output">The terminal, which knows the usual escape sequences.</param>
-/// <param name="width">How many columns it has now.</param>
-/// <param name="complete">What the last word of the line so far can become.</param>
+/// <summary>A line editor for ANSI terminals, with history and Tab completion of the last word.</summary>
 internal sealed class LineEditor(
     Func<CancellationToken, Task<ConsoleKeyInfo>> nextKey, TextWriter output, Func<int> width, Func<string, IReadOnlyList<string>> complete)
 {
@@ -17,7 +13,7 @@ internal sealed class LineEditor(
     private int _cursor;
     private int _recalled;
 
-    /// <summary>Reads a line; null at the end: Ctrl-D in an empty line. Ctrl-C gives up the line, which is empty then.</summary>
+    /// <summary>Returns null for Ctrl-D on an empty line, and an empty line for Ctrl-C.</summary>
     public async Task<string?> ReadLineAsync(string prompt, CancellationToken cancellationToken)
     {
         _prompt = prompt;
@@ -47,7 +43,8 @@ internal sealed class LineEditor(
         }
     }
 
-    private static bool IsControl(ConsoleKeyInfo key, ConsoleKey letter) => key.Key == letter && key.Modifiers.HasFlag(ConsoleModifiers.Control);
+    private static bool IsControl(ConsoleKeyInfo key, ConsoleKey letter) =>
+        key.Key == letter && key.Modifiers.HasFlag(ConsoleModifiers.Control);
 
     private string Finish()
     {
@@ -100,7 +97,7 @@ internal sealed class LineEditor(
         }
     }
 
-    // The keys that people know from their shell.
+    // The usual readline bindings.
     private static ConsoleKey WithControl(ConsoleKey letter) => letter switch
     {
         ConsoleKey.A => ConsoleKey.Home,
@@ -185,7 +182,7 @@ internal sealed class LineEditor(
 
     private static string CommonStart(string one, string other) => one[..one.AsSpan().CommonPrefixLength(other)];
 
-    /// <summary>Draws the line again, or of a long one what is around the cursor.</summary>
+    /// <summary>Long lines scroll to keep the cursor visible.</summary>
     private void Draw()
     {
         var room = Math.Max(8, width() - _prompt.Length - 1);

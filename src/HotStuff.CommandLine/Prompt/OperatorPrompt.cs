@@ -2,21 +2,26 @@ using HotStuff.Operator;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>Takes one command after another: from a person at a terminal, or as lines from a file or a pipe.</summary>
+/// <summary>Reads operator commands from a terminal, file or pipe.</summary>
 internal static class OperatorPrompt
 {
     private static readonly string[] OwnWords = ["help", "exit"];
 
-    /// <summary>Asks a person until <c>exit</c> or Ctrl-D.</summary>
+    /// <summary>Prompts until <c>exit</c> or Ctrl-D.</summary>
     public static async Task<int> AskAsync(CommandEndpoint endpoint, bool asJson, CancellationToken cancellationToken)
     {
         await using var session = new OperatorSession(endpoint, Console.Out, asJson);
         var client = await session.ConnectAsync(cancellationToken);
-        Console.Out.WriteLine($"{client.Name}{(client.Chain is { } chain ? $" of chain {chain}" : "")}. Tab completes, help lists the commands, Ctrl-C ends a tail, exit ends all.");
+        Console.Out.WriteLine(
+            $"{client.Name}{(client.Chain is { } chain ? $" of chain {chain}" : "")}. "
+            + "Tab completes, help lists the commands, Ctrl-C ends a tail, exit ends all.");
         var prompt = $"{client.Name} {endpoint}> ";
         using var keyboard = new Keyboard();
         var editor = new LineEditor(
-            keyboard.NextAsync, Console.Out, () => Console.WindowWidth, line => CommandWords.Completions(OperatorPalettes.Catalog, line, OwnWords));
+            keyboard.NextAsync,
+            Console.Out,
+            () => Console.WindowWidth,
+            line => CommandWords.Completions(OperatorPalettes.Catalog, line, OwnWords));
         while (await editor.ReadLineAsync(prompt, cancellationToken) is { } line)
         {
             var words = CommandWords.Split(line);
@@ -29,8 +34,7 @@ internal static class OperatorPrompt
         return ExitCode.Ok;
     }
 
-    /// <summary>Does what lines say, to their end or <c>exit</c>; empty ones and those that begin with # say nothing.</summary>
-    /// <returns>The exit code of the worst of them.</returns>
+    /// <summary>Runs a script, skipping blank lines and # comments. Returns the highest exit code.</summary>
     public static async Task<int> ReadAsync(CommandEndpoint endpoint, bool asJson, TextReader lines, CancellationToken cancellationToken)
     {
         await using var session = new OperatorSession(endpoint, Console.Out, asJson);
@@ -56,8 +60,9 @@ internal static class OperatorPrompt
         return worst;
     }
 
-    /// <summary>Runs a command that Ctrl-C ends, and q or Escape, too.</summary>
-    private static async Task RunAsync(OperatorSession session, IReadOnlyList<string> words, Keyboard keyboard, CancellationToken cancellationToken)
+    /// <summary>Ctrl-C, q or Escape cancels the command.</summary>
+    private static async Task RunAsync(
+        OperatorSession session, IReadOnlyList<string> words, Keyboard keyboard, CancellationToken cancellationToken)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var running = session.RunAsync(words, end.Token);

@@ -3,7 +3,7 @@ using HotStuff.Operator;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>Gives commands to one node and writes what it answers. Connects when there is a command, and again when the connection has ended.</summary>
+/// <summary>Sends commands to one node and prints the responses. Connects and reconnects on demand.</summary>
 internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter output, bool asJson) : IAsyncDisposable
 {
     private static readonly JsonSerializerOptions Indented = new()
@@ -14,8 +14,7 @@ internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter outpu
 
     private CommandClient? _client;
 
-    /// <summary>The connection to the node.</summary>
-    /// <exception cref="CommandConnectionException">There is none.</exception>
+    /// <exception cref="CommandConnectionException">Connecting failed.</exception>
     public async Task<CommandClient> ConnectAsync(CancellationToken cancellationToken)
     {
         if (_client is { IsOpen: true })
@@ -24,9 +23,9 @@ internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter outpu
         return _client = await CommandClient.ConnectAsync(endpoint, cancellationToken);
     }
 
-    /// <summary>Gives a command of one word or more, or shows help. What goes on ends, without a problem, when it is cancelled.</summary>
-    /// <exception cref="CommandProblemException">It was not done.</exception>
-    /// <exception cref="CommandConnectionException">There is no connection, or it broke.</exception>
+    /// <summary>Runs a non-empty command, or shows help.</summary>
+    /// <exception cref="CommandProblemException">The command failed.</exception>
+    /// <exception cref="CommandConnectionException">The connection failed.</exception>
     public async Task RunAsync(IReadOnlyList<string> words, CancellationToken cancellationToken)
     {
         if (words[0] == "help")
@@ -53,7 +52,7 @@ internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter outpu
         }
         catch (OperationCanceledException) when (isStream)
         {
-            // The operator has seen enough.
+            // Cancellation is the normal end of a stream.
         }
     }
 
@@ -76,6 +75,6 @@ internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter outpu
             output.WriteLine(Shown(line));
     }
 
-    // Names and versions in it may be those of strangers.
+    // The line may contain untrusted names and versions.
     private static string Shown(string line) => Console.IsOutputRedirected ? line : Printable.Of(line);
 }

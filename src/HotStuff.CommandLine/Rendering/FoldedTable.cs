@@ -3,9 +3,7 @@ using Spectre.Console.Rendering;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>
-/// A table whose cells are never broken. The columns that a terminal has no room for follow below, each time beside the first column again.
-/// </summary>
+/// <summary>A table that never wraps cells. Overflowing columns continue below, repeating the first column.</summary>
 internal sealed class FoldedTable(params string[] columns) : Renderable
 {
     private readonly List<string[]> _rows = [];

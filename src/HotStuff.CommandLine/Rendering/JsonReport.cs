@@ -13,7 +13,6 @@ internal static class JsonReport
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    /// <summary>Writes <paramref name="report"/> to a file.</summary>
     public static Task WriteAsync(string path, object report, CancellationToken cancellationToken) =>
         File.WriteAllTextAsync(path, ToText(report) + "\n", cancellationToken);
 

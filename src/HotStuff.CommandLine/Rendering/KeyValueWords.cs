@@ -3,13 +3,11 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>
-/// Commands and results of the key-value store in the words of <c>hotstuff kv</c>; null for bytes that are something else. Another state
-/// machine's bytes may look like these.
-/// </summary>
+/// <summary>Formats key-value commands and results in <c>hotstuff kv</c> syntax; null if they do not parse.</summary>
+/// <remarks>Another state machine's bytes may parse by accident.</remarks>
 internal static class KeyValueWords
 {
-    /// <summary>A command (<see cref="KeyValueCommand"/> has the encoding).</summary>
+    /// <summary>See <see cref="KeyValueCommand"/> for the encoding.</summary>
     public static string? OfCommand(ReadOnlySpan<byte> command)
     {
         if (command.Length < 2)
@@ -29,7 +27,6 @@ internal static class KeyValueWords
         };
     }
 
-    /// <summary>A result.</summary>
     public static string? OfResult(ReadOnlyMemory<byte> result) => KeyValueResult.TryRead(result) switch
     {
         { Status: KeyValueStatus.Value, Value: var value } => $"value {Printable.Of(value.Span)}",

@@ -3,12 +3,10 @@ using System.Text;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>Text of others for a terminal: control characters, and bytes that are not UTF-8, become escapes such as <c>\x1b</c>.</summary>
+/// <summary>Makes untrusted text safe for terminals by escaping control characters and invalid UTF-8, as in <c>\x1b</c>.</summary>
 internal static class Printable
 {
-    /// <summary>The text of bytes in UTF-8.</summary>
-    /// <param name="bytes">Any bytes.</param>
-    /// <param name="keepsLines">Whether line feeds and tabs stay as they are.</param>
+    /// <summary><paramref name="keepsLines"/> preserves line feeds and tabs.</summary>
     public static string Of(ReadOnlySpan<byte> bytes, bool keepsLines = false)
     {
         var text = new StringBuilder(bytes.Length);
@@ -27,10 +25,9 @@ internal static class Printable
         return text.ToString();
     }
 
-    /// <summary>The same for a line that is text already.</summary>
     public static string Of(string line) => Of(Encoding.UTF8.GetBytes(line));
 
-    // Those that change the direction of writing can show a line as another one.
+    // Bidirectional controls could disguise a line.
     private static bool IsShown(Rune rune) =>
         !Rune.IsControl(rune) && rune.Value is not ((>= 0x202A and <= 0x202E) or (>= 0x2066 and <= 0x2069) or 0x2028 or 0x2029);
 

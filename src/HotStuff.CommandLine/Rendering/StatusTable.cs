@@ -7,7 +7,8 @@ namespace HotStuff.CommandLine;
 /// <summary>One row for each replica.</summary>
 internal static class StatusTable
 {
-    private static readonly string[] Columns = ["replica", "clients", "view", "leader", "height", "locked view", "lag", "peers", "pending", "timeouts", "version"];
+    private static readonly string[] Columns =
+        ["replica", "clients", "view", "leader", "height", "locked view", "lag", "peers", "pending", "timeouts", "version"];
 
     public static FoldedTable Of(IReadOnlyList<Validator> validators, IReadOnlyList<NodeStatus?> answers)
     {

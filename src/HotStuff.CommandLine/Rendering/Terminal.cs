@@ -2,7 +2,7 @@ using Spectre.Console;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>The console that people look at. Colours and live displays only where it is a terminal; NO_COLOR is honoured.</summary>
+/// <summary>Console output. Uses colours and live displays only on terminals, and honours NO_COLOR.</summary>
 internal static class Terminal
 {
     private const int PlainWidth = 160;
@@ -17,14 +17,14 @@ internal static class Terminal
     /// <summary>Writes a line as it is, without markup.</summary>
     public static void Line(string text)
     {
-        // Above what is redrawn; elsewhere straight on, so that no command or path is broken that somebody copies.
+        // Outside live displays, write directly: wrapping would break copied commands and paths.
         if (_isRedrawn)
             Output.WriteLine(text);
         else
             Console.Out.WriteLine(text);
     }
 
-    /// <summary>Runs a display that redraws its lines. Whatever <see cref="Line"/> writes meanwhile stands above it.</summary>
+    /// <summary>Runs a live display. Output of <see cref="Line"/> appears above it.</summary>
     public static async Task RedrawAsync(Func<IAnsiConsole, Task> display)
     {
         _isRedrawn = true;
@@ -41,7 +41,7 @@ internal static class Terminal
     private static IAnsiConsole Create()
     {
         var console = AnsiConsole.Create(new AnsiConsoleSettings { Out = new TerminalOutput(new AnsiConsoleOutput(Console.Out)) });
-        // In a file or a pipe nobody needs lines broken at 80 columns.
+        // Files and pipes need no wrapping at 80 columns.
         if (Console.IsOutputRedirected)
             console.Profile.Width = PlainWidth;
         return console;

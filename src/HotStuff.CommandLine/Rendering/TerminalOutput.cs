@@ -3,9 +3,7 @@ using Spectre.Console;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>
-/// Standard output with a least width. On a narrower terminal lines wrap: Spectre.Console does not return at a width of 1.
-/// </summary>
+/// <summary>Enforces a minimum width, because Spectre.Console hangs at width 1.</summary>
 internal sealed class TerminalOutput(IAnsiConsoleOutput output) : IAnsiConsoleOutput
 {
     private const int LeastWidth = 40;

@@ -6,14 +6,11 @@ internal sealed class ValueOutput(bool isHex) : IDisposable
     private readonly Stream _output = Console.OpenStandardOutput();
     private readonly bool _isTerminal = !Console.IsOutputRedirected;
 
-    /// <summary>Writes one value, which may have lines.</summary>
     public void Value(ReadOnlySpan<byte> value) => Line(Shown(value, keepsLines: true));
 
-    /// <summary>Writes an entry as one line.</summary>
     public void Entry(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         Line([.. Shown(key, keepsLines: false), (byte)'\t', .. Shown(value, keepsLines: false)]);
 
-    /// <summary>Writes bytes as they are, and ends the line.</summary>
     public void Line(ReadOnlySpan<byte> bytes) => _output.Write([.. bytes, .. Console.Out.Encoding.GetBytes(Environment.NewLine)]);
 
     /// <inheritdoc/>

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace HotStuff.CommandLine;
 
 /// <summary>
-/// Turns the first Ctrl-C (SIGINT), SIGTERM or end of the terminal (SIGHUP) into a cancellation, so that a command can stop what it
-/// started. The second one ends the process at once: its children notice that the pipe from their parent is closed.
+/// Turns the first SIGINT, SIGTERM or SIGHUP into a cancellation, so that commands can clean up. A further SIGINT or SIGTERM ends the
+/// process immediately; its children notice the closed parent pipe.
 /// </summary>
 internal sealed class Interruption : IDisposable
 {
@@ -31,13 +31,13 @@ internal sealed class Interruption : IDisposable
     {
         if (_source.IsCancellationRequested)
         {
-            // The end of a terminal is told twice: by the system and by the shell.
+            // SIGHUP arrives twice: from the kernel and from the shell.
             context.Cancel = context.Signal == PosixSignal.SIGHUP;
             return;
         }
 
         context.Cancel = true;
-        // Not on the signal thread: what the cancellation runs could wait for another signal.
+        // Leaves the signal thread, because cancellation callbacks could wait for another signal.
         ThreadPool.QueueUserWorkItem(static source => source.Cancel(), _source, preferLocal: false);
     }
 }

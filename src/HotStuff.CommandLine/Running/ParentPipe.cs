@@ -1,22 +1,19 @@
 namespace HotStuff.CommandLine;
 
-/// <summary>
-/// The child's end of the pipe from its parent. The pipe closes when the parent asks the child to stop and also when the parent dies, however it dies,
-/// so no child outlives it.
-/// </summary>
+/// <summary>Watches the pipe from the parent. It closes when the parent requests a stop or dies, so no child outlives it.</summary>
 internal static class ParentPipe
 {
     /// <summary>Cancels <paramref name="stop"/> when standard input ends.</summary>
     public static void Watch(CancellationTokenSource stop)
     {
-        // A thread of its own: reads of the console's standard input block whatever they are called.
+        // Needs its own thread, because even asynchronous reads of standard input block.
         var thread = new Thread(() =>
         {
             Span<byte> buffer = stackalloc byte[64];
             using var input = Console.OpenStandardInput();
             while (input.Read(buffer) > 0)
             {
-                // Nothing is ever said; only the end matters.
+                // Only end of input matters.
             }
 
             stop.Cancel();

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>Ends processes politely, or not at all politely, and stops the time for them.</summary>
+/// <summary>Terminates, kills, suspends and resumes processes.</summary>
 internal static partial class ProcessSignals
 {
     private const int SigTerm = 15;
@@ -12,7 +12,6 @@ internal static partial class ProcessSignals
     private static readonly int SigStop = OperatingSystem.IsMacOS() ? 17 : 19;
     private static readonly int SigContinue = OperatingSystem.IsMacOS() ? 19 : 18;
 
-    /// <summary>Asks a process to stop: SIGTERM. Where there are no signals it is ended at once.</summary>
     public static void Terminate(Process process)
     {
         if (OperatingSystem.IsWindows())
@@ -21,23 +20,18 @@ internal static partial class ProcessSignals
             _ = Kill(process.Id, SigTerm);
     }
 
-    /// <summary>
-    /// Gives this process a session of its own: neither the end of the terminal that it was started from nor a Ctrl-C there reaches it any
-    /// more. Not on Windows.
-    /// </summary>
+    /// <summary>Starts a new session, so that the terminal's hangup and Ctrl-C no longer reach this process.</summary>
     public static void LeaveTerminal()
     {
         if (!OperatingSystem.IsWindows())
             _ = SetSession();
     }
 
-    /// <summary>SIGSTOP: the process does nothing until <see cref="Thaw"/>. Not on Windows.</summary>
+    /// <summary>Suspends the process until <see cref="Thaw"/>. Unavailable on Windows.</summary>
     public static void Freeze(int processId) => _ = Kill(processId, SigStop);
 
-    /// <summary>SIGCONT.</summary>
     public static void Thaw(int processId) => _ = Kill(processId, SigContinue);
 
-    /// <summary>Waits until the process has ended, at most <paramref name="bound"/>; then ends it with SIGKILL.</summary>
     public static async Task WaitOrKillAsync(Process process, TimeSpan bound)
     {
         using var timeout = new CancellationTokenSource(bound);

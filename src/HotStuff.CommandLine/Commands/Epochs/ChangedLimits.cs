@@ -5,7 +5,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>The options that change a chain's limits, with the names and bounds that they have in <c>hotstuff keygen</c>.</summary>
+/// <summary>Options that change a chain's limits. Names and bounds match <c>hotstuff keygen</c>.</summary>
 internal sealed class ChangedLimits
 {
     private readonly Option<int?> _batch = NewOption.OptionalInteger("--batch", "The most commands in a block", 1, 1_000_000);
@@ -30,11 +30,10 @@ internal sealed class ChangedLimits
     private readonly Option<string?> _authorities = NewOption.OptionalText(
         "--authorities", "Public keys of those who decide what clients may do, separated by commas", "KEY,KEY");
 
-    /// <summary>The options.</summary>
     public IReadOnlyList<Option> All =>
         [_batch, _blockBytes, _commandBytes, _window, _sessions, _snapshotBlocks, _snapshotBytes, _authorities];
 
-    /// <summary>What differs from the genesis file, in its words; empty when nothing does.</summary>
+    /// <summary>Lists the limits that differ from the genesis file.</summary>
     public static string Describe(ProtocolLimits present, ProtocolLimits first)
     {
         var before = GenesisFile.Encode(first);
@@ -43,7 +42,6 @@ internal sealed class ChangedLimits
             .Select(limit => $"{limit.Key} {limit.Value} ({before[limit.Key]} in the genesis file)"));
     }
 
-    /// <summary>The present limits with what is given.</summary>
     public ProtocolLimits Read(ParseResult arguments, ProtocolLimits present) => present with
     {
         MaxBlockCommands = arguments.GetValue(_batch) ?? present.MaxBlockCommands,

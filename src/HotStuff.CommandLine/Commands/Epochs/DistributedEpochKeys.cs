@@ -3,10 +3,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>
-/// <c>hotstuff keygen --distributed --epoch</c>: the share keys of a next epoch, which <c>epoch draft --distributed</c> left out of its
-/// file. In the end the file has them.
-/// </summary>
+/// <summary><c>hotstuff keygen --distributed --epoch</c>: generates the share keys that a distributed epoch draft lacks.</summary>
 internal sealed class DistributedEpochKeys
 {
     private readonly string _file;
@@ -17,11 +14,10 @@ internal sealed class DistributedEpochKeys
     private readonly ReplicaKeys? _present;
     private readonly CeremonyRounds _rounds;
 
-    /// <param name="file">The file of the next epoch.</param>
-    /// <param name="presentKeyFile">The key file of a replica that stays; null for a new one.</param>
-    /// <param name="replica">The operator's replica; null: that of the key file.</param>
-    /// <param name="exchange">Where the operators' messages are.</param>
-    /// <param name="directory">Where this operator's secrets are between the rounds, and in the end the key of a new replica.</param>
+    /// <summary>
+    /// A remaining replica passes its key file, a new one its id. The private <paramref name="directory"/> receives the ceremony state and
+    /// a new replica's key.
+    /// </summary>
     public DistributedEpochKeys(string file, string? presentKeyFile, ReplicaId? replica, string exchange, string directory)
     {
         _file = file;
@@ -46,9 +42,7 @@ internal sealed class DistributedEpochKeys
         _rounds = new CeremonyRounds(_replica, exchange, directory);
     }
 
-    /// <summary>
-    /// Goes on as far as the others' messages allow, and looks for more of them for so long. True when the keys are made.
-    /// </summary>
+    /// <summary>Advances the ceremony; true once the keys are written.</summary>
     public async Task<bool> RunAsync(IReadOnlyCollection<ReplicaId> leftOut, TimeSpan patience, CancellationToken cancellationToken)
     {
         var found = _rounds.Find();
@@ -93,7 +87,7 @@ internal sealed class DistributedEpochKeys
             ReplicaKeyFile.Load(_keyFile, finish.Next.Configuration).Dispose();
         else
             ReplicaKeyFile.Save(_keyFile, finish.Keys);
-        // Operators may share the file: then another one may have written it, and some may have approved it.
+        // If the file is shared, other operators may already have completed and approved it.
         if (EpochPlan.Load(_file) is not null)
             finish.Next.Save(_file);
         else

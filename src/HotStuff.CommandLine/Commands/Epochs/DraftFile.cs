@@ -4,13 +4,12 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>Where the commands that draft an epoch write its file (<c>--out</c>).</summary>
+/// <summary>The <c>--out</c> option of commands that draft an epoch.</summary>
 internal static class DraftFile
 {
     public static Option<string?> Option(string addition = "") => NewOption.OptionalText(
         "--out", $"The file of the next epoch, otherwise epoch-N.json with its number{addition}", "FILE");
 
-    /// <summary>The file's name. There is no such file yet.</summary>
     public static string NameOf(ParseResult arguments, Option<string?> option, Epoch next)
     {
         var file = arguments.GetValue(option) ?? EpochFile.NameOf(next);

@@ -3,12 +3,21 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff epoch approve</c>: a replica's signature under the file of the next epoch.</summary>
+/// <summary><c>hotstuff epoch approve</c>: signs the next epoch's file with replica keys.</summary>
 internal sealed class EpochApproveCommand : HostCommand
 {
     private readonly Argument<string> _file = new("FILE") { Description = "The file of the next epoch" };
-    private readonly Option<string[]> _keys = new("--key") { Description = "The key file of a replica of the present or the next epoch; may be given several times", HelpName = "FILE", Required = true };
-    private readonly Option<string[]> _merge = new("--merge") { Description = "Another operator's file of the same epoch, whose approvals are taken over", HelpName = "FILE" };
+    private readonly Option<string[]> _keys = new("--key")
+    {
+        Description = "The key file of a replica of the present or the next epoch; may be given several times",
+        HelpName = "FILE",
+        Required = true
+    };
+    private readonly Option<string[]> _merge = new("--merge")
+    {
+        Description = "Another operator's file of the same epoch, whose approvals are taken over",
+        HelpName = "FILE"
+    };
 
     public EpochApproveCommand()
         : base("approve", "Approves the next epoch with the keys of replicas. Compare the digest with the other operators first.")
@@ -19,7 +28,10 @@ internal sealed class EpochApproveCommand : HostCommand
     }
 
     public override IReadOnlyList<string> Examples =>
-        ["hotstuff epoch approve epoch-1.json --key replica-1.key", "hotstuff epoch approve next.json --key replica-1.key --merge from-alice/epoch-1.json"];
+    [
+        "hotstuff epoch approve epoch-1.json --key replica-1.key",
+        "hotstuff epoch approve next.json --key replica-1.key --merge from-alice/epoch-1.json"
+    ];
 
     protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
@@ -37,14 +49,15 @@ internal sealed class EpochApproveCommand : HostCommand
 
         next.Save(file);
         var terms = next.Configuration;
-        Console.Out.WriteLine($"{file}: epoch {terms.Epoch.Number} with {string.Join(", ", terms.Committee.Members)}, digest {next.Digest}");
+        Console.Out.WriteLine(
+            $"{file}: epoch {terms.Epoch.Number} with {string.Join(", ", terms.Committee.Members)}, digest {next.Digest}");
         Console.Out.WriteLine($"approved by {string.Join(", ", next.Approvers)}");
         if (next.MissingOfItsOwn is { } missing)
             Console.Out.WriteLine($"{missing}; new keys must approve, too");
         return Task.FromResult(ExitCode.Ok);
     }
 
-    /// <summary>Nobody approves an epoch that begins without its share: too many of them would end the chain.</summary>
+    /// <summary>A replica must hold its new share before approving. Too many missing shares would halt the chain.</summary>
     private static void Renew(string key, ReplicaKeys keys, NextEpoch next, string file)
     {
         var epoch = next.Configuration;

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff epoch</c>: other replicas, keys and rules for a chain that runs.</summary>
+/// <summary><c>hotstuff epoch</c>: reconfigures a running chain.</summary>
 internal sealed class EpochCommand : Command
 {
     public EpochCommand()

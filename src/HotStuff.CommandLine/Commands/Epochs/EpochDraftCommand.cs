@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff epoch draft</c>: the file of the next epoch, and the keys that are new in it.</summary>
+/// <summary><c>hotstuff epoch draft</c>: writes the next epoch's file and new keys.</summary>
 internal sealed class EpochDraftCommand : HostCommand
 {
     private readonly PresentReplicas _present = new();
@@ -15,7 +15,10 @@ internal sealed class EpochDraftCommand : HostCommand
     private readonly Option<string?> _remove = NewOption.OptionalText("--remove", "Replicas to remove, by number", "I,J");
     private readonly Option<string?> _rotate = NewOption.OptionalText("--rotate", "Replicas that get new keys, by number", "I,J");
     private readonly Option<string?> _hosts = NewOption.OptionalText(
-        "--hosts", "Host names or addresses of the new replicas in order, separated by commas; without it they are on 127.0.0.1, with ports of their own", "HOST,HOST");
+        "--hosts",
+        "Host names or addresses of the new replicas in order, separated by commas; "
+        + "without it they are on 127.0.0.1, with ports of their own",
+        "HOST,HOST");
 
     private readonly Option<int?> _basePort = NewOption.OptionalInteger(
         "--base-port",
@@ -23,10 +26,15 @@ internal sealed class EpochDraftCommand : HostCommand
         1024,
         PortPlan.MaxBasePort);
 
-    private readonly Option<string?> _protocol = NewOption.OptionalChoice("--protocol", "Another protocol variant", "NAME", [.. ProtocolRules.Names]);
-    private readonly Option<string?> _leaders = NewOption.OptionalChoice("--leaders", "Another way to choose leaders", "NAME", [.. LeaderElections.Names]);
+    private readonly Option<string?> _protocol = NewOption.OptionalChoice(
+        "--protocol", "Another protocol variant", "NAME", [.. ProtocolRules.Names]);
+    private readonly Option<string?> _leaders = NewOption.OptionalChoice(
+        "--leaders", "Another way to choose leaders", "NAME", [.. LeaderElections.Names]);
     private readonly Option<int?> _version = NewOption.OptionalInteger(
-        "--state-machine-version", "A later version of the state machine's rules, which the programs of the replicas know", 1, int.MaxValue);
+        "--state-machine-version",
+        "A later version of the state machine's rules, which the programs of the replicas know",
+        1,
+        int.MaxValue);
 
     private readonly Option<bool> _distributed = NewOption.Flag(
         "--distributed",

@@ -6,8 +6,7 @@ using HotStuff.Crypto;
 namespace HotStuff.CommandLine;
 
 /// <summary>
-/// <c>hotstuff epoch salvage</c>: the file of a next epoch that begins with what is left, when more than f replicas forgot what they
-/// signed.
+/// <c>hotstuff epoch salvage</c>: drafts an epoch from the highest surviving QC after more than f replicas lost safety records.
 /// </summary>
 internal sealed class EpochSalvageCommand : HostCommand
 {
@@ -36,12 +35,13 @@ internal sealed class EpochSalvageCommand : HostCommand
         if (replicas.Count < quorum)
         {
             throw new ProblemException(
-                $"{replicas.Count} of {present.Committee.Size} replicas answer, and what is left is known when {quorum} do: start the others");
+                $"{replicas.Count} of {present.Committee.Size} replicas answer, "
+                + $"and what is left is known when {quorum} do: start the others");
         }
 
         if (replicas.All(replica => replica.Floor is null && !replica.IsRemembering))
         {
-            // In a chain at rest nobody may know it yet.
+            // An idle chain may not have noticed the loss yet.
             Console.Out.WriteLine("No replica says that it forgot what it signed: while commands are answered, nothing is to be salvaged.");
         }
 
@@ -55,7 +55,9 @@ internal sealed class EpochSalvageCommand : HostCommand
 
         foreach (var replica in replicas)
         {
-            var has = replica.HighestCertified is { } certificate ? $"certified up to view {certificate.View.Number}" : "no certified block";
+            var has = replica.HighestCertified is { } certificate
+                ? $"certified up to view {certificate.View.Number}"
+                : "no certified block";
             var forgot = replica.Floor is not null ? ", forgot what it signed last"
                 : replica.IsRemembering ? ", still asks the others what it signed last"
                 : "";
@@ -63,7 +65,8 @@ internal sealed class EpochSalvageCommand : HostCommand
         }
 
         Console.Out.WriteLine(
-            $"{file}: epoch {next.Configuration.Epoch.Number} goes on from block {from.Block} of view {from.View.Number} or above, digest {next.Digest}");
+            $"{file}: epoch {next.Configuration.Epoch.Number} goes on from block {from.Block} of view {from.View.Number} or above, "
+            + $"digest {next.Digest}");
         Console.Out.WriteLine(
             "What came after that block and too few replicas remember is lost, also where clients have an answer. "
             + "Have the epoch approved and submit it.");

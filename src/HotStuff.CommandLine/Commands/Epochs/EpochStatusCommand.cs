@@ -7,7 +7,7 @@ using Spectre.Console;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff epoch status</c>: which epoch it is, how its replicas are, and who is needed no more.</summary>
+/// <summary><c>hotstuff epoch status</c>: shows the current epoch and its current and former replicas.</summary>
 internal sealed class EpochStatusCommand : HostCommand
 {
     private readonly PresentReplicas _present = new();
@@ -75,8 +75,9 @@ internal sealed class EpochStatusCommand : HostCommand
     {
         var epoch = status.Configuration;
         var before = epoch.Epoch > Epoch.Genesis ? status.Epochs?.Find(new Epoch(epoch.Epoch.Number - 1)) : null;
-        // What the validators certified themselves they can hand out without those who left.
-        var independent = status.Replicas.Count(replica => replica is not null && replica.Checkpoint > status.Epochs?.End?.Statement.Height);
+        // Validators with a checkpoint of this epoch can serve it without the former members.
+        var independent = status.Replicas.Count(
+            replica => replica is not null && replica.Checkpoint > status.Epochs?.End?.Statement.Height);
         return new EpochReport(
             epoch.Epoch.Number,
             epoch.Protocol,

@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff epoch submit</c>: has the chain go on in the next epoch.</summary>
+/// <summary><c>hotstuff epoch submit</c>: starts the next epoch.</summary>
 internal sealed class EpochSubmitCommand : HostCommand
 {
     private readonly Argument<string> _file = new("FILE") { Description = "The file of the next epoch" };
@@ -12,7 +12,8 @@ internal sealed class EpochSubmitCommand : HostCommand
     private readonly Option<double> _wait = NewOption.Seconds("--wait", "How long the next epoch may take to begin", 60, 1, 3600);
 
     public EpochSubmitCommand()
-        : base("submit", "Begins the next epoch once enough replicas have approved it. Before that, lets its new replicas follow the chain.")
+        : base(
+            "submit", "Begins the next epoch once enough replicas have approved it. Before that, lets its new replicas follow the chain.")
     {
         Add(_file);
         _present.AddTo(this);
@@ -36,7 +37,7 @@ internal sealed class EpochSubmitCommand : HostCommand
             throw new ProblemException(tooOld);
         if (present.Behind is { } behind)
         {
-            // It may have started before anybody was told of it, and then nobody lets it in.
+            // The new replica may have started uninvited, in which case the validators refuse it.
             var invitation = next.ToInvitation(present.Configuration);
             await HotStuffClient.ProposeEpochAsync(_present.Read(arguments), invitation, PresentReplicas.AnswerBound, cancellationToken);
             throw new ProblemException(
@@ -53,15 +54,15 @@ internal sealed class EpochSubmitCommand : HostCommand
                 Console.Out.WriteLine($"{answer.Replica} cannot be reached");
             var problem = answers.FirstOrDefault(answer => answer.IsReached)?.Problem ?? "no replica answers";
             if (invited.Count > 0 && next.MayFollow(present.Configuration) && next.ApprovedBy(present.Configuration).Count > 0)
-                Console.Out.WriteLine($"{string.Join(", ", invited)} may follow the chain now: start {(invited.Count == 1 ? "it" : "them")} with this file");
+                Console.Out.WriteLine(
+                    $"{string.Join(", ", invited)} may follow the chain now: start {(invited.Count == 1 ? "it" : "them")} with this file");
             throw new ProblemException(problem);
         }
 
         return await FollowAsync(arguments, next, cancellationToken);
     }
 
-    /// <summary>Whether the chain has begun the epoch of this file.</summary>
-    /// <exception cref="ProblemException">It has begun another change as the epoch of the same number.</exception>
+    /// <exception cref="ProblemException">A different change took this epoch number.</exception>
     private static bool HasBegun(NextEpoch next, ChainStatus status)
     {
         var epoch = next.Configuration.Epoch;
@@ -89,6 +90,8 @@ internal sealed class EpochSubmitCommand : HostCommand
             await Task.Delay(TimeSpan.FromMilliseconds(200), cancellationToken);
         }
 
-        throw new ProblemException($"epoch {next.Configuration.Epoch.Number} has not begun within {bound.TotalSeconds:0} s; hotstuff epoch status says how the replicas are");
+        throw new ProblemException(
+            $"epoch {next.Configuration.Epoch.Number} has not begun within {bound.TotalSeconds:0} s; "
+            + "hotstuff epoch status says how the replicas are");
     }
 }

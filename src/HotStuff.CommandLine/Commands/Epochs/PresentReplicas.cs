@@ -3,20 +3,18 @@ using HotStuff.Client;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>The options that say where the replicas of the present epoch are, and what they answer.</summary>
+/// <summary>Locates the current epoch's replicas from options, and queries them.</summary>
 internal sealed class PresentReplicas
 {
-    /// <summary>The time for an answer. The wait for replicas that refuse the connection is shorter.</summary>
+    /// <summary>The response timeout. Refused connections fail sooner.</summary>
     public static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
 
     private readonly Option<string> _directory = CommonOptions.Directory();
     private readonly Option<string?> _genesis = CommonOptions.Genesis("The genesis file of the cluster, instead of --dir");
     private readonly Option<string?> _epoch = EpochOption();
 
-    /// <summary>The same in words.</summary>
     public static string InTime => $"within {AnswerBound.TotalSeconds:0} s";
 
-    /// <summary>The problem when no replica answers.</summary>
     public static ProblemException NoAnswer() => new($"no replica answers {InTime}");
 
     public static Option<string?> EpochOption() => NewOption.OptionalText(
@@ -35,11 +33,8 @@ internal sealed class PresentReplicas
         EpochFile = arguments.GetValue(_epoch),
     };
 
-    /// <summary>The present epoch, and how its replicas are.</summary>
-    /// <param name="arguments">What was typed.</param>
-    /// <param name="next">The file of a next epoch, to ask those who are new in it, too.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="ProblemException">None of the present ones answers.</exception>
+    /// <summary>Queries the current replicas, and any new ones in the epoch file <paramref name="next"/>.</summary>
+    /// <exception cref="ProblemException">No current replica responds.</exception>
     public async Task<ChainStatus> AskAsync(ParseResult arguments, CancellationToken cancellationToken, string? next = null)
     {
         var options = Read(arguments);

@@ -3,7 +3,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff certificate</c>: a certificate for a node's HTTP port and operator commands, or for an operator.</summary>
+/// <summary><c>hotstuff certificate</c>: issues a TLS certificate for a node or an operator.</summary>
 internal sealed class CertificateCommand : HostCommand
 {
     private readonly Argument<string> _name = new("NAME") { Description = "The node's host name or address, or the operator's name" };

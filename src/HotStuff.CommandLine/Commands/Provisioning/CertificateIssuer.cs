@@ -5,13 +5,10 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>
-/// A certificate authority (CA) of one cluster, for HTTPS and operator commands. A node's certificate is good for servers only: nodes take
-/// commands from each owner of a certificate for clients.
-/// </summary>
+/// <summary>A cluster's certificate authority for HTTPS and operator commands.</summary>
+/// <remarks>Node certificates are server-only, because any client certificate authorizes operator commands.</remarks>
 internal sealed class CertificateIssuer : IDisposable
 {
-    /// <summary>The longest that a certificate is valid, in days.</summary>
     public const int MaxDays = 3650;
 
     private const int OwnDays = 2 * MaxDays;
@@ -21,7 +18,7 @@ internal sealed class CertificateIssuer : IDisposable
     private const string ForServers = "1.3.6.1.5.5.7.3.1";
     private const string ForClients = "1.3.6.1.5.5.7.3.2";
 
-    // For clocks that differ.
+    // Backdating tolerates clock skew.
     private static readonly TimeSpan Earlier = TimeSpan.FromDays(1);
 
     private readonly X509Certificate2 _certificate;
@@ -31,8 +28,6 @@ internal sealed class CertificateIssuer : IDisposable
     /// <summary>The certificate that callers trust, in PEM.</summary>
     public string Certificate => $"{_certificate.ExportCertificatePem()}\n";
 
-    /// <summary>Makes a new one.</summary>
-    /// <param name="name">The name in its certificate.</param>
     public static CertificateIssuer Create(string name)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -42,8 +37,7 @@ internal sealed class CertificateIssuer : IDisposable
         return new CertificateIssuer(request.CreateSelfSigned(now - Earlier, now.AddDays(OwnDays)));
     }
 
-    /// <summary>Reads the file that <see cref="Save"/> wrote.</summary>
-    /// <exception cref="ConfigurationProblemException">It cannot be read, others may read it, or it holds something else.</exception>
+    /// <exception cref="ConfigurationProblemException">The file is unreadable, malformed or readable by others.</exception>
     public static CertificateIssuer Load(string file)
     {
         var text = PemFile.Read(file, MaxFileBytes, isSecret: true);
@@ -58,14 +52,12 @@ internal sealed class CertificateIssuer : IDisposable
         }
     }
 
-    /// <summary>Writes the certificate and its private key into a new file, which only its owner can read.</summary>
     public void Save(string file)
     {
         using var key = _certificate.GetECDsaPrivateKey()!;
         TextFiles.CreateSecret(file, $"{Certificate}{key.ExportPkcs8PrivateKeyPem()}\n");
     }
 
-    /// <summary>Makes the certificate of a node, for its host and for callers on the same machine.</summary>
     public IssuedCertificate ForNode(string host, int days)
     {
         var names = new SubjectAlternativeNameBuilder();
@@ -80,7 +72,6 @@ internal sealed class CertificateIssuer : IDisposable
         return Issue(host, ForServers, days, names.Build());
     }
 
-    /// <summary>Makes the certificate of an operator.</summary>
     public IssuedCertificate ForOperator(string name, int days) => Issue(name, ForClients, days);
 
     /// <inheritdoc/>
@@ -121,8 +112,6 @@ internal sealed class CertificateIssuer : IDisposable
 /// <summary>A certificate and its private key, both in PEM.</summary>
 internal sealed record IssuedCertificate(string Certificate, string Key)
 {
-    /// <summary>Writes both into new files beside each other, with the endings pem and key.</summary>
-    /// <param name="path">Their path without the ending.</param>
     public void Save(string path)
     {
         TextFiles.CreateSecret($"{path}.key", Key);

@@ -2,18 +2,14 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>
-/// The manifests for Kubernetes. <c>kubectl apply -k</c> makes Secrets of the files in the machines' folders.
-/// </summary>
-/// <remarks>Each replica is a StatefulSet of its own: the pods of one StatefulSet would all have the keys of all replicas.</remarks>
-/// <param name="genesis">The chain.</param>
-/// <param name="machines">The machines. Their hosts are names of Services.</param>
+/// <summary>Kubernetes manifests; hosts are Service names. <c>kubectl apply -k</c> turns the machines' files into Secrets.</summary>
+/// <remarks>Each replica has its own StatefulSet, because the pods of a shared one would all hold every replica's keys.</remarks>
 internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMachine> machines)
 {
     private const string Manifest = "kubernetes.yaml";
     private const int MaxLabel = 63;
 
-    /// <summary>Whether a Service can give a pod this name: NAME, or NAME.NAMESPACE.svc as it is in other namespaces.</summary>
+    /// <summary>Whether the host is a Service name: NAME or NAME.NAMESPACE.svc.</summary>
     public static bool CanBeService(string host)
     {
         var labels = host.Split('.');
@@ -22,7 +18,6 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
             && labels[0].All(character => char.IsAsciiLetterLower(character) || char.IsAsciiDigit(character) || character == '-');
     }
 
-    /// <summary>Writes the files beside the machines' folders.</summary>
     public void Write(string folder)
     {
         TextFiles.Create(Path.Combine(folder, Manifest), string.Join("---\n", [Budget(), .. machines.Select(Replica)]));
@@ -190,9 +185,7 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
 
         """;
 
-    /// <summary>
-    /// The rights of a container, and its files. A common /tmp would let the node debug the signer, and read its keys.
-    /// </summary>
+    /// <summary>A container's privileges and mounts. A shared /tmp would let the node debug the signer and read its keys.</summary>
     private static string Confinement(string role) =>
         $"""
                 securityContext:

@@ -6,7 +6,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff provision</c>: all files of a new cluster on machines of its own.</summary>
+/// <summary><c>hotstuff provision</c>: creates the deployment files of a new cluster.</summary>
 internal sealed class ProvisionCommand : HostCommand
 {
     private const string Operator = "operator";
@@ -60,7 +60,7 @@ internal sealed class ProvisionCommand : HostCommand
         var directory = arguments.GetRequiredValue(_out).TrimEnd('/');
         if (Path.Exists(directory))
             throw ProblemException.Usage($"{directory} exists, and nothing in it is changed; --out DIR writes elsewhere");
-        // A folder with this name is complete.
+        // The folder gets its final name only when complete.
         var unfinished = $"{directory}.{Environment.ProcessId}.tmp";
         try
         {
@@ -110,7 +110,7 @@ internal sealed class ProvisionCommand : HostCommand
     }
 
     private int? SignerPort(ParseResult arguments) => !arguments.GetValue(_signers) ? null
-        // The machine has no second replica with this port.
+        // The second replica's port is free, since each machine runs only one.
         : arguments.GetValue(_basePort) is { } first ? PortPlan.From(first).Of(1).Command
         : DefaultSignerPort;
 
@@ -180,7 +180,7 @@ internal sealed class ProvisionCommand : HostCommand
         Console.Out.WriteLine($"next{(next.Length == 1 ? "" : ", for each machine")}:\n  {string.Join("\n  ", next)}");
     }
 
-    /// <summary>The commands that start a replica: as services of its machine, or in a terminal of this one.</summary>
+    /// <summary>Shell commands that start a replica: as remote services, or in a local terminal.</summary>
     private static string[] StartOf(string directory, string host, bool hasSigner)
     {
         var folder = $"{directory}/{ReplicaMachine.FolderOf(host)}";

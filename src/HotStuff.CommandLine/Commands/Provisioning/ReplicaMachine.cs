@@ -4,12 +4,8 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>
-/// The machine of one replica. Its folder has the folder <c>node</c> and, with a signer process, <c>signer</c>: each for a user of its own.
-/// </summary>
-/// <param name="genesis">The chain.</param>
-/// <param name="validator">The replica.</param>
-/// <param name="signerPort">The port of the signer process; null: the node has the replica's key.</param>
+/// <summary>The files of one replica's machine. The folders <c>node</c> and <c>signer</c> belong to separate users.</summary>
+/// <remarks>Without a signer port, the node holds the replica's key.</remarks>
 internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? signerPort)
 {
     public const string Node = "node";
@@ -19,41 +15,32 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
 
     private const string SignerToken = "signer.token";
 
-    /// <summary>The folder's name.</summary>
     public string Name => FolderOf(validator.Address.Host);
 
     public Validator Validator => validator;
 
-    /// <summary>Whether the replica's key is in a signer process.</summary>
     public bool HasSigner => signerPort is not null;
 
-    /// <summary>The folders in the machine's folder.</summary>
+    /// <summary>The subfolder names.</summary>
     public IReadOnlyList<string> Roles => HasSigner ? [Signer, Node] : [Node];
 
-    // As in the manual.
+    // The manual uses the same name.
     private string KeyFile { get; } = $"replica-{validator.Replica.Index}.key";
 
-    // In a cluster on one machine each replica has an address of its own, and all have the same ports.
+    // Replicas on one machine share port numbers, so each binds its own loopback address.
     private string BindHost => IsLoopback(validator.Address.Host) ? validator.Address.Host
         : IPAddress.TryParse(validator.Address.Host, out var address) && address.AddressFamily == AddressFamily.InterNetworkV6 ? "::"
         : "0.0.0.0";
 
-    // Other machines do not reach it.
+    // Unreachable from other machines.
     private string SignerAddress =>
         HostNames.WithPort(IsLoopback(validator.Address.Host) ? validator.Address.Host : "127.0.0.1", signerPort ?? 0);
 
-    /// <summary>The name of a machine's folder: its host. Not all file systems take a colon in a name.</summary>
+    /// <summary>Some file systems forbid colons in names.</summary>
     public static string FolderOf(string host) => host.Replace(':', '-');
 
-    /// <summary>Whether a host is an address that other machines do not reach.</summary>
     public static bool IsLoopback(string host) => IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address);
 
-    /// <summary>Writes the folder.</summary>
-    /// <param name="parent">The folder of all machines.</param>
-    /// <param name="keys">The replica's keys.</param>
-    /// <param name="issuer">Makes the node's certificate.</param>
-    /// <param name="days">How long that is valid.</param>
-    /// <param name="httpToken">The token for the HTTP port.</param>
     public void Write(string parent, ReplicaKeys keys, CertificateIssuer issuer, int days, string httpToken)
     {
         var node = TextFiles.MakeSecretFolder(Path.Combine(parent, Name, Node));

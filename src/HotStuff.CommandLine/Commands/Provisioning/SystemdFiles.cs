@@ -1,15 +1,14 @@
 namespace HotStuff.CommandLine;
 
 /// <summary>The systemd services of a replica's machine, and the script that installs them.</summary>
-/// <param name="machine">The machine.</param>
 internal sealed class SystemdFiles(ReplicaMachine machine)
 {
-    /// <summary>Where the machine's folder goes.</summary>
+    /// <summary>The installation directory.</summary>
     public const string Home = "/var/lib/hotstuff";
 
     private const string Program = "/usr/local/bin/hotstuff";
 
-    // .NET compiles while it runs, so memory must be writable and executable.
+    // The JIT compiler needs memory that is writable and executable.
     private const string Sandbox =
         """
         CapabilityBoundingSet=
@@ -38,7 +37,6 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         UMask=0077
         """;
 
-    /// <summary>Writes the files into the machine's folder.</summary>
     public void Write(string folder)
     {
         foreach (var role in machine.Roles)
@@ -91,7 +89,7 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
 
         """;
 
-    /// <summary>The service that runs in a folder, which has the name of its user.</summary>
+    /// <summary>The name of both the role's service and its user.</summary>
     private static string UnitOf(string role) => role == ReplicaMachine.Signer ? "hotstuff-signer" : "hotstuff";
 
     private static string UserOf(string role) =>

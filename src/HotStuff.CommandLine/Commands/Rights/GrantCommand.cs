@@ -7,7 +7,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff grant</c>: an authority gives a client rights, without a connection.</summary>
+/// <summary><c>hotstuff grant</c>: signs a client's rights offline.</summary>
 internal sealed class GrantCommand : HostCommand
 {
     private static readonly string[] RightNames = ["read", "write", "administer"];

@@ -3,19 +3,16 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>Public keys as people give them: in hexadecimal digits, as <c>hotstuff client-key</c> prints them.</summary>
+/// <summary>Parses hexadecimal public keys, as <c>hotstuff client-key</c> prints them.</summary>
 internal static class PublicKeys
 {
-    /// <summary>Reads a key.</summary>
-    /// <exception cref="ProblemException">It is none.</exception>
     public static byte[] Read(string option, string text) => Ed25519PublicKeys.IsKey(text)
         ? Convert.FromHexString(text)
         : throw ProblemException.Usage(
             $"{option} is '{text}'; allowed is a public key as hotstuff client-key prints it, "
             + $"{2 * SegmentProof.KeySize} hexadecimal digits");
 
-    /// <summary>Reads keys of authorities, separated by commas; null for none.</summary>
-    /// <exception cref="ProblemException">One is none, or there are too many.</exception>
+    /// <summary>Parses a comma-separated list.</summary>
     public static ClientAuthorities? ReadAuthorities(string option, string? text)
     {
         if (text is null)
