@@ -3,23 +3,20 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client;
 
-/// <summary>What the replicas of a chain say about themselves.</summary>
-/// <param name="Configuration">The latest epoch that the replicas proved: who they are, and where.</param>
-/// <param name="Replicas">One entry for each of its validators, in order; null for one that did not answer in time.</param>
+/// <summary>Status of a chain, as its replicas report it.</summary>
+/// <param name="Configuration">The latest proven epoch, with its validators and their addresses.</param>
+/// <param name="Replicas">One status per validator, in order; null if it did not answer in time.</param>
 public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList<NodeStatus?> Replicas)
 {
-    /// <summary>The epochs that led there, with how each one ended.</summary>
+    /// <summary>All epochs so far, with their handovers.</summary>
     public EpochChain? Epochs { get; init; }
 
     /// <summary>
-    /// The replicas that are new in a later epoch, when <see cref="ClientOptions.EpochFile"/> describes one that has not begun: they follow
-    /// the chain, to have its state by then.
+    /// New replicas of a future epoch in <see cref="ClientOptions.EpochFile"/>. They follow the chain to obtain its state.
     /// </summary>
     public IReadOnlyList<Follower> Followers { get; init; } = [];
 
-    /// <summary>
-    /// The replicas of the first release, which knows no epochs. While one of them is connected no later epoch may be proposed.
-    /// </summary>
+    /// <summary>Replicas of the first release, which lacks epochs. No epoch may be proposed while one is connected.</summary>
     public IReadOnlyList<ReplicaId> WithoutEpochs { get; init; } = [];
 
     /// <summary>Why no epoch may be proposed yet, in one line; null when one may.</summary>
@@ -27,7 +24,7 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
         ? null
         : $"the program of {string.Join(", ", WithoutEpochs)} knows no epochs: install the present one first";
 
-    /// <summary>A follower that answers and does not have the chain's state yet; null when there is none.</summary>
+    /// <summary>A reachable follower that has not caught up, or null.</summary>
     public Follower? Behind
     {
         get
@@ -37,19 +34,18 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
         }
     }
 
-    /// <summary>The highest height that a validator says to have executed.</summary>
+    /// <summary>The highest executed height that a validator reports.</summary>
     public Height Height => Replicas.Max(replica => replica?.Executed ?? Height.Genesis);
 }
 
-/// <summary>A replica that is to be a validator.</summary>
+/// <summary>A future validator.</summary>
 /// <param name="Replica">Its number and address.</param>
-/// <param name="Status">What it says about itself; null when it did not answer in time.</param>
+/// <param name="Status">Its status; null if it did not answer in time.</param>
 public sealed record Follower(Validator Replica, NodeStatus? Status)
 {
-    /// <summary>Whether it has executed the chain, but for as much as is under way.</summary>
-    /// <param name="height">The highest height that a validator has executed.</param>
+    /// <summary>Whether it is at most 1,000 blocks below <paramref name="height"/>, the validators' highest executed height.</summary>
     public bool HasCaughtUpWith(Height height) => Status is { } status && status.Executed.Number + MostUnderWay >= height.Number;
 
-    // What a chain in haste does in the time of an answer.
+    // Blocks that a busy chain executes during a status request.
     private const int MostUnderWay = 1_000;
 }

@@ -6,15 +6,12 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client;
 
-/// <summary>
-/// What a client needs on a chain that has authorities (<see cref="ProtocolLimits.Authorities"/>): its key, and the grant that names the
-/// key.
-/// </summary>
+/// <summary>A client's key and grant, required on chains with <see cref="ProtocolLimits.Authorities"/>.</summary>
 public sealed class ClientCredentials : IDisposable
 {
     private readonly ClientKey _key;
 
-    /// <summary>With a key and its grant.</summary>
+    /// <summary>Combines a key with its grant.</summary>
     /// <exception cref="ConfigurationProblemException">The grant names another key.</exception>
     public ClientCredentials(ClientKey key, ClientGrant grant)
     {
@@ -26,11 +23,11 @@ public sealed class ClientCredentials : IDisposable
         Grant = grant;
     }
 
-    /// <summary>What the client may do.</summary>
+    /// <summary>The client's rights.</summary>
     public ClientGrant Grant { get; }
 
-    /// <summary>Reads both from their files.</summary>
-    /// <exception cref="ConfigurationProblemException">One cannot be read, or they do not belong together.</exception>
+    /// <summary>Reads a key file and a grant file.</summary>
+    /// <exception cref="ConfigurationProblemException">A file cannot be read, or the grant names another key.</exception>
     public static ClientCredentials Load(string keyFile, string grantFile)
     {
         var grant = GrantFile.Load(grantFile);
@@ -46,7 +43,7 @@ public sealed class ClientCredentials : IDisposable
         }
     }
 
-    /// <summary>The command by which a session may do what the grant allows.</summary>
+    /// <summary>Builds the command that binds the grant to a session.</summary>
     internal byte[] UseIn(ChainId chain, ClientId session) =>
         RightsCommand.UseGrant(chain, session, Grant, statement => _key.Sign(statement));
 
@@ -54,21 +51,19 @@ public sealed class ClientCredentials : IDisposable
     public void Dispose() => _key.Dispose();
 }
 
-/// <summary>
-/// The file of a grant: JSON that says for people what is allowed, and the grant as it is signed, which alone counts.
-/// </summary>
+/// <summary>A grant as JSON: fields for human readers, and the signed grant, which alone is authoritative.</summary>
 public static class GrantFile
 {
     private const int MaxFileBytes = 16 * 1024;
 
     /// <summary>Reads a grant.</summary>
-    /// <exception cref="ConfigurationProblemException">The file cannot be read, or holds something else.</exception>
+    /// <exception cref="ConfigurationProblemException">The file is unreadable or invalid.</exception>
     public static ClientGrant Load(string path)
     {
         var fields = JsonFields.Parse(path, ConfigurationFile.Read(path, MaxFileBytes));
         if (ClientGrant.TryDecode(fields.Bytes("grant")) is not { } grant)
             throw fields.Problem("grant", "something else", "what hotstuff grant writes");
-        // Whoever reads the file must not be told something else than what is signed.
+        // The readable fields must match the signed grant, or they would mislead.
         foreach (var (key, value) in Fields(grant))
         {
             if (fields.Text(key) is var stated && stated != value)
@@ -79,7 +74,7 @@ public static class GrantFile
         return grant;
     }
 
-    /// <summary>Writes a grant, replacing a file that is there.</summary>
+    /// <summary>Writes a grant, replacing any existing file.</summary>
     /// <exception cref="ConfigurationProblemException">The file cannot be written.</exception>
     public static void Save(string path, ClientGrant grant)
     {

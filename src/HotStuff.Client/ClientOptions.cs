@@ -3,74 +3,70 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client;
 
-/// <summary>To which replica a segment of commands goes first.</summary>
+/// <summary>Policy for choosing the first recipient of a command batch.</summary>
 public enum GatewayChoice
 {
-    /// <summary>Each segment to the next connected replica; one that is alone to the replica that proposes next, when f+1 have said which that is.</summary>
+    /// <summary>Connected replicas take turns. A lone batch goes to the next proposer, if f+1 replicas have named it.</summary>
     RoundRobin,
 
-    /// <summary>All segments to the first connected replica, beginning at <see cref="ClientOptions.PreferredGateway"/>.</summary>
+    /// <summary>All batches go to the first connected replica, starting at <see cref="ClientOptions.PreferredGateway"/>.</summary>
     Sticky,
 }
 
-/// <summary>How a <see cref="HotStuffClient"/> behaves.</summary>
+/// <summary>Options of a <see cref="HotStuffClient"/>.</summary>
 public sealed record ClientOptions
 {
-    /// <summary>Who the replicas are, where they listen for clients, and by which keys their replies are recognized.</summary>
+    /// <summary>The genesis file, with the replicas' addresses and public keys.</summary>
     public required Genesis Genesis { get; init; }
 
-    /// <summary>
-    /// The file of a later epoch (<see cref="NextEpoch.Save"/>), for a client that starts when no replica of the genesis file can be
-    /// reached any more; null: none. It only says where replicas are: which epoch is the present one they must prove, from the genesis file
-    /// on. A client that is connected needs no such file, however often replicas are replaced.
-    /// </summary>
+    /// <summary>Optional file of a later epoch (<see cref="NextEpoch.Save"/>), for starting when no genesis replica is reachable.</summary>
+    /// <remarks>
+    /// It only locates replicas: they must still prove the current epoch from the genesis file. A connected client follows all replacements
+    /// without it.
+    /// </remarks>
     public string? EpochFile { get; init; }
 
     /// <summary>Which connections are encrypted: by default those to other machines.</summary>
     public TlsMode Tls { get; init; }
 
-    /// <summary>The client's key and grant, where authorities decide what clients may do; null elsewhere.</summary>
+    /// <summary>The client's key and grant on chains with authorities; otherwise null.</summary>
     public ClientCredentials? Credentials { get; init; }
 
-    /// <summary>Where time comes from.</summary>
+    /// <summary>The clock.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
-    /// <summary>
-    /// The session's identifier where clients do not sign their commands; null chooses one at random. A session must never be used by two
-    /// clients, nor again by a later one, and whoever knows the identifier can act in its name. It is not
-    /// used on chains whose clients sign their commands (<c>clients</c> in the genesis file): there it follows from a key that the client
-    /// makes.
-    /// </summary>
+    /// <summary>The session id on chains with unsigned commands; null chooses a random one.</summary>
+    /// <remarks>
+    /// Never share or reuse an id. Knowing it is enough to impersonate the session. Chains with signed commands (<c>clients</c> in the
+    /// genesis file) ignore it: their ids derive from a key that the client generates.
+    /// </remarks>
     public ClientId? ClientId { get; init; }
 
-    /// <summary>
-    /// The most commands submitted and not answered, 1 and up; no more than the genesis file's client window is used. Further commands
-    /// wait.
-    /// </summary>
+    /// <summary>Maximum commands in flight; further ones wait. At least 1, capped by the chain's client window.</summary>
     public int MaxOutstanding { get; init; } = 4096;
 
-    /// <summary>The most commands in one segment, 1 and up; no more than the replicas allow is used.</summary>
+    /// <summary>Maximum commands per batch. At least 1, capped by the replicas' limit.</summary>
     public int MaxBatchCommands { get; init; } = 1024;
 
-    /// <summary>The most bytes of commands in one segment, 1 and up; no more than the replicas allow is used.</summary>
+    /// <summary>Maximum bytes per batch. At least 1, capped by the replicas' limit.</summary>
     public int MaxBatchBytes { get; init; } = 128 * 1024;
 
-    /// <summary>When unanswered commands are sent again, to other replicas; doubles with each time, up to eight times this.</summary>
+    /// <summary>Delay before unanswered commands are resent to other replicas. It doubles per attempt, up to eightfold.</summary>
     public TimeSpan ResendAfter { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>When a command or a query fails for want of an answer.</summary>
+    /// <summary>Time after which an unanswered command or query fails.</summary>
     public TimeSpan OverallTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long <see cref="HotStuffClient.ConnectAsync(ClientOptions, CancellationToken)"/> waits for f+1 replicas.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>To which replica a segment goes first.</summary>
+    /// <summary>Which replica receives a batch first.</summary>
     public GatewayChoice Gateways { get; init; } = GatewayChoice.RoundRobin;
 
     /// <summary>Where <see cref="GatewayChoice.Sticky"/> begins, 0 to n-1.</summary>
     public int PreferredGateway { get; init; }
 
-    /// <summary>The first rule that these options break, as one line; null when they are fine.</summary>
+    /// <summary>Returns the first validation error in one line, or null.</summary>
     public string? Problem() => this switch
     {
         { MaxOutstanding: < 1 } => $"MaxOutstanding is {MaxOutstanding}; allowed are 1 and more",

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-// Types that were in this assembly when it was released.
+// These types were released in this assembly.
 [assembly: TypeForwardedTo(typeof(HotStuff.Client.NodeResources))]
 [assembly: TypeForwardedTo(typeof(HotStuff.Client.NodeStatus))]
 [assembly: TypeForwardedTo(typeof(HotStuff.Client.RejectReason))]

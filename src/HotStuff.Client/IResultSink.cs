@@ -2,16 +2,16 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client;
 
-/// <summary>What came of one command of a <see cref="HotStuffClient.SubmitManyAsync"/> call.</summary>
+/// <summary>Outcome of one command of <see cref="HotStuffClient.SubmitManyAsync"/>.</summary>
 /// <param name="Sequence">The command's sequence number.</param>
-/// <param name="Tag">What the call was given, for example when the command was meant to be sent.</param>
-/// <param name="Index">The command's position in the call, 0 and up.</param>
-/// <param name="Status">What became of it, when <paramref name="Failure"/> is <see cref="ClientFailure.None"/>.</param>
+/// <param name="Tag">The caller's tag, such as a scheduled send time.</param>
+/// <param name="Index">The command's zero-based position in the call.</param>
+/// <param name="Status">Valid if <paramref name="Failure"/> is <see cref="ClientFailure.None"/>.</param>
 /// <param name="Result">
-/// What the state machine answered, or why the command was <see cref="ClientFailure.Denied"/>, in UTF-8. It may be kept, and keeps the
-/// reply alive that it came in.
+/// The state machine's result, or the UTF-8 reason for <see cref="ClientFailure.Denied"/>. It may be retained, which keeps the reply's
+/// buffer alive.
 /// </param>
-/// <param name="Failure">Why there is no result; <see cref="ClientFailure.None"/> when there is one.</param>
+/// <param name="Failure">Why there is no result, or <see cref="ClientFailure.None"/>.</param>
 public readonly record struct CommandOutcome(
     long Sequence,
     long Tag,
@@ -20,13 +20,13 @@ public readonly record struct CommandOutcome(
     ReadOnlyMemory<byte> Result,
     ClientFailure Failure);
 
-/// <summary>Where the results of many commands go, in batches.</summary>
+/// <summary>Receiver of batches of command outcomes.</summary>
 public interface IResultSink
 {
-    /// <summary>
-    /// Takes outcomes; each command has exactly one. Called on the client's own threads, never two at a time for one client, and must be
-    /// quick: it delays
-    /// everything that follows. It may submit further commands. What it throws ends up as the exception of nobody: it must not throw.
-    /// </summary>
+    /// <summary>Receives exactly one outcome per command. It may submit further commands.</summary>
+    /// <remarks>
+    /// The client calls it on its own threads, one call at a time, so it must be quick. It must not throw: the client does not handle the
+    /// exception.
+    /// </remarks>
     void OnResults(ReadOnlySpan<CommandOutcome> outcomes);
 }

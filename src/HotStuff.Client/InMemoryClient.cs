@@ -6,8 +6,8 @@ using HotStuff.StateMachine;
 namespace HotStuff.Client;
 
 /// <summary>
-/// A client without replicas, for tests of applications: runs commands on a state machine in this process. Results, refusals and forgotten
-/// results are those of a chain, because the client table of the replicas makes them. Each command is a block of its own.
+/// A client for application tests, which runs commands on a local state machine, one per block. It uses the replicas' client table, so
+/// results, rejections and evictions match a real chain's.
 /// </summary>
 public sealed class InMemoryClient : IHotStuffClient
 {
@@ -23,11 +23,11 @@ public sealed class InMemoryClient : IHotStuffClient
     private long _executed;
     private bool _isClosed;
 
-    /// <summary>A client of a chain that has executed nothing.</summary>
-    /// <param name="stateMachine">What commands run on, one at a time.</param>
-    /// <param name="limits">The chain's limits; the defaults when null.</param>
-    /// <param name="clock">Says the time that commands are told (<see cref="CommandContext.Time"/>); the system's clock when null.</param>
-    /// <exception cref="ArgumentException">The limits break a rule; the message says which.</exception>
+    /// <summary>Creates a client of an empty chain.</summary>
+    /// <param name="stateMachine">Executes the commands, one at a time.</param>
+    /// <param name="limits">The chain's limits; null for the defaults.</param>
+    /// <param name="clock">Source of <see cref="CommandContext.Time"/>; null for the system clock.</param>
+    /// <exception cref="ArgumentException">The limits are invalid.</exception>
     public InMemoryClient(IStateMachine stateMachine, ProtocolLimits? limits = null, TimeProvider? clock = null)
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
@@ -50,7 +50,7 @@ public sealed class InMemoryClient : IHotStuffClient
     }
 
     /// <inheritdoc/>
-    /// <remarks>An exception of the state machine, which would stop the replicas of a chain, is thrown as it is.</remarks>
+    /// <remarks>State machine exceptions, which would stop real replicas, propagate unchanged.</remarks>
     public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
         new(Run(() => Execute(command), cancellationToken));
 
@@ -75,7 +75,7 @@ public sealed class InMemoryClient : IHotStuffClient
                     outcomes[i] = new CommandOutcome(result.Sequence, tag, i, result.Status, result.Result, ClientFailure.None);
                 }
 
-                // Elsewhere, because a sink may submit the next commands, without end.
+                // Asynchronously, because a sink that submits would recurse without end.
                 _delivered = _delivered.ContinueWith(
                     _ => sink.OnResults(outcomes), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
                 return true;
@@ -88,9 +88,7 @@ public sealed class InMemoryClient : IHotStuffClient
         QueryAsync(query, Height.Genesis, cancellationToken);
 
     /// <inheritdoc/>
-    /// <remarks>
-    /// A height that was not reached fails with <see cref="ClientFailure.TimedOut"/> at once: nothing but this client could reach it.
-    /// </remarks>
+    /// <remarks>A future height fails at once with <see cref="ClientFailure.TimedOut"/>, since only this client adds blocks.</remarks>
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellationToken = default) => Run(
         () =>
         {
@@ -159,7 +157,7 @@ public sealed class InMemoryClient : IHotStuffClient
             throw Failures.TooLarge(command.Length, _limits.MaxCommandBytes);
     }
 
-    /// <summary>Does something on the state; an exception is the task's, as with replicas.</summary>
+    /// <summary>Returns exceptions in the task, as the real client does.</summary>
     private Task<T> Run<T>(Func<T> action, CancellationToken cancellationToken)
     {
         if (cancellationToken.IsCancellationRequested)

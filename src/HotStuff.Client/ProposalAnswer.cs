@@ -2,11 +2,8 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client;
 
-/// <summary>What one replica said to a proposed epoch.</summary>
-/// <param name="Replica">Who was asked.</param>
+/// <summary>One replica's answer to a proposed epoch.</summary>
+/// <param name="Replica">The replica.</param>
 /// <param name="IsReached">Whether it answered.</param>
-/// <param name="Problem">
-/// Why the epoch does not begin yet, for example which approvals are missing, or why the replica did not answer; null: the epoch is on its
-/// way.
-/// </param>
+/// <param name="Problem">Why it did not answer, or why the epoch cannot begin, such as missing approvals; null if accepted.</param>
 public sealed record ProposalAnswer(ReplicaId Replica, bool IsReached, string? Problem);

@@ -4,8 +4,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Client;
 
 /// <summary>
-/// One client session for all callers of a process. It is opened by the first call, and anew by the first call after it has ended. A call
-/// fails when the replicas cannot be reached, and the next one tries again.
+/// One session shared by a process, opened and reopened on demand. If connecting fails, the call fails and the next one retries.
 /// </summary>
 internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient, IDisposable
 {
@@ -73,7 +72,7 @@ internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClien
         }
     }
 
-    /// <summary>For containers of services that are disposed synchronously.</summary>
+    /// <summary>For service containers that dispose synchronously.</summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     private async Task<T> UseAsync<T>(Func<HotStuffClient, Task<T>> use, CancellationToken cancellationToken)
@@ -85,13 +84,13 @@ internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClien
         }
         catch (HotStuffClientException exception) when (IsOver(exception.Reason))
         {
-            // The session is over for everybody; what the others have under way fails in the same way.
+            // Other callers' commands in flight fail too.
             await EndAsync(client);
             throw;
         }
     }
 
-    // Where clients sign their commands they go on with a new session by themselves.
+    // With signed commands the client renews its session itself.
     private bool IsOver(ClientFailure reason) => reason == ClientFailure.Closed
         || (reason is ClientFailure.SessionExpired or ClientFailure.Rejected && !options.Genesis.Limits.SignedCommands);
 

@@ -3,16 +3,10 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client;
 
-/// <summary>The way from the genesis file to the epoch whose replicas signed a proof.</summary>
+/// <summary>Verifies the handovers from the genesis file to a proof's epoch.</summary>
 internal static class ProofEpochs
 {
-    /// <summary>Follows the handovers to the epoch.</summary>
-    /// <param name="genesis">Where it begins.</param>
-    /// <param name="chain">The chain that the proof is of.</param>
-    /// <param name="epoch">The epoch whose replicas signed it.</param>
-    /// <param name="handovers">How the epochs before that ended.</param>
-    /// <param name="problem">What is wrong, in one line; empty when nothing is.</param>
-    /// <returns>The validators of the epoch and what else it agrees on; null when something is wrong.</returns>
+    /// <summary>Returns the epoch's configuration, or null with a one-line problem.</summary>
     public static EpochConfiguration? Lead(
         Genesis genesis, ChainId chain, Epoch epoch, IReadOnlyList<Handover> handovers, out string problem)
     {

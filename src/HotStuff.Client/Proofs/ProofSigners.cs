@@ -3,13 +3,10 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client;
 
-/// <summary>Whether enough replicas signed a proof that one of them is honest.</summary>
+/// <summary>Checks that f+1 replicas signed a proof, so that one is honest.</summary>
 internal static class ProofSigners
 {
-    /// <summary>What is wrong with the signatures, in one line; empty when nothing is.</summary>
-    /// <param name="epoch">The epoch in which they signed.</param>
-    /// <param name="signatures">Who signed, what that would be, and the signature.</param>
-    /// <param name="signed">What the signatures are over, for the message.</param>
+    /// <summary>Returns a one-line problem, or empty. <paramref name="signed"/> names the signed fields for that message.</summary>
     public static string Problem(
         EpochConfiguration epoch, IReadOnlyList<(ReplicaId Replica, byte[] Statement, Signature Signature)> signatures, string signed)
     {

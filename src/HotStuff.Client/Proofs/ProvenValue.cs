@@ -3,13 +3,13 @@ using HotStuff.Consensus;
 namespace HotStuff.Client;
 
 /// <summary>
-/// The value that a key had at a checkpoint, as f+1 replicas have signed. Only the client and <see cref="StateProof.Verify"/> make one.
+/// A key's value at a checkpoint, signed by f+1 replicas. Only the client and <see cref="StateProof.Verify"/> create one.
 /// </summary>
 public sealed class ProvenValue
 {
     internal ProvenValue(StateProof proof) => Proof = proof;
 
-    /// <summary>What proves it to others.</summary>
+    /// <summary>The proof for third parties.</summary>
     public StateProof Proof { get; }
 
     /// <summary>The key.</summary>
@@ -21,9 +21,9 @@ public sealed class ProvenValue
     /// <summary>The height of the checkpoint: later commands may have changed the value.</summary>
     public Height Height => Proof.Content.Height;
 
-    /// <summary>The epoch whose replicas signed.</summary>
+    /// <summary>The signers' epoch.</summary>
     public Epoch Epoch => Proof.Content.Epoch;
 
-    /// <summary>The replicas that signed, f+1 or more, in rising order.</summary>
+    /// <summary>At least f+1 signers, in ascending order.</summary>
     public IReadOnlyList<ReplicaId> Signers => [.. Proof.Content.Signatures.Select(signed => signed.Replica).Order()];
 }

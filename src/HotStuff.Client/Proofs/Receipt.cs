@@ -3,8 +3,8 @@ using HotStuff.Crypto;
 namespace HotStuff.Client;
 
 /// <summary>
-/// What f+1 replicas signed of one command: that it was executed, at which height and with which result. It convinces anybody who has the
-/// genesis file, without a connection. What it says is not known to be true before <see cref="Verify"/>, so only that shows it.
+/// Signatures of f+1 replicas over a command, its height and its result, verifiable offline with the genesis file. The content is
+/// untrusted, so only <see cref="Verify"/> exposes it.
 /// </summary>
 public sealed class Receipt
 {
@@ -13,24 +13,22 @@ public sealed class Receipt
     internal ReceiptContent Content { get; }
 
     /// <summary>Reads a file.</summary>
-    /// <exception cref="ConfigurationProblemException">The file cannot be read or is no receipt; the message says why.</exception>
+    /// <exception cref="ConfigurationProblemException">The file is unreadable or not a receipt.</exception>
     public static Receipt Load(string path) => new(ReceiptFile.Decode(path, ConfigurationFile.Read(path, ProofFile.MaxBytes)));
 
-    /// <summary>Reads the content of a file, as the HTTP gateway sends it, too.</summary>
-    /// <exception cref="ConfigurationProblemException">It is no receipt; the message says why.</exception>
+    /// <summary>Parses JSON from a file or the HTTP gateway.</summary>
+    /// <exception cref="ConfigurationProblemException">It is not a receipt.</exception>
     public static Receipt Read(ReadOnlyMemory<byte> json) => new(ReceiptFile.Decode("the receipt", json));
 
-    /// <summary>Writes the file, replacing one that is there.</summary>
+    /// <summary>Writes or replaces the file.</summary>
     /// <exception cref="ConfigurationProblemException">The file cannot be written.</exception>
     public void Save(string path) => ConfigurationFile.Replace(path, ToJson());
 
-    /// <summary>The content of the file.</summary>
+    /// <summary>Returns the file's content.</summary>
     public byte[] ToJson() => ReceiptFile.Encode(Content);
 
-    /// <summary>Checks all signatures, from the genesis file on.</summary>
-    /// <param name="genesis">The chain's genesis file.</param>
-    /// <param name="problem">What is wrong, in one line; empty when nothing is.</param>
-    /// <returns>What is proven; null when something is wrong.</returns>
+    /// <summary>Verifies all signatures, starting from the genesis file.</summary>
+    /// <returns>The proven command and an empty <paramref name="problem"/>, or null and a one-line reason.</returns>
     public ProvenCommand? Verify(Genesis genesis, out string problem)
     {
         ArgumentNullException.ThrowIfNull(genesis);

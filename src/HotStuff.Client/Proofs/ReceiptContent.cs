@@ -4,14 +4,14 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client;
 
-/// <summary>What a <see cref="Receipt"/> says, true or not.</summary>
+/// <summary>Unverified content of a <see cref="Receipt"/>.</summary>
 internal sealed class ReceiptContent
 {
     private Digest? _own;
 
     public required ChainId Chain { get; init; }
 
-    /// <summary>The epoch whose replicas signed.</summary>
+    /// <summary>The signers' epoch.</summary>
     public required Epoch Epoch { get; init; }
 
     public required Height Height { get; init; }
@@ -26,10 +26,9 @@ internal sealed class ReceiptContent
 
     public required ImmutableArray<ReceiptSignature> Signatures { get; init; }
 
-    /// <summary>How the epochs before ended.</summary>
     public required ImmutableArray<Handover> Handovers { get; init; }
 
-    /// <summary>What a replica has signed, if all of this is true.</summary>
+    /// <summary>Rebuilds the bytes that the signature must cover.</summary>
     public byte[] StatementOf(ReceiptSignature signature)
     {
         ReadOnlySpan<Digest> all = [.. signature.Before, _own ??= ToDigest(), .. signature.After];

@@ -8,7 +8,6 @@ namespace HotStuff.Client;
 /// <summary>The file of a <see cref="Receipt"/> (docs/cryptography.md, "Receipts").</summary>
 internal static class ReceiptFile
 {
-    /// <summary>What the file says to prove.</summary>
     public const string Proves = "command";
 
     public static byte[] Encode(ReceiptContent receipt)
@@ -23,7 +22,7 @@ internal static class ReceiptFile
         return GenesisFile.ToBytes(json);
     }
 
-    /// <exception cref="ConfigurationProblemException">It is no receipt; the message says why.</exception>
+    /// <exception cref="ConfigurationProblemException">It is not a receipt.</exception>
     public static ReceiptContent Decode(string file, ReadOnlyMemory<byte> content)
     {
         var fields = JsonFields.Parse(file, content);

@@ -3,8 +3,8 @@ using HotStuff.Crypto;
 namespace HotStuff.Client;
 
 /// <summary>
-/// What f+1 replicas signed of one key: which value it had at a checkpoint, or that it had none. It convinces anybody who has the genesis
-/// file, without a connection. What it says is not known to be true before <see cref="Verify"/>, so only that shows it.
+/// Signatures of f+1 replicas that prove a key's value or absence at a checkpoint, verifiable offline with the genesis file. The content is
+/// untrusted, so only <see cref="Verify"/> exposes it.
 /// </summary>
 public sealed class StateProof
 {
@@ -13,24 +13,22 @@ public sealed class StateProof
     internal StateProofContent Content { get; }
 
     /// <summary>Reads a file.</summary>
-    /// <exception cref="ConfigurationProblemException">The file cannot be read or is no such proof; the message says why.</exception>
+    /// <exception cref="ConfigurationProblemException">The file is unreadable or not a state proof.</exception>
     public static StateProof Load(string path) => new(StateProofFile.Decode(path, ConfigurationFile.Read(path, ProofFile.MaxBytes)));
 
-    /// <summary>Reads the content of a file.</summary>
-    /// <exception cref="ConfigurationProblemException">It is no such proof; the message says why.</exception>
+    /// <summary>Parses a file's content.</summary>
+    /// <exception cref="ConfigurationProblemException">It is not a state proof.</exception>
     public static StateProof Read(ReadOnlyMemory<byte> json) => new(StateProofFile.Decode("the proof", json));
 
-    /// <summary>Writes the file, replacing one that is there.</summary>
+    /// <summary>Writes or replaces the file.</summary>
     /// <exception cref="ConfigurationProblemException">The file cannot be written.</exception>
     public void Save(string path) => ConfigurationFile.Replace(path, ToJson());
 
-    /// <summary>The content of the file.</summary>
+    /// <summary>Returns the file's content.</summary>
     public byte[] ToJson() => StateProofFile.Encode(Content);
 
-    /// <summary>Checks the entries and all signatures, from the genesis file on.</summary>
-    /// <param name="genesis">The chain's genesis file.</param>
-    /// <param name="problem">What is wrong, in one line; empty when nothing is.</param>
-    /// <returns>What is proven; null when something is wrong.</returns>
+    /// <summary>Verifies the entries and all signatures, starting from the genesis file.</summary>
+    /// <returns>The proven value and an empty <paramref name="problem"/>, or null and a one-line reason.</returns>
     public ProvenValue? Verify(Genesis genesis, out string problem)
     {
         ArgumentNullException.ThrowIfNull(genesis);

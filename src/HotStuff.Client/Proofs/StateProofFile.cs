@@ -8,13 +8,12 @@ namespace HotStuff.Client;
 /// <summary>The file of a <see cref="StateProof"/> (docs/cryptography.md, "Proofs of values").</summary>
 internal static class StateProofFile
 {
-    /// <summary>What the file says to prove.</summary>
     public const string Proves = "value";
 
-    // Those beside a key.
+    // The neighbours of an absent key.
     private const int MaxEntries = 2;
 
-    // Of a tree with as many leaves as there can be.
+    // Depth of the largest possible tree.
     private const int MaxPath = 31;
 
     public static byte[] Encode(StateProofContent proof)
@@ -30,7 +29,7 @@ internal static class StateProofFile
         return GenesisFile.ToBytes(json);
     }
 
-    /// <exception cref="ConfigurationProblemException">It is no such proof; the message says why.</exception>
+    /// <exception cref="ConfigurationProblemException">It is not a state proof.</exception>
     public static StateProofContent Decode(string file, ReadOnlyMemory<byte> content)
     {
         var fields = JsonFields.Parse(file, content);

@@ -1,8 +1,6 @@
 namespace HotStuff.Client.Sessions;
 
-/// <summary>Each replica's answer to one question, where they need not agree.</summary>
-/// <param name="replicas">Who is asked.</param>
-/// <param name="enough">How many answers are waited for.</param>
+/// <summary>Collects answers that need not agree, one per replica.</summary>
 internal sealed class AnswerRound<T>(EpochLinks replicas, int enough)
     where T : class
 {
@@ -10,10 +8,10 @@ internal sealed class AnswerRound<T>(EpochLinks replicas, int enough)
     private readonly T?[] _answers = new T?[replicas.Committee.Size];
     private int _awaited = enough;
 
-    /// <summary>Completes when enough, or all that were asked, have answered.</summary>
+    /// <summary>Completes when enough recipients, or all, have answered.</summary>
     public Task Completion => _completion.Task;
 
-    /// <summary>What was answered so far, by position in the committee.</summary>
+    /// <summary>Answers by committee position.</summary>
     public IReadOnlyList<T?> Answers
     {
         get

@@ -2,9 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>
-/// How far the chain is, from the heights that replicas state. Up to f of them may state anything. Safe to use from several threads.
-/// </summary>
+/// <summary>Estimates the chain's height from replicas' reports, f of which may be false. Thread-safe.</summary>
 internal sealed class ChainHeights(Committee committee)
 {
     private readonly Lock _lock = new();
@@ -13,8 +11,8 @@ internal sealed class ChainHeights(Committee committee)
     private long _before;
 
     /// <summary>
-    /// A height that the chain has reached: the highest that f+1 replicas state, so that an honest one states it or a higher one. In a new
-    /// epoch the height from before counts, too, until a quorum has stated one: a salvage may have taken the chain back.
+    /// The highest height that f+1 replicas report reaching, so an honest one has reached it. The previous epoch's height counts only until
+    /// a quorum has reported, because a salvage may have rolled the chain back.
     /// </summary>
     public Height Known
     {
@@ -31,16 +29,12 @@ internal sealed class ChainHeights(Committee committee)
         }
     }
 
-    /// <summary>Takes what a replica states.</summary>
-    /// <param name="position">Its position in the committee.</param>
-    /// <param name="height">The height.</param>
     public void State(int position, Height height)
     {
         lock (_lock)
             _stated[position] = Math.Max(_stated[position], height.Number);
     }
 
-    /// <summary>Goes on with the replicas of another epoch.</summary>
     public void Enter(Committee next)
     {
         lock (_lock)

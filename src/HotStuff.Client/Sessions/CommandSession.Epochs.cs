@@ -2,18 +2,17 @@ using HotStuff.Client.Wire;
 
 namespace HotStuff.Client.Sessions;
 
-/// <content>How the client goes from one epoch to a later one.</content>
+/// <content>Epoch changes.</content>
 internal sealed partial class CommandSession
 {
-    // Results that replicas of a later epoch sent before the client was there. They could be asked for again; long ones are soon forgotten.
+    // Replies from a later epoch are buffered. They could be requested again, but replicas soon forget long results.
     private const int MaxEarlyBytes = 8 * 1024 * 1024;
 
     private List<(ReplicaLink Link, Replies Replies)> _early = [];
     private int _earlyBytes;
 
     /// <summary>
-    /// Goes on with the replicas of a later epoch. Votes of two epochs do not add up, so they are asked for the results of all that is
-    /// under way. Who has executed it does not do so again.
+    /// Enters a later epoch and resends commands in flight, since votes of two epochs do not add up. Replicas deduplicate.
     /// </summary>
     public void Enter(EpochLinks next)
     {
@@ -41,7 +40,7 @@ internal sealed partial class CommandSession
             Count(link, replies, new Deliveries());
     }
 
-    /// <summary>A replica has come into the client's epoch, after the client: now its answers count.</summary>
+    /// <summary>Resends to a replica that entered the epoch after the client: its answers now count.</summary>
     public void Entered(ReplicaLink link)
     {
         lock (_lock)
@@ -51,8 +50,7 @@ internal sealed partial class CommandSession
         }
     }
 
-    /// <summary>Keeps results of a later epoch, if they are that and there is room.</summary>
-    /// <returns>Whether they are of a later epoch.</returns>
+    /// <summary>Returns whether the replies are from a later epoch, and buffers those if they fit.</summary>
     private bool Wait(ReplicaLink link, Replies replies)
     {
         var epoch = WireValues.Epoch(replies.Epoch);

@@ -2,16 +2,14 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
 
-/// <content>What the client may do, where authorities decide that: each session says so before its first command.</content>
+/// <content>Grants. On chains with authorities, each session presents one before its first command.</content>
 internal sealed partial class CommandSession
 {
-    // Replicas take so many grants in one block and no more.
+    // Replicas limit the grants per block.
     private const int MostAttempts = 10;
 
-    /// <summary>
-    /// Does what a question needs after it was denied: the replicas may have forgotten the session, which only commands find out.
-    /// </summary>
-    /// <returns>Whether the question may have another answer now.</returns>
+    /// <summary>Presents the grant again after a denied query: the session may have expired, which only a command detects.</summary>
+    /// <returns>Whether to retry the query.</returns>
     public async Task<bool> UseGrantAgainAsync(HotStuffClientException denied, CancellationToken cancellation)
     {
         if (_options.Credentials is not { } credentials || !IsDenied(denied, RightsCommand.NoGrant))
@@ -33,7 +31,7 @@ internal sealed partial class CommandSession
         }
         catch (HotStuffClientException exception) when (exception.Reason == ClientFailure.SessionExpired)
         {
-            // The next session begins before whoever tells of this has left the lock.
+            // The thread that reported the expiry begins the next session before releasing the lock.
             lock (_lock)
                 begun = Begun;
             await begun.WaitAsync(cancellation);
@@ -42,9 +40,7 @@ internal sealed partial class CommandSession
         return true;
     }
 
-    /// <summary>
-    /// Uses the grant in a session that begins. Commands wait meanwhile: replicas might execute them first. Under the lock.
-    /// </summary>
+    /// <summary>Presents a new session's grant. Commands wait, because they could overtake it. Requires the lock.</summary>
     private void UseGrant(ClientIdentity identity)
     {
         if (_options.Credentials is not { } credentials)
@@ -76,7 +72,7 @@ internal sealed partial class CommandSession
             catch (HotStuffClientException problem) when (
                 attempt < MostAttempts && (problem.Reason != ClientFailure.Denied || IsDenied(problem, RightsCommand.TooManyGrants)))
             {
-                // The answer was lost, or too many did the same.
+                // The answer was lost, or the block had too many grants.
             }
             catch
             {

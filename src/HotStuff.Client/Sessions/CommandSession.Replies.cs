@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
 
-/// <content>What replicas answer.</content>
+/// <content>Replies and rejections.</content>
 internal sealed partial class CommandSession
 {
     public void Replied(ReplicaLink link, Replies replies) => Count(link, replies, link.Deliveries);
@@ -37,14 +37,12 @@ internal sealed partial class CommandSession
         deliveries.Flush(_delivering);
     }
 
-    /// <summary>
-    /// Counts what a replica of the client's epoch signed in that epoch. Results of a later one wait until the client is there.
-    /// </summary>
+    /// <summary>Counts replies signed by a validator in the client's epoch. Replies of later epochs wait.</summary>
     private void Count(ReplicaLink link, Replies replies, Deliveries deliveries)
     {
         if (_identity is not { } identity || Wait(link, replies))
             return;
-        // Before it is verified: the command may be decided meanwhile, and the client idle.
+        // Taken before verification, during which the command may be decided and the client become idle.
         var received = _time.GetTimestamp();
         var present = _links.Present;
         var position = present.PositionOf(link);
@@ -75,8 +73,7 @@ internal sealed partial class CommandSession
 
         lock (_lock)
         {
-            // The session may have ended meanwhile, and another have begun with the same numbers. Or the epoch has ended: then the replica
-            // is asked again.
+            // Meanwhile a new session may have reused the sequence numbers. After an epoch change the replica is asked again.
             if (identity != _identity || present != _links.Present)
                 return;
             _repliesCounted++;
@@ -114,7 +111,8 @@ internal sealed partial class CommandSession
         return batch;
     }
 
-    private SegmentResults[]? Read(ClientId client, Replies replies) => Read(client, replies, IsSigned ? WireValues.SignedResults : WireValues.Results);
+    private SegmentResults[]? Read(ClientId client, Replies replies) =>
+        Read(client, replies, IsSigned ? WireValues.SignedResults : WireValues.Results);
 
     private byte[] Statement(Epoch epoch, ReplicaId replica, ClientId client, SegmentResults[] batch) => IsSigned
         ? SignedBytes.Reply(_options.Genesis.ChainId, epoch, replica, client, SegmentResults.ReceiptsOf(batch))
@@ -153,7 +151,7 @@ internal sealed partial class CommandSession
         var failure = isTooLarge ? ClientFailure.CommandTooLarge : ClientFailure.Rejected;
         _window.Fail(segment, failure, forGood: true, deliveries);
 
-        // Replicas execute what follows the gap only as far as the window reaches.
+        // Replicas execute at most one window of commands beyond the gap.
         if (IsSigned)
             Renew(deliveries);
         else

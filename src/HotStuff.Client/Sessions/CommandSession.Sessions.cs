@@ -3,20 +3,20 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Sessions;
 
-/// <content>The session with the replicas: on which connections it is open, and the next one when it is over.</content>
+/// <content>Opening and renewing sessions.</content>
 internal sealed partial class CommandSession
 {
-    // By default replicas remember the 10,000 sessions that were used last: 10 s are safe beside 1,000 new ones a second.
+    // By default replicas keep the 10,000 most recent sessions, so 10 s is safe at 1,000 new sessions a second.
     private static readonly TimeSpan LongestIdle = TimeSpan.FromSeconds(10);
 
     private long _usedAt;
     private bool _isOpen;
     private bool _isBeginning;
 
-    /// <summary>Completes when the present session may give commands; fails with the replicas' reason when it may not.</summary>
+    /// <summary>Completes when the session may submit commands, or fails with the replicas' reason.</summary>
     public Task Begun { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Begins the session: commands may be submitted from now on. It is opened with the first one, or before.</summary>
+    /// <summary>Allows submissions. The first one opens the session if necessary.</summary>
     public void Begin(ClientIdentity identity)
     {
         lock (_lock)
@@ -30,7 +30,6 @@ internal sealed partial class CommandSession
         }
     }
 
-    /// <summary>Opens the session on all connections.</summary>
     public void Open()
     {
         lock (_lock)
@@ -42,8 +41,8 @@ internal sealed partial class CommandSession
     }
 
     /// <summary>
-    /// Opens the session on a new connection, and takes the segment limits that the replicas stated, within the options': a value between
-    /// those of honest replicas where it can be.
+    /// Opens the session on a new connection and updates the batch limits. They are capped by the options and, if possible, lie between
+    /// honest replicas' values.
     /// </summary>
     public void LinkUp(ReplicaLink up)
     {
@@ -62,7 +61,7 @@ internal sealed partial class CommandSession
 
     private void TakeHeight(ReplicaLink link)
     {
-        // That of an earlier epoch may be one to which a salvage did not bring the chain back.
+        // A salvage may have rolled the chain back below an earlier epoch's height.
         if (IsSigned && link.Welcome is { } welcome && WireValues.Epoch(welcome.Epoch) >= _links.Present.Epoch)
             _heights.State(_links.Present.PositionOf(link), WireValues.Height(welcome.Height));
     }
@@ -88,8 +87,8 @@ internal sealed partial class CommandSession
     }
 
     /// <summary>
-    /// Begins a new session before a command, when the present one was idle for so long that replicas may have forgotten it. Commands wait
-    /// meanwhile. No command of the old session is under way, so none runs twice. Under the lock.
+    /// Renews an idle session that replicas may have evicted. New commands wait. None is in flight, so none executes twice. Requires the
+    /// lock.
     /// </summary>
     private void RenewAfterIdle()
     {
@@ -108,7 +107,7 @@ internal sealed partial class CommandSession
         }
         catch (HotStuffClientException)
         {
-            // Too few replicas can be reached. The waiting commands are sent when they can be, or time out.
+            // Too few replicas are reachable. Waiting commands are sent later, or time out.
         }
 
         var begun = Task.CompletedTask;
@@ -117,7 +116,7 @@ internal sealed partial class CommandSession
             if (_ended is not null)
                 return;
             (_isBeginning, _usedAt) = (false, _time.GetTimestamp());
-            // While the chain stood still no other session took this one's place.
+            // If the chain has not advanced, the session cannot have been evicted.
             if (_heights.Known != _window.Executed)
             {
                 BeginNext();
@@ -131,8 +130,7 @@ internal sealed partial class CommandSession
         await begun;
     }
 
-    /// <summary>Takes how far replicas say that the chain is.</summary>
-    /// <returns>Whether that is enough to know it.</returns>
+    /// <summary>Records reported heights; true if they suffice.</summary>
     private bool TakeHeights(EpochLinks replicas, IReadOnlyList<NodeStatus?> statuses)
     {
         lock (_lock)
@@ -155,8 +153,8 @@ internal sealed partial class CommandSession
     }
 
     /// <summary>
-    /// Goes on with a new session, because the replicas execute no more commands of this one. What is under way fails: an earlier copy may
-    /// have been executed, so it must not be sent again. Under the lock.
+    /// Replaces a session that replicas no longer serve. Commands in flight fail: they may have executed, so resending is unsafe. Requires
+    /// the lock.
     /// </summary>
     private void Renew(Deliveries deliveries)
     {
@@ -167,7 +165,7 @@ internal sealed partial class CommandSession
         BeginNext();
     }
 
-    /// <summary>Everything must be decided. Under the lock.</summary>
+    /// <summary>Requires the lock, and all commands decided.</summary>
     private void BeginNext()
     {
         _window.Restart();

@@ -3,11 +3,8 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>
-/// The commands of one client: numbers them, sends them in segments, sends them again, and decides what became of them. One lock for all of
-/// it, taken
-/// once for a batch, never while an application's code runs.
-/// </summary>
+/// <summary>Numbers, batches, sends and resends a client's commands, and decides their outcomes.</summary>
+/// <remarks>One lock guards all state. It is taken once per batch, and never held while application code runs.</remarks>
 internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
 {
     private readonly Lock _lock = new();
@@ -32,7 +29,7 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
     private long _badSignatures;
     private long _rejections;
 
-    /// <summary>The commands of a client; none can be submitted before <see cref="Begin"/>.</summary>
+    /// <summary>Submissions require <see cref="Begin"/> first.</summary>
     public CommandSession(ClientOptions options, Links links, ChainHeights heights, Questions questions)
     {
         _options = options;
@@ -55,10 +52,9 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
 
     private bool IsSigned => _options.Genesis.Limits.SignedCommands;
 
-    /// <summary>The identifier of the present session.</summary>
     public ClientId Client => _identity?.Client ?? default;
 
-    /// <summary>The height of the latest command that has its result, as far as replicas say it.</summary>
+    /// <summary>The reported height of the latest completed command.</summary>
     public Height Executed
     {
         get
@@ -81,7 +77,6 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
     public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation) =>
         SubmitAsync(command, new TaskCompletionSource<CommandResult>(TaskCreationOptions.RunContinuationsAsynchronously), cancellation);
 
-    /// <summary>Submits a command and completes <paramref name="completion"/> with its result.</summary>
     public ValueTask<CommandResult> SubmitAsync(
         ReadOnlyMemory<byte> command, TaskCompletionSource<CommandResult> completion, CancellationToken cancellation)
     {
@@ -99,7 +94,7 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
                 Append(command, completion, tag: 0, index: 0);
             else
                 _waiting.Enqueue(new Submission(completion, new[] { command }, tag: 0, _time.GetTimestamp()));
-            // A lone command leaves at once; those that come while others are under way are sent together.
+            // A lone command leaves at once; concurrent ones are batched.
             if (_window.IsAlone)
                 Flush();
             else
@@ -139,14 +134,13 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
         return waiting is null ? ValueTask.CompletedTask : new(WaitAsync(waiting, cancellation));
     }
 
-    /// <summary>What only went to this replica is sent to another one.</summary>
     public void LinkDown(ReplicaId replica)
     {
         lock (_lock)
             _segments.SendFrom(replica);
     }
 
-    /// <summary>Looks what has waited too long; called every now and then.</summary>
+    /// <summary>Handles timeouts and resends.</summary>
     public void Tick()
     {
         var deliveries = new Deliveries();
@@ -154,10 +148,11 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
         {
             foreach (var segment in _segments.GiveUp())
             {
-                _window.Fail(segment, segment.WasOverloaded ? ClientFailure.Overloaded : ClientFailure.TimedOut, forGood: false, deliveries);
+                _window.Fail(
+                    segment, segment.WasOverloaded ? ClientFailure.Overloaded : ClientFailure.TimedOut, forGood: false, deliveries);
             }
 
-            // Those of SubmitAsync only: a batch waits for room as long as its caller wants.
+            // Only SubmitAsync times out here. SubmitManyAsync waits until canceled.
             foreach (var submission in _waiting)
             {
                 var isOld = _time.GetElapsedTime(submission.CreatedAt) >= _options.OverallTimeout;
@@ -173,7 +168,7 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
         deliveries.Flush(_delivering);
     }
 
-    /// <summary>Fails everything, now and from now on.</summary>
+    /// <summary>Fails all current and future commands.</summary>
     public void End()
     {
         var deliveries = new Deliveries();
@@ -191,10 +186,9 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
         deliveries.Flush(_delivering);
     }
 
-    /// <summary>Wipes the session's key, when it has ended and nothing comes from replicas any more.</summary>
+    /// <summary>Wipes the session key. The session and its links must have ended.</summary>
     public void Dispose() => _identity?.Dispose();
 
-    /// <summary>Sends what was submitted one by one since the flush was scheduled.</summary>
     void IThreadPoolWorkItem.Execute()
     {
         lock (_lock)
@@ -247,7 +241,7 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
         if (!_isOpen)
             Open();
 
-        // A command whose receipt is wanted goes alone: who sees the receipt sees no other command.
+        // A command with a receipt is sent alone, so that the receipt reveals no other.
         var receipt = owner as ReceiptRequest;
         if (_builder is { Count: > 0 }
             && (receipt is not null || _builder.Count >= _maxBatchCommands || _builder.SizeWith(command) > _maxBatchBytes))

@@ -3,55 +3,44 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>
-/// The commands under way, in a ring indexed by sequence number, and what the replicas said became of them: a result counts when f+1
-/// replicas
-/// said the same. A replica has one vote for each command, its latest. Replicas are known by their positions in the committee. Not safe for
-/// several threads.
-/// </summary>
+/// <summary>Ring of commands in flight, indexed by sequence number. Not thread-safe.</summary>
+/// <remarks>f+1 equal votes decide a result. Only a replica's latest vote counts. Replicas are identified by committee position.</remarks>
 internal sealed class CommandWindow
 {
-    // As many as were under way at once, a power of two: most clients never fill their window.
+    // Grows in powers of two: most clients never fill their window.
     private Slot[] _slots = new Slot[16];
     private int _capacity;
     private int _needed;
 
-    // Results that differ from the first one of their command: empty unless a replica lies, or no longer has a result that another one
-    // still had.
+    // Results that differ from a command's first. Empty unless a replica lies or has forgotten a result.
     private readonly Dictionary<long, List<Rival>> _rivals = [];
 
-    /// <summary>A window of <paramref name="capacity"/> commands whose results need <paramref name="needed"/> equal votes.</summary>
     public CommandWindow(int capacity, int needed)
     {
         _capacity = capacity;
         _needed = needed;
     }
 
-    /// <summary>The lowest sequence number that is not decided.</summary>
+    /// <summary>The lowest undecided sequence number.</summary>
     public long Oldest { get; private set; } = 1;
 
-    /// <summary>The sequence number of the next command.</summary>
     public long Next { get; private set; } = 1;
 
-    /// <summary>How many more commands may be under way.</summary>
     public int Room => Math.Max(0, _capacity - (int)(Next - Oldest));
 
-    /// <summary>Whether nothing is under way.</summary>
     public bool IsEmpty => Next == Oldest;
 
-    /// <summary>Whether no more than one command is under way.</summary>
     public bool IsAlone => Next - Oldest <= 1;
 
-    /// <summary>Votes that differed from another replica's.</summary>
     public long Disagreements { get; private set; }
 
-    /// <summary>The highest height at which a command was executed that has its result; 0 where replicas do not say it.</summary>
+    /// <summary>The highest height of a completed command; 0 if replicas report none.</summary>
     public Height Executed { get; private set; }
 
-    /// <summary>Whether replicas execute no further commands with these sequence numbers, or executed others.</summary>
+    /// <summary>Whether replicas reject this session's sequence numbers, or executed other commands under them.</summary>
     public bool IsSpent { get; private set; }
 
-    /// <summary>Adds a command, for which there must be room, and returns its sequence number.</summary>
+    /// <summary>Returns the new command's sequence number. There must be room.</summary>
     public long Add(object owner, long tag, int index)
     {
         if (Next - Oldest == _slots.Length)
@@ -69,17 +58,14 @@ internal sealed class CommandWindow
             SlotOf(sequence) = narrow[sequence & (narrow.Length - 1)];
     }
 
-    /// <summary>Begins again with sequence number 1. Everything must be decided.</summary>
+    /// <summary>Requires that all commands are decided.</summary>
     public void Restart()
     {
         Oldest = Next = 1;
         IsSpent = false;
     }
 
-    /// <summary>
-    /// Goes on with the replicas of another epoch, of which so many must say the same, and with its window. Votes of two epochs do not add
-    /// up.
-    /// </summary>
+    /// <summary>Enters an epoch and discards all votes: votes of two epochs do not add up.</summary>
     public void Enter(int capacity, int needed)
     {
         _capacity = capacity;
@@ -92,14 +78,13 @@ internal sealed class CommandWindow
         }
     }
 
-    /// <summary>Says which segment carries its commands.</summary>
     public void Attach(PendingSegment segment)
     {
         for (var i = 0; i < segment.Count; i++)
             SlotOf(segment.FirstSequence + i).Segment = segment;
     }
 
-    /// <summary>The segment that begins at this sequence number with so many commands, if it has any that is undecided.</summary>
+    /// <summary>Finds the batch with exactly this range, unless it is fully decided.</summary>
     public PendingSegment? Find(long firstSequence, int count)
     {
         for (var sequence = Math.Max(firstSequence, Oldest); sequence < Math.Min(Next, firstSequence + count); sequence++)
@@ -111,7 +96,7 @@ internal sealed class CommandWindow
         return null;
     }
 
-    /// <summary>Whether any of these results is of a command that is not decided.</summary>
+    /// <summary>Whether any result belongs to an undecided command.</summary>
     public bool Needs(SegmentResults results)
     {
         var end = Math.Min(Next, results.LastSequence + 1);
@@ -124,7 +109,7 @@ internal sealed class CommandWindow
         return false;
     }
 
-    /// <summary>Counts a replica's results, whose signature is verified, and delivers those that are decided by them.</summary>
+    /// <summary>Counts a replica's verified results and delivers decided outcomes.</summary>
     public void Vote(int replica, SegmentResults results, Deliveries deliveries)
     {
         foreach (var result in results)
@@ -134,7 +119,7 @@ internal sealed class CommandWindow
             ref var slot = ref SlotOf(result.Sequence);
             if (slot.Segment is not { } segment || Answer.Of(result, results.Execution, segment) is not { } answer)
                 continue;
-            // An honest replica answers a batch as it was sent, and only then is there a receipt.
+            // A receipt needs an answer to the batch as sent, which honest replicas give.
             if (segment.Receipt is not null && results.Count != segment.Count)
                 continue;
             if (!IsDecidedBy(ref slot, replica, result.Sequence, answer))
@@ -149,9 +134,7 @@ internal sealed class CommandWindow
         Advance();
     }
 
-    /// <summary>
-    /// Delivers a failure for the undecided commands of a segment. They stay under way unless <paramref name="forGood"/>.
-    /// </summary>
+    /// <summary>Fails a batch's undecided commands. They stay in flight unless <paramref name="forGood"/>.</summary>
     public void Fail(PendingSegment segment, ClientFailure failure, bool forGood, Deliveries deliveries)
     {
         for (var i = 0; i < segment.Count; i++)
@@ -190,7 +173,7 @@ internal sealed class CommandWindow
 
     private bool IsDecidedBy(ref Slot slot, int replica, long sequence, in Answer answer)
     {
-        // The common case first: no two replicas differ.
+        // Common case: all replicas agree.
         if (slot.Votes > 0 && slot.Answer.IsSame(answer))
         {
             if (slot.Voters.Contains(replica))
@@ -201,7 +184,7 @@ internal sealed class CommandWindow
             return ++slot.Votes >= _needed;
         }
 
-        // That a replica has forgotten a result does not take back what it said before.
+        // Forgetting a result does not retract an earlier vote.
         if (answer.Status == CommandStatus.ResultForgotten && HasResultOf(ref slot, replica, sequence))
             return false;
         if (slot.Votes > 0 || slot.HasRivals)
@@ -267,10 +250,10 @@ internal sealed class CommandWindow
 
     private struct Slot
     {
-        // Who wants the outcome; null when the command failed for lack of time already.
+        // Recipient of the outcome; null after a timeout.
         public object? Owner;
 
-        // What carries the command; null until it is sent, and when it is decided.
+        // Null before the command is sent and after it is decided.
         public PendingSegment? Segment;
         public Answer Answer;
         public ReplicaSet Voters;

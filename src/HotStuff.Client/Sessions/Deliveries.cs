@@ -3,9 +3,8 @@ using HotStuff.StateMachine;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>
-/// Outcomes on their way to those who submitted: collected under the session's lock, delivered after it. An owner is an <see
-/// cref="IResultSink"/>, or a
-/// <see cref="TaskCompletionSource{CommandResult}"/> whose continuations run elsewhere.
+/// Outcomes collected under the session's lock and delivered outside it. An owner is an <see cref="IResultSink"/> or a
+/// <see cref="TaskCompletionSource{CommandResult}"/> with asynchronous continuations.
 /// </summary>
 internal sealed class Deliveries
 {
@@ -28,7 +27,7 @@ internal sealed class Deliveries
         _outcomes[_count++] = outcome;
     }
 
-    /// <summary>Hands the outcomes to their sinks, <paramref name="one"/> batch at a time, and forgets them.</summary>
+    /// <summary>Delivers the outcomes. The lock serializes calls to sinks.</summary>
     public void Flush(Lock one)
     {
         if (_count == 0)
@@ -44,7 +43,7 @@ internal sealed class Deliveries
             }
         }
 
-        // Results hold the buffers that they came in.
+        // Results keep their reply buffers alive.
         Array.Clear(_outcomes, 0, _count);
         _runs.Clear();
         _count = 0;

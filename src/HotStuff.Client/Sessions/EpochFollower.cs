@@ -5,12 +5,11 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>
-/// Leads from the genesis file to the latest epoch: asks replicas that say to be in a later one how the epochs before it ended. Their
-/// answers prove themselves, so it does not matter who gives them. Safe to use from several threads.
+/// Follows the epochs from the genesis file by fetching handovers. These are certified, so any replica may supply them. Thread-safe.
 /// </summary>
 internal sealed class EpochFollower(EpochChain chain, Links links, TimeProvider time)
 {
-    // Then another replica is asked, too.
+    // Delay before asking another replica.
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(200);
 
     private readonly Lock _lock = new();
@@ -19,27 +18,22 @@ internal sealed class EpochFollower(EpochChain chain, Links links, TimeProvider 
     private long _askedAt;
     private int _next;
 
-    /// <summary>The epochs up to the latest that is known.</summary>
     public EpochChain Chain => _chain;
 
-    /// <summary>The epochs up to one in which the client is or was.</summary>
+    /// <summary>The epochs up to one that the client has entered.</summary>
     public EpochChain UpTo(Epoch epoch)
     {
-        // The client may be in the latest epoch a moment before the chain has it.
+        // The client may enter an epoch just before _chain is updated.
         lock (_lock)
             return _chain.UpTo(epoch);
     }
 
-    /// <summary>Whether no connected replica says to be in an epoch that is not known.</summary>
     public bool IsUpToDate => links.Kept.All(link => link.Stated <= _chain.Latest.Epoch);
 
-    /// <summary>
-    /// Asks the next replica that says to be in a later epoch, unless one has just been asked. Called when one says so, and every now and
-    /// then.
-    /// </summary>
+    /// <summary>Asks the next replica that claims a later epoch, unless a recent request is pending. Also called periodically.</summary>
     public void Ask()
     {
-        // Whoever has the lock asks, or will be called again.
+        // The lock's holder asks, or a later call does.
         if (IsUpToDate || !_lock.TryEnter())
             return;
         try
@@ -62,10 +56,9 @@ internal sealed class EpochFollower(EpochChain chain, Links links, TimeProvider 
         }
     }
 
-    /// <summary>Takes an answer.</summary>
-    /// <param name="since">The epoch that was known when the replica was asked.</param>
-    /// <param name="handovers">What it sent.</param>
-    /// <returns>False when it does not prove the next epoch, which an honest replica does.</returns>
+    /// <summary>
+    /// Applies handovers. Returns false unless an epoch after <paramref name="since"/> is proven, as an honest answer ensures.
+    /// </summary>
     public bool Take(Epoch since, Handovers handovers)
     {
         lock (_lock)
@@ -85,7 +78,7 @@ internal sealed class EpochFollower(EpochChain chain, Links links, TimeProvider 
 
             if (known != _chain)
             {
-                // In this order: who waits until nothing is left to ask finds the links.
+                // Links first: a thread that sees IsUpToDate must find them.
                 links.Follow(known.Latest);
                 _chain = known;
             }

@@ -4,28 +4,27 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>The exceptions that applications see, each one line.</summary>
+/// <summary>Creates the client's exceptions, with one-line messages.</summary>
 internal static class Failures
 {
-    /// <summary>Of a command that was sent.</summary>
     public static HotStuffClientException OfCommand(ClientFailure reason, long sequence) => new(reason, reason switch
     {
         ClientFailure.TimedOut => $"command {sequence} got no result from f+1 replicas in time; it may still be executed",
-        ClientFailure.Overloaded => $"the replicas were too busy for command {sequence} for all of the allowed time; it may still be executed",
+        ClientFailure.Overloaded =>
+            $"the replicas were too busy for command {sequence} for all of the allowed time; it may still be executed",
         ClientFailure.CommandTooLarge => $"command {sequence} was refused by f+1 replicas as too large",
         ClientFailure.Rejected => $"command {sequence} was refused by f+1 replicas",
-        ClientFailure.SessionExpired => $"the replicas no longer remember this session, so command {sequence} has no result; it may have been executed",
-        ClientFailure.SequenceNumberTaken => $"command {sequence} was not executed: another one was under its number; who else uses this session?",
+        ClientFailure.SessionExpired =>
+            $"the replicas no longer remember this session, so command {sequence} has no result; it may have been executed",
+        ClientFailure.SequenceNumberTaken =>
+            $"command {sequence} was not executed: another one was under its number; who else uses this session?",
         ClientFailure.OtherCommandExecuted => $"f+1 replicas executed another command in the place of command {sequence}",
         _ => $"the client was disposed before command {sequence} had a result",
     });
 
-    /// <summary>Of a command or a query that the client may not give.</summary>
-    /// <param name="reason">Why, in the replicas' words.</param>
     public static HotStuffClientException Denied(ReadOnlySpan<byte> reason) =>
         new(ClientFailure.Denied, $"denied: {Encoding.UTF8.GetString(reason)}");
 
-    /// <summary>Of a command that waited, and was not sent.</summary>
     public static HotStuffClientException OfWaiting(ClientFailure reason) => new(reason, reason switch
     {
         ClientFailure.TimedOut => "the command waited for others, or for replicas, for all of the allowed time, and was not sent",
@@ -33,7 +32,7 @@ internal static class Failures
         _ => "the client was disposed before the command was sent",
     });
 
-    /// <summary>Of everything after commands that were refused, where the client cannot go on with a new session by itself.</summary>
+    /// <summary>Failure of all commands after a rejected batch, if the session cannot be renewed.</summary>
     public static HotStuffClientException Gap(long first, int count) => new(
         ClientFailure.SessionExpired, $"f+1 replicas refused commands {first} to {first + count - 1}, which leaves a gap: connect anew");
 
@@ -43,9 +42,7 @@ internal static class Failures
     public static HotStuffClientException Forgotten() => new(
         ClientFailure.ResultForgotten, "the read was executed, again and again, but its result was never kept: it is too long");
 
-    /// <summary>Of a key whose value a quorum cannot prove.</summary>
-    /// <param name="lack">What one of the replicas lacks; null when it did not understand.</param>
-    /// <param name="limits">Those of the present epoch.</param>
+    /// <summary>Failure of a quorum to prove a value. A null lack means that the request was not understood.</summary>
     public static HotStuffClientException NoProof(KeyProofs.Types.Lack? lack, ProtocolLimits limits) => new(
         lack == KeyProofs.Types.Lack.Checkpoint ? ClientFailure.NoCheckpoint : ClientFailure.NoProof, lack switch
         {
@@ -64,7 +61,8 @@ internal static class Failures
         ClientFailure.ResultForgotten, "the command was executed, but the replicas no longer have its result, so there is no receipt");
 
     public static HotStuffClientException Query() => new(
-        ClientFailure.QueryFailed, "the state machines of f+1 replicas failed to answer the query, or the answer is too long: the replicas' logs say more");
+        ClientFailure.QueryFailed,
+        "the state machines of f+1 replicas failed to answer the query, or the answer is too long: the replicas' logs say more");
 
     public static HotStuffClientException WrongChain(ChainId expected, string told) =>
         new(ClientFailure.WrongChain, $"the replicas are of another chain than the genesis file's, {expected}: {told}");

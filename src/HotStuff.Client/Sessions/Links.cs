@@ -6,10 +6,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>
-/// The connections to replicas, and which one is next: to the validators of the epoch in which the client is, and to those of a later one
-/// into which it is about to go.
-/// </summary>
+/// <summary>Keeps links to the validators of the client's current and upcoming epochs, and chooses recipients.</summary>
 internal sealed class Links : IAsyncDisposable
 {
     private static readonly TimeSpan AddressPause = TimeSpan.FromSeconds(2);
@@ -32,11 +29,10 @@ internal sealed class Links : IAsyncDisposable
     private uint _suggested;
     private int _last;
 
-    /// <summary>Links to all replicas of a genesis file.</summary>
-    /// <param name="options">The client's options.</param>
-    /// <param name="guide">A later epoch whose replicas may know more; nothing else is believed of it.</param>
-    /// <param name="client">The identifier that a Hello carries; null where sessions are opened with a key.</param>
-    /// <param name="handler">Takes what replicas say.</param>
+    /// <summary>
+    /// Creates links to the genesis replicas and those of <paramref name="guide"/>, an untrusted later epoch. The client id is for Hello;
+    /// null for signed sessions.
+    /// </summary>
     public Links(ClientOptions options, EpochConfiguration? guide, ClientId? client, ILinkHandler handler)
     {
         _options = options;
@@ -50,25 +46,22 @@ internal sealed class Links : IAsyncDisposable
             KeepNeeded();
         }
 
-        // Clients that start together do not all begin at the same replica.
+        // Spread clients that start together over the replicas.
         var size = _present.Committee.Size;
         _last = options.Gateways == GatewayChoice.Sticky ? options.PreferredGateway
             : client is { } known ? (int)(known.Value % (UInt128)size)
             : RandomNumberGenerator.GetInt32(size);
     }
 
-    /// <summary>Those of the epoch in which the client is: only what they say in it counts.</summary>
+    /// <summary>Links of the client's epoch. Only their answers in that epoch count.</summary>
     public EpochLinks Present => _present;
 
-    /// <summary>
-    /// Those of the latest epoch that is proven: <see cref="Present"/>, or where the client goes when f+1 of them are there.
-    /// </summary>
+    /// <summary>Links of the latest proven epoch. The client enters it once f+1 of its validators have.</summary>
     public EpochLinks Latest => _latest;
 
-    /// <summary>Those of the epoch file, while that epoch has not begun.</summary>
+    /// <summary>Links of the epoch file, until that epoch begins.</summary>
     public EpochLinks? Next => _guides is { } guides && guides.Epoch > _latest.Epoch ? guides : null;
 
-    /// <summary>All that there are.</summary>
     public ImmutableArray<ReplicaLink> Kept
     {
         get
@@ -78,10 +71,8 @@ internal sealed class Links : IAsyncDisposable
         }
     }
 
-    /// <summary>How many of <see cref="Present"/> are connected.</summary>
     public int Up => _present.All.Count(link => link.IsUp);
 
-    /// <summary>Messages from replicas that could not be read.</summary>
     public long Malformed
     {
         get
@@ -91,11 +82,9 @@ internal sealed class Links : IAsyncDisposable
         }
     }
 
-    /// <summary>Why those that are not connected are not, in one line.</summary>
     public string Problems =>
         string.Join("; ", Kept.Where(link => !link.IsUp).Select(link => $"{link.Replica} at {link.Address}: {link.Problem}"));
 
-    /// <summary>Begins to connect.</summary>
     public void Start()
     {
         lock (_lock)
@@ -105,7 +94,6 @@ internal sealed class Links : IAsyncDisposable
         }
     }
 
-    /// <summary>Connects to the validators of a later epoch, too.</summary>
     public void Follow(EpochConfiguration latest)
     {
         lock (_lock)
@@ -115,7 +103,7 @@ internal sealed class Links : IAsyncDisposable
         }
     }
 
-    /// <summary>Asks one replica where the others are, when one cannot be reached: it may have moved.</summary>
+    /// <summary>Requests addresses if a replica is unreachable: it may have moved.</summary>
     public void AskAddresses()
     {
         var kept = Kept;
@@ -126,7 +114,7 @@ internal sealed class Links : IAsyncDisposable
             able[RandomNumberGenerator.GetInt32(able.Length)].TrySend(FrameType.AddressNotices, new AddressNotices());
     }
 
-    /// <summary>Takes what a replica says of where others are, as far as these signed it.</summary>
+    /// <summary>Applies notices signed by the replicas that they describe.</summary>
     public void Take(AddressNotices notices)
     {
         foreach (var encoded in notices.Encoded.Take(Committee.MaxSize))
@@ -142,7 +130,7 @@ internal sealed class Links : IAsyncDisposable
         }
     }
 
-    /// <summary>Goes on with the validators of a later epoch. Not while sending.</summary>
+    /// <summary>Enters a later epoch. Must not run concurrently with Send.</summary>
     public void Enter(EpochLinks next)
     {
         lock (_lock)
@@ -156,8 +144,8 @@ internal sealed class Links : IAsyncDisposable
     }
 
     /// <summary>
-    /// Takes what a replica says about who proposes next. Nothing goes there for that reason before the last f+1 have said the same: one that lies does not draw all
-    /// commands to itself. Not for several threads at a time, and not while sending.
+    /// Records a hint about the next proposer. The latest f+1 hints must agree, so that a liar cannot attract all commands. Must not run
+    /// concurrently with itself or Send.
     /// </summary>
     public void Suggest(ReplicaId from, uint proposer)
     {
@@ -167,12 +155,11 @@ internal sealed class Links : IAsyncDisposable
         _suggestedBy.Add(from);
     }
 
-    /// <summary>
-    /// Sends a segment to as many connected replicas as asked for, beginning with the next one, or, for a segment that is alone (<paramref
-    /// name="toProposer"/>), the one that
-    /// proposes next, where that is known; <paramref name="avoid"/> comes last, after those that are not yet in the client's epoch and take
-    /// no commands. Returns how many took it, and the last of them. Not for several threads at a time.
-    /// </summary>
+    /// <summary>Sends a batch to up to <paramref name="copies"/> replicas. Returns their count and the last one. Not thread-safe.</summary>
+    /// <remarks>
+    /// It starts at the next replica in turn or, if requested and known, the next proposer. Replicas in an earlier epoch accept no
+    /// commands, so they follow the others. <paramref name="avoid"/> comes last.
+    /// </remarks>
     public (int Sent, ReplicaId Last) Send(Submit message, int copies, ReplicaId? avoid, bool toProposer)
     {
         var (all, committee) = (_present.All, _present.Committee);
@@ -217,7 +204,7 @@ internal sealed class Links : IAsyncDisposable
         _stop.Dispose();
     }
 
-    /// <summary>A replica with the same key at the same address keeps its link.</summary>
+    /// <summary>Reuses a link if key and address are unchanged.</summary>
     private EpochLinks LinksTo(EpochConfiguration configuration)
     {
         return new EpochLinks(configuration, [.. configuration.Validators.Select(LinkTo)]);

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>Commands that went out together, until all of them are decided. Times are the time provider's timestamps.</summary>
+/// <summary>A batch with undecided commands. Times are TimeProvider timestamps.</summary>
 internal sealed class PendingSegment
 {
     public PendingSegment(long firstSequence, int count, Submit message, long createdAt)
@@ -19,16 +19,15 @@ internal sealed class PendingSegment
 
     public int Count { get; }
 
-    /// <summary>How many commands are not decided yet.</summary>
     public int Undecided { get; set; }
 
-    /// <summary>What is sent: always the same commands, signed anew when their signature is about to expire.</summary>
+    /// <summary>Always the same commands, signed again before they expire.</summary>
     public Submit Message { get; set; }
 
-    /// <summary>The digest of the commands; all zero where clients do not sign them.</summary>
+    /// <summary>The commands' digest; zero if they are unsigned.</summary>
     public Digest Commands { get; init; }
 
-    /// <summary>What replicas sign of the only command, whose receipt is wanted; null when none is.</summary>
+    /// <summary>Set if the batch's only command needs a receipt.</summary>
     public ReceiptRequest? Receipt { get; set; }
 
     /// <summary>The last height at which a block may order the commands.</summary>
@@ -36,27 +35,25 @@ internal sealed class PendingSegment
 
     public long CreatedAt { get; }
 
-    /// <summary>When it is sent (again).</summary>
+    /// <summary>Time of the next send.</summary>
     public long DueAt { get; set; }
 
-    /// <summary>How often it was sent.</summary>
     public int Attempts { get; set; }
 
-    /// <summary>The only replica it was sent to the last time; null when none or several.</summary>
+    /// <summary>Sole recipient of the last send; null if none or several.</summary>
     public ReplicaId? Gateway { get; set; }
 
-    /// <summary>Whether a replica ever said that it has too much to do.</summary>
     public bool WasOverloaded { get; set; }
 
-    /// <summary>Whether it waits because a replica has too much to do; it then goes to one other replica, not to more.</summary>
+    /// <summary>Whether a replica deferred the batch. It then goes to only one other replica.</summary>
     public bool IsPostponed { get; set; }
 
-    /// <summary>Whether its commands failed for lack of time. It is sent still, so that the sequence numbers have no gap.</summary>
+    /// <summary>Whether it timed out. Resending continues, to avoid a sequence gap.</summary>
     public bool IsGivenUp { get; set; }
 
-    /// <summary>The epoch in which the client was when it was sent first.</summary>
+    /// <summary>The client's epoch at the first send.</summary>
     public Epoch SentIn { get; set; }
 
-    /// <summary>Who refused it for good, by position in the committee.</summary>
+    /// <summary>Committee positions that rejected it permanently.</summary>
     public ReplicaSet RefusedBy;
 }

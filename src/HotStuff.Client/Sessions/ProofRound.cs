@@ -4,7 +4,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>The answers to one question for a key's proof: it succeeds when f+1 replicas prove the same checkpoint.</summary>
+/// <summary>One request for a key's proof. It succeeds when f+1 replicas prove the same checkpoint.</summary>
 internal sealed class ProofRound(EpochLinks replicas, ReadOnlyMemory<byte> key, Height atLeast)
 {
     private readonly Lock _lock = new();
@@ -15,13 +15,9 @@ internal sealed class ProofRound(EpochLinks replicas, ReadOnlyMemory<byte> key, 
     private int _denied;
     private int _asked = replicas.Committee.Size;
 
-    /// <summary>Who is asked.</summary>
     public EpochLinks Replicas => replicas;
 
-    /// <summary>
-    /// The proof, without handovers; null when all that were asked have answered and no f+1 of them alike. Fails when a quorum has nothing
-    /// to prove it with.
-    /// </summary>
+    /// <summary>The proof without handovers; null if all answered and no f+1 agree. Fails if a quorum has no proof.</summary>
     public Task<StateProofContent?> Completion => _completion.Task;
 
     /// <summary>Whether f+1 replicas proved the key at some checkpoint.</summary>
@@ -34,7 +30,6 @@ internal sealed class ProofRound(EpochLinks replicas, ReadOnlyMemory<byte> key, 
         }
     }
 
-    /// <summary>How many replicas were asked, once that is known.</summary>
     public void Asked(int count)
     {
         lock (_lock)
@@ -44,7 +39,6 @@ internal sealed class ProofRound(EpochLinks replicas, ReadOnlyMemory<byte> key, 
         }
     }
 
-    /// <summary>Counts an answer; a replica's first one.</summary>
     public void Answer(ReplicaLink from, QueryReply reply)
     {
         if (replicas.PositionOf(from) is not (>= 0 and var position))
@@ -64,7 +58,7 @@ internal sealed class ProofRound(EpochLinks replicas, ReadOnlyMemory<byte> key, 
                 Add(root, proof);
             if (reply.Outcome == QueryReply.Types.Outcome.Denied)
             {
-                // Who is behind does not know of the client's grant.
+                // A lagging replica may not know the client's grant.
                 if (WireValues.Height(reply.Height) >= atLeast && ++_denied >= replicas.Committee.OneHonest)
                     _completion.TrySetException(Failures.Denied(reply.Result.Span));
             }
@@ -77,7 +71,6 @@ internal sealed class ProofRound(EpochLinks replicas, ReadOnlyMemory<byte> key, 
         }
     }
 
-    /// <summary>What the replica proves of the key, if it does.</summary>
     private (Digest Root, StateProofContent Proof)? Verify(ReplicaId replica, KeyProof proof) =>
         KeyProofValues.Read(replicas.Committee.Chain, replica, key, proof) is { } content
         && content.Epoch == replicas.Epoch

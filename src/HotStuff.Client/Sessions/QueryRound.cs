@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>The answers to one query: it succeeds when f+1 replicas gave the same.</summary>
+/// <summary>One round of a query. It succeeds when f+1 replicas agree.</summary>
 internal sealed class QueryRound(EpochLinks replicas, Height atLeast)
 {
     private readonly TaskCompletionSource<QueryResult?> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -13,13 +13,9 @@ internal sealed class QueryRound(EpochLinks replicas, Height atLeast)
     private ReplicaSet _denied;
     private int _asked = replicas.Committee.Size;
 
-    /// <summary>
-    /// The result; null when all that were asked have answered and no f+1 of them alike. Fails when f+1 say that their state machine
-    /// failed.
-    /// </summary>
+    /// <summary>The result; null if all answered and no f+1 agree. Fails on f+1 failures or f+1 denials.</summary>
     public Task<QueryResult?> Completion => _completion.Task;
 
-    /// <summary>How many replicas were asked, once that is known.</summary>
     public void Asked(int count)
     {
         lock (_answers)
@@ -29,7 +25,6 @@ internal sealed class QueryRound(EpochLinks replicas, Height atLeast)
         }
     }
 
-    /// <summary>Counts an answer; a replica's first one.</summary>
     public void Answer(ReplicaLink from, QueryReply.Types.Outcome outcome, Height height, ReadOnlyMemory<byte> result)
     {
         if (replicas.PositionOf(from) is not (>= 0 and var position))

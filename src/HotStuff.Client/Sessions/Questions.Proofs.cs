@@ -5,18 +5,15 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Sessions;
 
-/// <content>Proofs of what keys had at a checkpoint.</content>
+/// <content>State proofs.</content>
 internal sealed partial class Questions
 {
     private readonly ConcurrentDictionary<ulong, ProofRound> _proofs = new();
 
     /// <summary>
-    /// Asks until f+1 replicas prove the same checkpoint: they take them at slightly different times, and read the state first.
+    /// Retries until f+1 replicas prove the same checkpoint: they take checkpoints at slightly different times, and must load the state
+    /// first. Denials below <paramref name="atLeast"/> are ignored. The proof lacks handovers.
     /// </summary>
-    /// <param name="key">The key.</param>
-    /// <param name="atLeast">Only refusals from states of this height or a later one count.</param>
-    /// <param name="cancellation">Gives up.</param>
-    /// <returns>The proof, without the handovers that lead to its epoch.</returns>
     public async Task<StateProofContent> ProveAsync(ReadOnlyMemory<byte> key, Height atLeast, CancellationToken cancellation)
     {
         RequireRoom(key);
@@ -27,7 +24,7 @@ internal sealed partial class Questions
             {
                 var round = new ProofRound(links.Present, key, atLeast);
                 proof = await AskAsync(round, key, checkpoints, timeout, cancellation);
-                // Their last ones differ, so the ones before are read, too.
+                // The latest checkpoints differ, so request the previous ones too.
                 if (proof is null && round.IsProven)
                     checkpoints = KeyProofValues.MostCheckpoints;
                 return proof is not null;

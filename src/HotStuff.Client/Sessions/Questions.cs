@@ -5,7 +5,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>What is asked of the replicas' present state: queries and their status.</summary>
+/// <summary>Requests that bypass consensus, such as queries and status.</summary>
 internal sealed partial class Questions(ClientOptions options, Links links)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(5);
@@ -17,10 +17,10 @@ internal sealed partial class Questions(ClientOptions options, Links links)
     private readonly TimeProvider _time = options.TimeProvider;
     private long _lastId;
 
-    /// <summary>Asks until f+1 replicas answer alike: replicas that execute meanwhile may well differ for a moment.</summary>
-    /// <param name="query">The query.</param>
-    /// <param name="atLeast">Only answers from states of this height or a later one count; 0 where replicas do not know of it.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <summary>
+    /// Retries until f+1 replicas agree: executing replicas may differ briefly. Answers below <paramref name="atLeast"/> are ignored; pass
+    /// 0 if replicas do not support it.
+    /// </summary>
     public async Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellation)
     {
         RequireRoom(query);
@@ -40,10 +40,7 @@ internal sealed partial class Questions(ClientOptions options, Links links)
             throw new HotStuffClientException(ClientFailure.CommandTooLarge, $"a query has {query.Length} bytes; {allowed} are allowed");
     }
 
-    /// <summary>Asks again and again, ever more rarely, until there is an answer.</summary>
-    /// <param name="ask">Asks, for so long, and says whether there is an answer.</param>
-    /// <param name="problem">What is said when f+1 replicas, the number given, are connected and there is none in time.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <summary>Retries with exponential backoff. <paramref name="problem"/> builds the timeout message from f+1.</summary>
     private async Task RepeatAsync(Func<TimeSpan, Task<bool>> ask, Func<int, string> problem, CancellationToken cancellation)
     {
         var start = _time.GetTimestamp();
@@ -61,7 +58,6 @@ internal sealed partial class Questions(ClientOptions options, Links links)
         }
     }
 
-    /// <summary>Asks every connected replica of an epoch for its status.</summary>
     public Task<IReadOnlyList<NodeStatus?>> StatusAsync(
         EpochLinks replicas, bool includeDigest, TimeSpan timeout, bool includeEvidence, CancellationToken cancellation) =>
         AskEachAsync(
@@ -72,9 +68,7 @@ internal sealed partial class Questions(ClientOptions options, Links links)
             timeout,
             cancellation);
 
-    /// <summary>Asks how far the chain is: a quorum, or fewer until that is enough.</summary>
-    /// <param name="take">Takes the answers of an epoch's replicas, in order, and says whether they are enough.</param>
-    /// <exception cref="HotStuffClientException">They were not in time.</exception>
+    /// <summary>Requests a quorum's heights until <paramref name="take"/> is satisfied, possibly by fewer. Throws on timeout.</summary>
     public Task AskHeightsAsync(Func<EpochLinks, IReadOnlyList<NodeStatus?>, bool> take) => RepeatAsync(
         async timeout =>
         {
@@ -91,7 +85,6 @@ internal sealed partial class Questions(ClientOptions options, Links links)
         needed => $"no {needed} replicas said in time how far the chain is",
         CancellationToken.None);
 
-    /// <summary>Proposes a next epoch to every connected replica of the present one.</summary>
     public Task<IReadOnlyList<EpochProposed?>> ProposeAsync(
         EpochLinks replicas, CommandSegment change, TimeSpan timeout, CancellationToken cancellation)
     {
@@ -100,11 +93,15 @@ internal sealed partial class Questions(ClientOptions options, Links links)
             _proposals, replicas, FrameType.ProposeEpoch, id => new ProposeEpoch { Id = id, Change = encoded }, timeout, cancellation);
     }
 
-    /// <summary>Tells every connected replica where replicas are, and asks what it knows of that.</summary>
     public Task<IReadOnlyList<AddressNotices?>> ExchangeAsync(
         EpochLinks replicas, IReadOnlyList<ByteString> notices, TimeSpan timeout, CancellationToken cancellation) =>
         AskEachAsync(
-            _addresses, replicas, FrameType.AddressNotices, id => new AddressNotices { Id = id, Encoded = { notices } }, timeout, cancellation);
+            _addresses,
+            replicas,
+            FrameType.AddressNotices,
+            id => new AddressNotices { Id = id, Encoded = { notices } },
+            timeout,
+            cancellation);
 
     public void Answered(ReplicaLink from, AddressNotices notices)
     {
@@ -132,7 +129,7 @@ internal sealed partial class Questions(ClientOptions options, Links links)
             round.Answer(from, answer);
     }
 
-    /// <summary>The longest query: as long as a command may be, and never so short that nothing can be asked.</summary>
+    /// <summary>The command size limit, with a minimum that keeps queries usable.</summary>
     public static int MaxQueryBytes(ProtocolLimits limits) => Math.Max(limits.MaxCommandBytes, 1024);
 
     private static TimeSpan Shorter(TimeSpan a, TimeSpan b) => a < b ? a : b;
@@ -159,7 +156,6 @@ internal sealed partial class Questions(ClientOptions options, Links links)
         }
     }
 
-    /// <summary>Asks for answers that need not agree; null for who has not answered in time.</summary>
     private async Task<IReadOnlyList<T?>> AskEachAsync<T>(
         ConcurrentDictionary<ulong, AnswerRound<T>> rounds,
         EpochLinks replicas,
@@ -180,7 +176,7 @@ internal sealed partial class Questions(ClientOptions options, Links links)
         }
         catch (TimeoutException)
         {
-            // Who has not answered has not.
+            // Missing answers stay null.
         }
         finally
         {

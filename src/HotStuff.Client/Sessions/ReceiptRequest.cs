@@ -4,25 +4,22 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>Results that a replica signed together, and the signature, which is verified.</summary>
+/// <summary>A batch of results with a replica's verified signature.</summary>
 internal sealed record SignedReplies(Epoch Epoch, ReplicaId Replica, IReadOnlyList<SegmentResults> Batch, ReadOnlyMemory<byte> Signature);
 
 /// <summary>
-/// Takes the result of a command whose receipt is wanted, and keeps what replicas signed of it until then. <see cref="Take"/> is called
-/// under the session's lock and never after the result is there.
+/// Awaits a command's result and collects signatures for its receipt. <see cref="Take"/> runs under the session's lock, never after
+/// completion.
 /// </summary>
 internal sealed class ReceiptRequest() : TaskCompletionSource<CommandResult>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
-    // The latest of each replica, as votes are counted.
+    // Each replica's latest, as with votes.
     private readonly Dictionary<ReplicaId, (SegmentResults Results, ReceiptSignature Signature)> _signed = [];
 
-    /// <summary>The epoch whose replicas signed.</summary>
+    /// <summary>The signers' epoch.</summary>
     public Epoch Epoch { get; private set; }
 
-    /// <summary>Keeps what a replica signed, if it says that the command ran.</summary>
-    /// <param name="sent">The command.</param>
-    /// <param name="replies">What the replica signed.</param>
-    /// <param name="position">Where the command's result is in that.</param>
+    /// <summary>Keeps the signature if the result at <paramref name="position"/> reports execution.</summary>
     public void Take(PendingSegment sent, SignedReplies replies, int position)
     {
         var results = replies.Batch[position];
@@ -38,10 +35,7 @@ internal sealed class ReceiptRequest() : TaskCompletionSource<CommandResult>(Tas
             new Signature(replies.Signature)));
     }
 
-    /// <summary>The command with its receipt, when the result is there.</summary>
-    /// <param name="command">The command.</param>
-    /// <param name="result">Its result.</param>
-    /// <param name="chain">The epochs up to <see cref="Epoch"/>.</param>
+    /// <summary>Builds the receipt after completion. The chain must end at <see cref="Epoch"/>.</summary>
     public ProvenCommand Prove(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> result, EpochChain chain)
     {
         // Only one answer has f+1 signatures, or the result would have come before.

@@ -5,27 +5,19 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>Connects to one replica's port for clients, and encrypts the connection where that is wanted.</summary>
-/// <param name="mode">Where it is wanted.</param>
-/// <param name="genesis">The chain.</param>
-/// <param name="keys">The replicas' identity keys.</param>
-/// <param name="time">The clock.</param>
+/// <summary>Connects to a replica's client port, with TLS as configured.</summary>
 internal sealed class ReplicaDialer(TlsMode mode, Genesis genesis, IIdentityKeys keys, TimeProvider time)
 {
     private long? _plainSince;
 
-    /// <summary>
-    /// Why the other side may be anybody, as the end of a sentence about it; null when the connection is not encrypted, or leads to the
-    /// replica for certain.
-    /// </summary>
+    /// <summary>Why TLS did not authenticate the peer, as the end of a sentence; null if it did, or without TLS.</summary>
     public string? Doubt { get; private set; }
 
-    /// <summary>Whether the replica has refused a connection that was not encrypted: further ones are, if that is allowed.</summary>
+    /// <summary>Whether the replica refused an unencrypted connection. Later ones use TLS, if allowed.</summary>
     public bool IsTlsRequired { get; set; }
 
-    /// <summary>Connects.</summary>
-    /// <exception cref="SocketException">Nobody is there.</exception>
-    /// <exception cref="IOException">The connection ended, or is refused; the message says why.</exception>
+    /// <exception cref="SocketException">The replica is unreachable.</exception>
+    /// <exception cref="IOException">The connection ended or was refused.</exception>
     public async Task<Stream> ConnectAsync(Validator validator, CancellationToken cancellation)
     {
         Doubt = null;
@@ -48,7 +40,7 @@ internal sealed class ReplicaDialer(TlsMode mode, Genesis genesis, IIdentityKeys
         }
         catch (IOException exception) when (mode == TlsMode.Auto && !genesis.Limits.SignedCommands)
         {
-            // A replica of the first release takes the handshake for a frame that is too long.
+            // Replicas of the first release mistake the handshake for an oversized frame.
             _plainSince = time.GetTimestamp();
             throw new IOException("it seems to know no TLS", exception);
         }

@@ -8,13 +8,10 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>
-/// The connection to one replica, made again whenever it is lost, with growing pauses. Whatever the replica sends, the worst is that the
-/// connection ends.
-/// </summary>
+/// <summary>Link to one replica, which reconnects with backoff. Hostile input can at worst close the connection.</summary>
 internal sealed class ReplicaLink
 {
-    // A replica that takes nothing for so many bytes is passed over.
+    // A replica with this backlog is skipped.
     private const int MaxQueuedBytes = 8 * 1024 * 1024;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
@@ -36,14 +33,7 @@ internal sealed class ReplicaLink
     private volatile Asked? _asked;
     private long _stated;
 
-    /// <summary>A link that <see cref="RunAsync"/> keeps.</summary>
-    /// <param name="validator">The replica.</param>
-    /// <param name="genesis">The chain.</param>
-    /// <param name="client">The identifier that a Hello carries; null where sessions are opened with a key.</param>
-    /// <param name="keys">The replicas' identity keys.</param>
-    /// <param name="tls">Whether the connection is encrypted.</param>
-    /// <param name="time">Where time comes from.</param>
-    /// <param name="handler">Takes what the replica says.</param>
+    /// <summary>Creates a link. The client id is for Hello; null for signed sessions.</summary>
     public ReplicaLink(
         Validator validator, Genesis genesis, ClientId? client, IIdentityKeys keys, TlsMode tls, TimeProvider time, ILinkHandler handler)
     {
@@ -56,63 +46,53 @@ internal sealed class ReplicaLink
         _handler = handler;
     }
 
-    /// <summary>Which replica this is about; what it signs shows whether it is the one.</summary>
+    /// <summary>The expected replica. Only signatures prove its identity.</summary>
     public ReplicaId Replica => _validator.Replica;
 
-    /// <summary>What came of commands through this replica, on its way to whoever submitted them.</summary>
     public Deliveries Deliveries { get; } = new();
 
     /// <summary>
-    /// The latest epoch in which the replica says to be, on this connection; 0 when there is none. It may say so before it has shown who it
-    /// is: with a key that the client does not know yet.
+    /// The latest epoch claimed on this connection, or 0. The claim may be unauthenticated, if the replica has a new key.
     /// </summary>
     public Epoch Stated => new(Volatile.Read(ref _stated));
 
-    /// <summary>Whether it owes an answer to <see cref="TryAskHandovers"/>.</summary>
+    /// <summary>Whether <see cref="TryAskHandovers"/> awaits an answer.</summary>
     public bool IsAsked => _asked is { } asked && asked.Sender == _sender;
 
-    /// <summary>It says to be elsewhere now: the next attempt to connect goes there.</summary>
+    /// <summary>Sets the address for the next connection attempt.</summary>
     public void Move(AddressNotice notice) => _validator = _validator with { Address = notice.Address };
 
-    /// <summary>host:port of its port for clients.</summary>
     public string Address => _validator.Address.At(_validator.Address.Ports.Client);
 
-    /// <summary>Whether it said Welcome and the connection stands.</summary>
+    /// <summary>Whether the current connection has received a Welcome.</summary>
     public bool IsUp => _connection is not null;
 
-    /// <summary>What the replica said when it was connected; null when it is not.</summary>
     public Welcome? Welcome => _connection?.Welcome;
 
-    /// <summary>Why it refused the connection, the last time; null when it did not.</summary>
+    /// <summary>The last attempt's refusal, or null.</summary>
     public Refused? Refusal { get; private set; }
 
-    /// <summary>Why it is not connected, in a few words.</summary>
+    /// <summary>Why the link is down.</summary>
     public string Problem { get; private set; } = "not tried yet";
 
-    /// <summary>Completes when the first attempt to connect has succeeded or failed.</summary>
+    /// <summary>Completes when the first connection attempt succeeds or fails.</summary>
     public Task Tried => _tried.Task;
 
-    /// <summary>Messages from the replica that could not be read, each of which ended a connection.</summary>
     public long Malformed { get; private set; }
 
     private bool IsSigned => _genesis.Limits.SignedCommands;
 
-    /// <summary>Sends a message, if the replica is connected and takes any.</summary>
     public bool TrySend(FrameType type, IMessage message) => _connection?.Sender.TrySend(type, message) ?? false;
 
-    /// <summary>
-    /// Sends commands, if the replica is connected, takes any, and their session is open there. Not while a session is being opened.
-    /// </summary>
-    public bool TrySubmit(Submit message) => _connection is { HasSession: true } connection && connection.Sender.TrySend(FrameType.Submit, message);
+    /// <summary>Sends commands if their session is open here. Must not run concurrently with Open.</summary>
+    public bool TrySubmit(Submit message) =>
+        _connection is { HasSession: true } connection && connection.Sender.TrySend(FrameType.Submit, message);
 
-    /// <summary>Whether it is the link to a validator, as an epoch describes it.</summary>
     public bool IsTo(Validator validator) =>
         validator.Replica == Replica && validator.IdentityKey == _validator.IdentityKey && validator.Address == _validator.Address;
 
-    /// <summary>Whether a notice is the replica's own.</summary>
     public bool IsOf(AddressNotice notice) => notice.Replica == Replica && notice.IsSigned(_genesis.ChainId, _keys);
 
-    /// <summary>Asks how the epochs ended from one on, unless it has been asked and not answered.</summary>
     public bool TryAskHandovers(Epoch since)
     {
         if (IsAsked || _sender is not { } sender)
@@ -121,7 +101,7 @@ internal sealed class ReplicaLink
         return sender.TrySend(FrameType.HandoversRequest, new HandoversRequest { Since = (ulong)since.Number });
     }
 
-    /// <summary>Opens a session on the connection, if there is one. Commands that are sent from now on must be this session's.</summary>
+    /// <summary>Opens a session, if connected. All later commands must belong to it.</summary>
     public void Open(ClientIdentity identity)
     {
         if (_connection is not { } connection)
@@ -130,7 +110,6 @@ internal sealed class ReplicaLink
         connection.HasSession = open is null || connection.Sender.TrySend(FrameType.OpenSession, open);
     }
 
-    /// <summary>Keeps the connection until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         var pause = FirstPause;
@@ -202,7 +181,7 @@ internal sealed class ReplicaLink
     private async Task<string> ReadAsync(
         Stream connection, FrameSender sender, CancellationToken handshaking, CancellationToken cancellation)
     {
-        // A connection at rest holds no buffer.
+        // An idle connection holds no buffer.
         var reader = PipeReader.Create(
             connection,
             new StreamPipeReaderOptions(bufferSize: 16 * 1024, minimumReadSize: 4 * 1024, leaveOpen: true, useZeroByteReads: true));
@@ -247,10 +226,11 @@ internal sealed class ReplicaLink
         }
     }
 
-    /// <summary>
-    /// Where clients sign their commands replicas sign their answers: for results there is a signature of its own, and what only postpones
-    /// something goes without. What is said of epochs and addresses proves itself. A refused connection is no more than one that failed.
-    /// </summary>
+    /// <summary>Requires the replica's signature on chains with signed commands.</summary>
+    /// <remarks>
+    /// Results, epochs and addresses are exempt, since they have their own proofs. Postponements only cause delay. A refused connection
+    /// equals a failed one.
+    /// </remarks>
     private bool Handle(FrameType type, ReadOnlySequence<byte> bytes, FrameSender sender)
     {
         if (!IsSigned
@@ -269,7 +249,7 @@ internal sealed class ReplicaLink
             : inner == FrameType.Welcome && !IsUp && Frame.TryParse(Parsers.Welcome, message, out var welcome) && HearOut(welcome);
     }
 
-    /// <summary>In a later epoch the replica may have another key. It can prove that epoch, and does no more until then.</summary>
+    /// <summary>Lets an unauthenticated replica do nothing but prove a later epoch, in which it may have another key.</summary>
     private bool HearOut(Welcome welcome)
     {
         State(welcome.Epoch);

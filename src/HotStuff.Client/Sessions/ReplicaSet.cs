@@ -4,12 +4,11 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>A set of validators of one epoch, by their positions in the committee, in 32 bytes.</summary>
+/// <summary>A 32-byte set of committee positions.</summary>
 internal struct ReplicaSet
 {
     private Words _words;
 
-    /// <summary>How many are in it.</summary>
     public readonly int Count
     {
         get

@@ -14,14 +14,11 @@ internal sealed class SegmentBuilder
 
     public SegmentBuilder(ClientIdentity identity) => _identity = identity;
 
-    /// <summary>How many commands are in it.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Bytes of the encoded segment if <paramref name="command"/> is added.</summary>
     public int SizeWith(ReadOnlyMemory<byte> command) =>
         (Count == 0 ? _identity.SegmentOverhead : _length) + Varint.SizeOf(command.Length) + command.Length;
 
-    /// <summary>Adds a command, whose sequence number must follow the one before.</summary>
     public void Add(long sequence, ReadOnlyMemory<byte> command)
     {
         var size = SizeWith(command);
@@ -39,12 +36,11 @@ internal sealed class SegmentBuilder
         Count++;
     }
 
-    /// <summary>Hands over what was collected and begins anew.</summary>
     public PendingSegment Take(long now)
     {
         var segment = _identity.Seal(_buffer.AsMemory(0, _length), _firstSequence, Count, now);
 
-        // The next one is likely as long.
+        // The next batch is probably as long.
         _buffer = new byte[Math.Max(InitialBytes, _length)];
         Count = 0;
         return segment;

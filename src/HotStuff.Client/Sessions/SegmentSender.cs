@@ -2,13 +2,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>
-/// Sends segments: first to one replica, then, unanswered, to so many that one is honest, then to all, ever more rarely. Not safe for
-/// several threads.
-/// </summary>
+/// <summary>Sends an unanswered batch to one replica, then to f+1 (one is honest), then to all, with backoff. Not thread-safe.</summary>
 internal sealed class SegmentSender
 {
-    // What a replica claims about when to try again is believed between this and the time after which segments are sent again anyway.
+    // A replica's retry hint is clamped between this and ResendAfter.
     private static readonly TimeSpan ShortestRetry = TimeSpan.FromMilliseconds(10);
 
     private readonly ClientOptions _options;
@@ -24,13 +21,10 @@ internal sealed class SegmentSender
         _time = options.TimeProvider;
     }
 
-    /// <summary>Segments sent for the first time.</summary>
     public long Sent { get; private set; }
 
-    /// <summary>Segments sent again.</summary>
     public long Resends { get; private set; }
 
-    /// <summary>The session whose segments these are.</summary>
     public ClientIdentity? Identity { get; set; }
 
     private Committee Committee => _links.Present.Committee;
@@ -41,7 +35,6 @@ internal sealed class SegmentSender
         _new.Add(segment);
     }
 
-    /// <summary>Sends those added since the last time.</summary>
     public void SendNew()
     {
         if (_new.Count == 0)
@@ -53,7 +46,6 @@ internal sealed class SegmentSender
         _new.Clear();
     }
 
-    /// <summary>Sends again what has waited long enough.</summary>
     public void SendDue()
     {
         var now = _time.GetTimestamp();
@@ -64,7 +56,7 @@ internal sealed class SegmentSender
         }
     }
 
-    /// <summary>Sends to others what only this replica has.</summary>
+    /// <summary>Reroutes batches sent only to this replica.</summary>
     public void SendFrom(ReplicaId replica)
     {
         var now = _time.GetTimestamp();
@@ -77,7 +69,7 @@ internal sealed class SegmentSender
         SendDue();
     }
 
-    /// <summary>The client has come into another epoch, whose replicas have refused nothing yet.</summary>
+    /// <summary>Clears rejections on an epoch change.</summary>
     public void Enter()
     {
         foreach (var segment in _pending)
@@ -85,7 +77,7 @@ internal sealed class SegmentSender
     }
 
     /// <summary>
-    /// Sends what is left from earlier epochs to a replica that has come into the client's: what it answered before does not count there.
+    /// Resends batches of earlier epochs to a replica that entered the client's epoch: its earlier answers no longer count.
     /// </summary>
     public void SendTo(ReplicaLink link)
     {
@@ -99,20 +91,20 @@ internal sealed class SegmentSender
         }
     }
 
-    /// <summary>Lets a segment wait, because the replica has too much to do.</summary>
     public void Postpone(PendingSegment segment, ReplicaId replica, TimeSpan retryAfter)
     {
-        // When others have it too, one busy replica says nothing about them.
+        // One overloaded replica says nothing about other recipients.
         if (segment.Gateway != replica)
             return;
 
         segment.WasOverloaded = true;
         segment.IsPostponed = true;
         var longest = _options.ResendAfter > ShortestRetry ? _options.ResendAfter : ShortestRetry;
-        segment.DueAt = _time.GetTimestamp() + Timestamps(TimeSpan.FromTicks(Math.Clamp(retryAfter.Ticks, ShortestRetry.Ticks, longest.Ticks)));
+        segment.DueAt = _time.GetTimestamp()
+            + Timestamps(TimeSpan.FromTicks(Math.Clamp(retryAfter.Ticks, ShortestRetry.Ticks, longest.Ticks)));
     }
 
-    /// <summary>Sends a segment that was signed anew to another replica, at once unless it has gone to several already.</summary>
+    /// <summary>Schedules a re-signed batch for another replica, with a delay after three attempts.</summary>
     public void Retry(PendingSegment segment, ReplicaId replica)
     {
         if (segment.Gateway != replica)
@@ -121,9 +113,7 @@ internal sealed class SegmentSender
         segment.DueAt = _time.GetTimestamp() + (segment.Attempts < 3 ? 0 : Timestamps(ShortestRetry));
     }
 
-    /// <summary>
-    /// The segments whose time is over since the last call. They are sent still, so that the sequence numbers have no gap.
-    /// </summary>
+    /// <summary>Returns batches that newly timed out. Resending continues, to avoid a sequence gap.</summary>
     public IReadOnlyList<PendingSegment> GiveUp()
     {
         _pending.RemoveAll(segment => segment.Undecided == 0);
@@ -133,7 +123,6 @@ internal sealed class SegmentSender
         return old;
     }
 
-    /// <summary>All segments, which are not sent any more.</summary>
     public IReadOnlyList<PendingSegment> TakeAll()
     {
         PendingSegment[] all = [.. _pending];
@@ -171,8 +160,8 @@ internal sealed class SegmentSender
     }
 
     /// <summary>
-    /// With nothing else under way the views rest, and whoever proposes next waits for commands: one message less. With more the replicas share the work, and who
-    /// proposes next has changed before it arrives.
+    /// Whether no other batch is in flight. The next proposer is then idle, and sending to it saves a message. Under load the proposer
+    /// changes before a batch arrives, so the replicas share the work.
     /// </summary>
     private bool IsAlone(PendingSegment segment) => _pending.TrueForAll(other => other == segment || other.Undecided == 0);
 

@@ -4,14 +4,13 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>A client's connections and what goes over them.</summary>
+/// <summary>A client's links, commands and queries.</summary>
 internal sealed class Session : ILinkHandler, IAsyncDisposable
 {
     private static readonly TimeSpan LongestTick = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan ShortestTick = TimeSpan.FromMilliseconds(5);
 
-    // A replica more than f+1 makes it sure that an honest one states how far the chain is; without it a client goes on, and at worst
-    // begins a new session.
+    // A quorum ensures an honest estimate of the height. Without one the client proceeds, and at worst renews its session.
     private static readonly TimeSpan LongestWaitForQuorum = TimeSpan.FromMilliseconds(50);
 
     private readonly ClientOptions _options;
@@ -47,16 +46,13 @@ internal sealed class Session : ILinkHandler, IAsyncDisposable
 
     public Questions Questions { get; }
 
-    /// <summary>The epochs up to the latest that replicas proved.</summary>
     public EpochChain Epochs => _follower.Chain;
 
-    /// <summary>The epochs up to one in which the client is or was.</summary>
     public EpochChain EpochsUpTo(Epoch epoch) => _follower.UpTo(epoch);
 
-    /// <summary>Why nothing will come of it: f+1 replicas serve another chain or speak another version. Null when they do not.</summary>
+    /// <summary>The fatal error if f+1 replicas have another chain or protocol version.</summary>
     public Exception? Hopeless => _enough.Task.Exception?.InnerException;
 
-    /// <summary>Whether clients sign their commands on this chain.</summary>
     public bool IsSigned => _options.Genesis.Limits.SignedCommands;
 
     /// <summary>Waits until f+1 replicas are connected and commands may be submitted.</summary>
@@ -76,12 +72,12 @@ internal sealed class Session : ILinkHandler, IAsyncDisposable
         await Task.WhenAny(_quorum.Task, Task.Delay(LongestWaitForQuorum, _options.TimeProvider, cancellation));
         cancellation.ThrowIfCancellationRequested();
         Commands.Begin(ClientIdentity.Signed(_options.Genesis.ChainId, _heights));
-        // Replicas tell of later epochs only where a session is open.
+        // Replicas announce epochs only to open sessions.
         Commands.Open();
         await Commands.Begun.WaitAsync(cancellation);
     }
 
-    /// <summary>Waits until every replica was tried once, those of later epochs too, or the time is over.</summary>
+    /// <summary>Waits until every replica was tried once, including those of later epochs.</summary>
     public async Task WaitForAllAsync(TimeSpan timeout, CancellationToken cancellation)
     {
         using var late = new CancellationTokenSource(timeout, _options.TimeProvider);
@@ -99,7 +95,7 @@ internal sealed class Session : ILinkHandler, IAsyncDisposable
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            // Those that are connected by now are asked.
+            // Proceed with the connected replicas.
         }
     }
 
@@ -176,10 +172,7 @@ internal sealed class Session : ILinkHandler, IAsyncDisposable
         GoOn();
     }
 
-    /// <summary>
-    /// Looks whether there is a later epoch, and enters it when f+1 of its replicas have: one of them is honest, and without them there is
-    /// no result.
-    /// </summary>
+    /// <summary>Enters a later epoch once f+1 of its replicas have: one is honest, and fewer cannot decide a result.</summary>
     private void GoOn()
     {
         _follower.Ask();
@@ -195,7 +188,7 @@ internal sealed class Session : ILinkHandler, IAsyncDisposable
             _quorum.TrySetResult();
     }
 
-    // What a replica said, when f+1 refuse for this reason: one of them is honest.
+    // Requires f+1 refusals for this reason, so that one is honest.
     private string? Refused(Refused.Types.Reason reason)
     {
         var present = Links.Present;

@@ -3,7 +3,7 @@ namespace HotStuff.Client.Sessions;
 /// <summary>Commands that wait for room in the window.</summary>
 internal sealed class Submission(object owner, ReadOnlyMemory<ReadOnlyMemory<byte>> commands, long tag, long createdAt)
 {
-    /// <summary>Who gets the outcomes.</summary>
+    /// <summary>Recipient of the outcomes.</summary>
     public object Owner { get; } = owner;
 
     public ReadOnlyMemory<ReadOnlyMemory<byte>> Commands { get; } = commands;
@@ -12,12 +12,10 @@ internal sealed class Submission(object owner, ReadOnlyMemory<ReadOnlyMemory<byt
 
     public long CreatedAt { get; } = createdAt;
 
-    /// <summary>How many of the commands are under way.</summary>
     public int Admitted { get; set; }
 
-    /// <summary>Whether the others are wanted no more.</summary>
     public bool IsAbandoned { get; set; }
 
-    /// <summary>Completes when all are under way, or fails when that will not be.</summary>
+    /// <summary>Completes when all commands are in flight; fails if abandoned.</summary>
     public TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 }
