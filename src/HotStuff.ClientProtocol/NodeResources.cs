@@ -1,15 +1,15 @@
 namespace HotStuff.Client;
 
-/// <summary>What a node has used since its process started. Where a process holds several nodes, the first five are the process's.</summary>
+/// <summary>A node's resource usage since process start. CPU, memory and GC figures cover the whole process.</summary>
 public sealed record NodeResources
 {
-    /// <summary>Processor time outside the kernel, in seconds: a part of <see cref="NodeStatus.CpuSeconds"/>.</summary>
+    /// <summary>The user-mode part of <see cref="NodeStatus.CpuSeconds"/>, in seconds.</summary>
     public double CpuUserSeconds { get; init; }
 
-    /// <summary>The most memory that the process ever occupied, in bytes.</summary>
+    /// <summary>Peak resident memory, in bytes.</summary>
     public long RssPeakBytes { get; init; }
 
-    /// <summary>How long all threads stood still for the garbage collector.</summary>
+    /// <summary>Total garbage collection pause.</summary>
     public TimeSpan GcPause { get; init; }
 
     /// <summary>Garbage collections, of all generations.</summary>
@@ -18,18 +18,18 @@ public sealed record NodeResources
     /// <summary>Bytes allocated on the managed heap.</summary>
     public long AllocatedBytes { get; init; }
 
-    /// <summary>Bytes sent to other replicas, frames and their headers; 0 where the transport is not our own.</summary>
+    /// <summary>Bytes sent to replicas, including frame headers; 0 with DotNetty.</summary>
     public long PeerBytesSent { get; init; }
 
-    /// <summary>Bytes received on the port for replicas; 0 where the transport is not our own.</summary>
+    /// <summary>Bytes received on the replica port; 0 with DotNetty.</summary>
     public long PeerBytesReceived { get; init; }
 
     /// <summary>Bytes sent to clients.</summary>
     public long ClientBytesSent { get; init; }
 
-    /// <summary>Bytes received on the port for clients.</summary>
+    /// <summary>Bytes received on the client port.</summary>
     public long ClientBytesReceived { get; init; }
 
-    /// <summary>Safety records that the disk was flushed for, with the blocks beside them; one flush serves all that waits. 0 unless durability is fsync.</summary>
+    /// <summary>Disk flushes for safety records and their blocks. Each serves all pending writes. 0 unless durability is fsync.</summary>
     public long Flushes { get; init; }
 }

@@ -1,23 +1,23 @@
 namespace HotStuff.Client;
 
-/// <summary>Why a replica did not take commands.</summary>
+/// <summary>Why a replica rejected commands.</summary>
 public enum RejectReason
 {
-    /// <summary>A reason that this version does not know.</summary>
+    /// <summary>Unknown to this version.</summary>
     Unknown = 0,
 
-    /// <summary>A command, or the segment, is larger than the replica's limits.</summary>
+    /// <summary>A command or batch exceeds the replica's limits.</summary>
     TooLarge = 1,
 
-    /// <summary>The replica has too much to do; later may be better.</summary>
+    /// <summary>The replica is overloaded; retry later.</summary>
     Overloaded = 2,
 
-    /// <summary>The sequence numbers are further ahead of the client's unexecuted commands than the window is wide.</summary>
+    /// <summary>The sequence numbers lie beyond the client window.</summary>
     WindowFull = 3,
 
-    /// <summary>The segment is not well-formed, or is another client's.</summary>
+    /// <summary>The batch is malformed, or another client's.</summary>
     BadSegment = 4,
 
-    /// <summary>The chain has passed the last height at which the commands may be ordered: they must be signed anew.</summary>
+    /// <summary>The chain has passed the commands' expiry height; sign them again.</summary>
     Expired = 5,
 }

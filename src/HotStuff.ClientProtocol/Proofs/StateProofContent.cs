@@ -4,39 +4,34 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client;
 
-/// <summary>What a <c>StateProof</c> says, true or not.</summary>
+/// <summary>Unverified content of a <c>StateProof</c>.</summary>
 internal sealed record StateProofContent
 {
     public required ChainId Chain { get; init; }
 
-    /// <summary>The epoch whose replicas signed.</summary>
+    /// <summary>The signers' epoch.</summary>
     public required Epoch Epoch { get; init; }
 
-    /// <summary>The height of the checkpoint.</summary>
     public required Height Height { get; init; }
 
-    /// <summary>The last block in the checkpoint.</summary>
+    /// <summary>The checkpoint's last block.</summary>
     public required BlockId Block { get; init; }
 
-    /// <summary>How many entries the state has.</summary>
+    /// <summary>Total entries in the state.</summary>
     public required int Count { get; init; }
 
     public required ReadOnlyMemory<byte> Key { get; init; }
 
-    /// <summary>The key's entry; where it has none, those beside it.</summary>
+    /// <summary>The key's entry, or its neighbours if absent.</summary>
     public required ImmutableArray<EntryProof> Entries { get; init; }
 
     public ImmutableArray<(ReplicaId Replica, Signature Signature)> Signatures { get; init; } = [];
 
-    /// <summary>How the epochs before ended.</summary>
     public ImmutableArray<Handover> Handovers { get; init; } = [];
 
-    /// <summary>The value that is shown; null when none is.</summary>
     public ReadOnlyMemory<byte>? Value => Entries is [{ Value: { } value }] ? value : default(ReadOnlyMemory<byte>?);
 
-    /// <summary>The root of the tree in which the entries show that the key has this value, or none.</summary>
-    /// <param name="problem">Why they show nothing, in one line; empty when they do.</param>
-    /// <returns>Null when they show nothing.</returns>
+    /// <summary>Returns the Merkle root under which the entries prove the value or its absence, or null with a problem.</summary>
     public Digest? FindRoot(out string problem)
     {
         var isShown = Value is not null ? Entries[0].Key.Span.SequenceEqual(Key.Span) : IsBetweenNeighbours();
@@ -54,7 +49,6 @@ internal sealed record StateProofContent
         return root;
     }
 
-    /// <summary>What a replica has signed, if the entries lead to this root.</summary>
     public byte[] StatementOf(Digest root) => SignedBytes.Entries(Chain, Epoch, Height, Block, Count, root);
 
     private bool IsBetweenNeighbours() => Entries switch

@@ -6,21 +6,16 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Wire;
 
-/// <summary>
-/// Signatures that hold for one connection between a client and a replica. Each side signs the random nonce of the other, so a signature is
-/// worth nothing on another connection.
-/// </summary>
+/// <summary>Signatures bound to one client connection. Each side signs the other's random nonce, which prevents replay elsewhere.</summary>
 internal static class ConnectionStatements
 {
-    /// <summary>Bytes of a nonce.</summary>
     public const int NonceSize = 16;
 
     private const int MaxTag = 1 + 32;
 
-    /// <summary>A nonce for a new connection.</summary>
     public static ByteString NewNonce() => UnsafeByteOperations.UnsafeWrap(RandomNumberGenerator.GetBytes(NonceSize));
 
-    /// <summary>Bytes that a client signs with its session key to open the session on a connection.</summary>
+    /// <summary>Bytes signed with the session key to open a session.</summary>
     public static byte[] OpenSession(ChainId chain, ReplicaId replica, ClientId client, ByteString nonce)
     {
         Span<byte> buffer = stackalloc byte[MaxTag + Digest.Size + 4 + ClientId.Size + NonceSize];
@@ -33,7 +28,6 @@ internal static class ConnectionStatements
         return buffer[..writer.Length].ToArray();
     }
 
-    /// <summary>A message with the replica's signature.</summary>
     public static Signed Sign(IReplicaSigner signer, ChainId chain, ByteString nonce, FrameType type, IMessage message)
     {
         var bytes = message.ToByteArray();
@@ -45,13 +39,20 @@ internal static class ConnectionStatements
         };
     }
 
-    /// <summary>Finds the message that a replica signed for this connection. False when it did not.</summary>
+    /// <summary>Unwraps a message; false if its signature is invalid for this connection.</summary>
     public static bool TryOpen(
-        Signed signed, IIdentityKeys keys, ChainId chain, ReplicaId replica, ByteString nonce, out FrameType type, out ReadOnlySequence<byte> message)
+        Signed signed,
+        IIdentityKeys keys,
+        ChainId chain,
+        ReplicaId replica,
+        ByteString nonce,
+        out FrameType type,
+        out ReadOnlySequence<byte> message)
     {
         type = signed.Type <= byte.MaxValue ? (FrameType)signed.Type : default;
         message = new ReadOnlySequence<byte>(signed.Message.Memory);
-        return keys.Verify(replica, Answer(chain, replica, nonce, signed.Type, signed.Message.Span), new Signature(signed.Signature.Memory));
+        return keys.Verify(
+            replica, Answer(chain, replica, nonce, signed.Type, signed.Message.Span), new Signature(signed.Signature.Memory));
     }
 
     private static byte[] Answer(ChainId chain, ReplicaId replica, ByteString nonce, uint type, ReadOnlySpan<byte> message)

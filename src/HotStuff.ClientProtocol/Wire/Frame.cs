@@ -7,7 +7,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Wire;
 
-/// <summary>What a frame carries; the numbers are the wire's.</summary>
+/// <summary>Frame types, numbered as on the wire.</summary>
 internal enum FrameType : byte
 {
     Hello = 1,
@@ -30,67 +30,56 @@ internal enum FrameType : byte
     AddressNotices = 18,
 }
 
-/// <summary>What looking for a frame came to.</summary>
+/// <summary>Outcome of reading a frame.</summary>
 internal enum FrameRead
 {
-    /// <summary>There is one.</summary>
     Complete,
 
-    /// <summary>Not all of it is here yet.</summary>
     Incomplete,
 
-    /// <summary>It claims to be empty, or longer than allowed: the connection cannot be read any further.</summary>
+    /// <summary>The length is zero or too large. The connection is unusable.</summary>
     BadLength,
 }
 
-/// <summary>
-/// Frames on the connection between a client and a replica: length of what follows (u32, big-endian), type (u8), one protobuf message.
-/// </summary>
+/// <summary>Client protocol frames: remaining length (u32, big-endian), type (u8), one protobuf message.</summary>
+/// <remarks>Frame size limits count the bytes after the length.</remarks>
 internal static class Frame
 {
-    /// <summary>The version that Hello carries on chains whose clients do not sign their commands.</summary>
+    /// <summary>Hello's version on chains with unsigned commands.</summary>
     public const uint ProtocolVersion = 1;
 
-    /// <summary>The version that Hello carries on chains whose clients sign their commands.</summary>
+    /// <summary>Hello's version on chains with signed commands.</summary>
     public const uint SignedProtocolVersion = 2;
 
-    /// <summary>Bytes before the message.</summary>
     public const int HeaderSize = 5;
 
-    /// <summary>The longest frame before a Hello was accepted, in bytes after the length.</summary>
+    /// <summary>Frame limit until a Hello is accepted.</summary>
     public const int MaxHelloBytes = 256;
 
-    /// <summary>The longest answer to a Hello, in bytes after the length.</summary>
+    /// <summary>Frame limit for any answer to a Hello.</summary>
     public const int MaxWelcomeBytes = 1024;
 
-    /// <summary>What a message adds to the one long field inside it, at most, in bytes; the frame type included.</summary>
+    /// <summary>Maximum bytes around a message's one long field, including the frame type.</summary>
     public const int Overhead = 64;
 
-    /// <summary>The longest frame that a replica sends and a client reads, in bytes after the length.</summary>
+    /// <summary>Frame limit from replica to client.</summary>
     public const int MaxReplyBytes = 16 * 1024 * 1024;
 
-    /// <summary>The most bytes of handovers in one answer; a single one may be longer, up to <see cref="MaxHandoversBytes"/>.</summary>
+    /// <summary>Handover bytes per answer. A single handover may reach <see cref="MaxHandoversBytes"/>.</summary>
     public const int HandoversBytes = 1024 * 1024;
 
-    /// <summary>The longest answer to a request for handovers, in bytes after the length.</summary>
     public const int MaxHandoversBytes = 2 * HandoversBytes;
 
-    /// <summary>The longest proposal of an epoch, in bytes after the length.</summary>
+    /// <summary>Frame limit for an epoch proposal.</summary>
     public const int MaxProposalBytes = NextEpoch.MaxFileBytes + Overhead;
 
-    /// <summary>The protocol version of a chain; each side takes it from the genesis file.</summary>
+    /// <summary>Both sides derive the version from the genesis file.</summary>
     public static uint VersionOf(ProtocolLimits limits) => limits.SignedCommands ? SignedProtocolVersion : ProtocolVersion;
 
     /// <summary>
-    /// Finds the frame at the start of <paramref name="buffer"/> and moves past it. Allocates nothing; a frame that claims more than
-    /// <paramref name="maxBytes"/> is refused as soon as its length is here.
+    /// Consumes one frame without allocating. An oversized frame is rejected from its header. Only <paramref name="longType"/> may exceed
+    /// <paramref name="maxBytes"/>, up to <paramref name="maxLongBytes"/>.
     /// </summary>
-    /// <param name="buffer">What has arrived.</param>
-    /// <param name="maxBytes">The longest frame, in bytes after the length.</param>
-    /// <param name="type">What the frame carries.</param>
-    /// <param name="message">The message.</param>
-    /// <param name="longType">The one type whose frames may be longer.</param>
-    /// <param name="maxLongBytes">How long they may be; 0: no type's may.</param>
     public static FrameRead TryRead(
         ref ReadOnlySequence<byte> buffer,
         int maxBytes,
@@ -123,7 +112,6 @@ internal static class Frame
         return FrameRead.Complete;
     }
 
-    /// <summary>Writes a frame.</summary>
     public static void Write(IBufferWriter<byte> destination, FrameType type, IMessage message, int messageSize)
     {
         var header = destination.GetSpan(HeaderSize);
@@ -133,7 +121,7 @@ internal static class Frame
         message.WriteTo(destination);
     }
 
-    /// <summary>Reads a message from bytes that may be anything. False when they are not one.</summary>
+    /// <summary>Parses untrusted bytes.</summary>
     public static bool TryParse<T>(MessageParser<T> parser, ReadOnlySequence<byte> bytes, [NotNullWhen(true)] out T? message)
         where T : class, IMessage<T>
     {

@@ -4,20 +4,15 @@ using Google.Protobuf;
 namespace HotStuff.Client.Wire;
 
 /// <summary>
-/// The sending side of a connection. A frame is handed to the connection on the thread of whoever sends it, and no other thread is woken as
-/// long as the connection takes everything. While it does not, frames gather in a buffer that is bounded in bytes, which is sent at once
-/// when it does.
+/// The sending side of a connection. While the stream keeps up, it writes on the caller's thread and wakes no other. Otherwise frames
+/// gather in a bounded queue and leave together. <paramref name="taken"/> runs after each written buffer.
 /// </summary>
-/// <param name="maxQueuedBytes">What may wait in all.</param>
-/// <param name="traffic">Where bytes are counted; null: nowhere.</param>
-/// <param name="taken">Called when the connection has taken bytes; optional.</param>
 internal sealed class FrameSender(int maxQueuedBytes, Traffic? traffic = null, Action? taken = null)
 {
-    // In pieces, so that one can see that the other side still reads.
+    // Writing in pieces shows whether the peer still reads.
     private const int PieceBytes = 128 * 1024;
 
-    // Frames beyond so many bytes wait in a further buffer: a single one would take up to three times their memory while it grows. A buffer
-    // that a long reply made larger is not kept.
+    // Further frames get another buffer: a growing one takes up to three times their memory. Larger buffers are not reused.
     private const int MaxBufferBytes = 1024 * 1024;
 
     private readonly Lock _gate = new();
@@ -32,16 +27,13 @@ internal sealed class FrameSender(int maxQueuedBytes, Traffic? traffic = null, A
     private bool _isBusy;
     private bool _isCompleted;
 
-    /// <summary>Bytes that the connection has not taken yet, and those in the same buffer.</summary>
+    /// <summary>Bytes in buffers not yet fully written.</summary>
     public long QueuedBytes => Interlocked.Read(ref _queuedBytes);
 
-    /// <summary>Bytes that it has taken: while some wait and this stays as it is, the other side does not read.</summary>
+    /// <summary>Bytes written. If this stalls while bytes are queued, the peer is not reading.</summary>
     public long TakenBytes => Interlocked.Read(ref _takenBytes);
 
-    /// <summary>
-    /// Sends a frame, or puts it behind those that wait, from any thread; never blocks. False when it does not fit, or nothing is sent any
-    /// more.
-    /// </summary>
+    /// <summary>Sends or queues a frame; false if full or closed. Thread-safe and non-blocking.</summary>
     public bool TrySend(FrameType type, IMessage message)
     {
         var size = message.CalculateSize();
@@ -63,7 +55,7 @@ internal sealed class FrameSender(int maxQueuedBytes, Traffic? traffic = null, A
         return true;
     }
 
-    /// <summary>Takes no more frames; <see cref="RunAsync"/> ends when those that wait are sent.</summary>
+    /// <summary>Closes the queue. <see cref="RunAsync"/> ends once it drains.</summary>
     public void Complete()
     {
         lock (_gate)
@@ -87,8 +79,7 @@ internal sealed class FrameSender(int maxQueuedBytes, Traffic? traffic = null, A
     }
 
     /// <summary>
-    /// Sends over a connection what waits and what comes, until <see cref="Complete"/>, or until the connection fails, which is no error
-    /// here: the reading side notices it too. Afterwards nothing uses the connection any more.
+    /// Sends until <see cref="Complete"/> or a connection failure, which is left to the reading side. The stream is unused afterwards.
     /// </summary>
     public async Task RunAsync(Stream connection, CancellationToken cancellation)
     {
@@ -99,7 +90,7 @@ internal sealed class FrameSender(int maxQueuedBytes, Traffic? traffic = null, A
             await _ended.Task;
     }
 
-    // One thread at a time: whoever set _isBusy, then the one that completes the sending.
+    // One thread at a time: the one that set _isBusy, then the write's continuation.
     private void Pump()
     {
         while (TakeWaiting())
@@ -140,7 +131,7 @@ internal sealed class FrameSender(int maxQueuedBytes, Traffic? traffic = null, A
             rest = rest[piece.Length..];
         }
 
-        // Not earlier: until then the buffer takes as much memory as at first.
+        // Only now is the buffer's memory free.
         Queue(-bytes.Length);
         traffic?.CountSent(bytes.Length);
         taken?.Invoke();

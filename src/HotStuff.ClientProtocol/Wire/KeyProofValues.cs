@@ -5,15 +5,10 @@ using Signature = HotStuff.Consensus.Signature;
 
 namespace HotStuff.Client.Wire;
 
-/// <summary>
-/// Proofs of values to and from the wire. What comes from the wire may be anything: reading it returns null, and never throws.
-/// </summary>
+/// <summary>Wire conversion of state proofs. Invalid input yields null, never an exception.</summary>
 internal static class KeyProofValues
 {
-    /// <summary>
-    /// Of how many checkpoints a replica proves a key at most. Replicas take them at slightly different times: of the last two they have one
-    /// in common.
-    /// </summary>
+    /// <summary>Replicas take checkpoints at slightly different times, but share one of their last two.</summary>
     public const int MostCheckpoints = 2;
 
     public static KeyProof ToWire(
@@ -27,7 +22,7 @@ internal static class KeyProofValues
             Signature = UnsafeByteOperations.UnsafeWrap(signature.Bytes),
         };
 
-    /// <summary>What a replica says of a key, with its signature; nothing of it is checked.</summary>
+    /// <summary>Decodes a proof without verifying it.</summary>
     public static StateProofContent? Read(ChainId chain, ReplicaId replica, ReadOnlyMemory<byte> key, KeyProof proof)
     {
         var entries = proof.Entries.Select(Read).ToList();

@@ -2,7 +2,7 @@ using Google.Protobuf;
 
 namespace HotStuff.Client.Wire;
 
-/// <summary>Parsers that skip unknown fields instead of keeping them: what a stranger sends is not stored.</summary>
+/// <summary>Parsers that discard unknown fields, to avoid retaining untrusted data.</summary>
 internal static class Parsers
 {
     public static readonly MessageParser<Hello> Hello = Wire.Hello.Parser.WithDiscardUnknownFields(true);

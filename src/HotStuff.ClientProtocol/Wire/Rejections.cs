@@ -1,12 +1,13 @@
 namespace HotStuff.Client.Wire;
 
-/// <summary>What a refusal of commands means.</summary>
+/// <summary>Classifies rejections.</summary>
 internal static class Rejections
 {
-    /// <summary>
-    /// Whether the commands are only to be sent again later or elsewhere. Such a refusal needs no signature: forged, it costs some delay,
-    /// which whoever can forge it causes anyway by dropping messages; and a replica that has
-    /// too much to do would spend more on signatures than on taking the commands.
-    /// </summary>
-    public static bool IsPostponement(this Rejected rejected) => rejected.Reason is Rejected.Types.Reason.Overloaded or Rejected.Types.Reason.WindowFull;
+    /// <summary>Whether the commands should merely be resent later or elsewhere.</summary>
+    /// <remarks>
+    /// Such rejections are unsigned. A forger could cause the same delay by dropping messages. Signing would cost an overloaded replica
+    /// more than accepting the commands.
+    /// </remarks>
+    public static bool IsPostponement(this Rejected rejected) =>
+        rejected.Reason is Rejected.Types.Reason.Overloaded or Rejected.Types.Reason.WindowFull;
 }

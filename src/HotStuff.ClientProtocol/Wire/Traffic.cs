@@ -1,6 +1,6 @@
 namespace HotStuff.Client.Wire;
 
-/// <summary>Bytes that went over connections, and those that wait for them. Any thread may count and read.</summary>
+/// <summary>Thread-safe byte counters over all connections.</summary>
 internal sealed class Traffic
 {
     private long _sent;
@@ -11,7 +11,6 @@ internal sealed class Traffic
 
     public long Received => Interlocked.Read(ref _received);
 
-    /// <summary>Bytes that sockets have not taken yet, of all connections together.</summary>
     public long Queued => Interlocked.Read(ref _queued);
 
     public void CountSent(long bytes) => Interlocked.Add(ref _sent, bytes);

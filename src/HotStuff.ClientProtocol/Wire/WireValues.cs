@@ -5,9 +5,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Wire;
 
-/// <summary>
-/// The project's values to and from the wire's. What comes from the wire may be anything: reading it returns null, and never throws.
-/// </summary>
+/// <summary>Wire conversion of values. Invalid input yields null, never an exception.</summary>
 internal static class WireValues
 {
     public static ByteString ToWire(ChainId chain) => UnsafeByteOperations.UnsafeWrap(chain.Hash.ToArray());
@@ -57,10 +55,10 @@ internal static class WireValues
         return replies;
     }
 
-    /// <summary>Results of a chain whose clients do not sign their commands.</summary>
+    /// <summary>Decodes results of unsigned commands.</summary>
     public static SegmentResults? Results(ClientId client, SegmentResult result) => Results(client, result, null);
 
-    /// <summary>Results with what was executed, and where.</summary>
+    /// <summary>Decodes results with their command digest and height.</summary>
     public static SegmentResults? SignedResults(ClientId client, SegmentResult result) =>
         result.Commands.IsEmpty ? Results(client, result, new Execution(Height(result.Height), default))
         : Digest(result.Commands) is { } commands ? Results(client, result, new Execution(Height(result.Height), commands))
@@ -124,7 +122,7 @@ internal static class WireValues
             : ByteString.Empty,
     };
 
-    /// <summary>A replica's words, as they are: numbers beyond what the program counts with become the largest it does.</summary>
+    /// <summary>Decodes an unverified status. Oversized numbers saturate.</summary>
     public static NodeStatus Status(ReplicaId replica, StatusReply reply) => new()
     {
         Replica = replica,
@@ -177,7 +175,7 @@ internal static class WireValues
 
     public static Epoch Epoch(ulong number) => new(Number(number));
 
-    /// <summary>A replica's number; no replica has one that is beyond what the program counts with.</summary>
+    /// <summary>Oversized numbers saturate to an id that no replica has.</summary>
     public static ReplicaId Replica(uint number) => new(Small(number));
 
     private static QuorumCertificate? Certificate(ByteString bytes)
@@ -186,7 +184,8 @@ internal static class WireValues
         return CertificateCodec.TryRead(ref encoded);
     }
 
-    private static TimeSpan Duration(ulong value, long ticksEach) => TimeSpan.FromTicks((long)Math.Min(value, (ulong)(long.MaxValue / 2 / ticksEach)) * ticksEach);
+    private static TimeSpan Duration(ulong value, long ticksEach) =>
+        TimeSpan.FromTicks((long)Math.Min(value, (ulong)(long.MaxValue / 2 / ticksEach)) * ticksEach);
 
     private static long Number(ulong value) => (long)Math.Min(value, long.MaxValue);
 
