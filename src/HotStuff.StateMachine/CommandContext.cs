@@ -4,12 +4,12 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine;
 
 /// <summary>
-/// What all replicas agree on about a command beside its bytes: see
+/// Metadata of a command, identical on all replicas. See
 /// <see cref="IStateMachine.Apply(in CommandContext, ReadOnlySpan{byte}, System.Buffers.IBufferWriter{byte})"/>.
 /// </summary>
 public readonly record struct CommandContext
 {
-    // Less by one than the version, so that a context that says nothing has version 1.
+    // The version minus 1, so that the default context has version 1.
     private readonly int _raised;
 
     /// <summary>The block that orders the command.</summary>
@@ -18,36 +18,34 @@ public readonly record struct CommandContext
     /// <summary>The height of that block.</summary>
     public Height Height { get; init; }
 
-    /// <summary>Which command of the block it is, from 0.</summary>
+    /// <summary>The command's zero-based position in the block.</summary>
     public int Position { get; init; }
 
-    /// <summary>Who sent it: the session of a client, which signed it where clients sign their commands.</summary>
+    /// <summary>The submitting session. It is authenticated only on chains with signed commands.</summary>
     public ClientId Client { get; init; }
 
-    /// <summary>What the client may do, on a chain that has authorities; null elsewhere.</summary>
+    /// <summary>The client's rights on chains with authorities; otherwise null.</summary>
     public ClientGrant? Grant { get; init; }
 
-    /// <summary>The version of the state machine's rules that holds, 1 at first (<see cref="IStateMachine.LatestVersion"/>).</summary>
+    /// <summary>The active version of the state machine's rules, initially 1 (<see cref="IStateMachine.LatestVersion"/>).</summary>
     public int Version
     {
         get => _raised + 1;
         init => _raised = value - 1;
     }
 
-    /// <summary>
-    /// When the block was proposed. Never before that of an earlier command, and never ahead of all honest replicas' clocks by more than
-    /// <see cref="ReplicaOptions.ClockTolerance"/>; a proposer whose clock is behind, or that lies, may repeat an earlier time. Null on
-    /// chains that were made before blocks said it.
-    /// </summary>
+    /// <summary>When the block was proposed; null on chains with unsigned commands.</summary>
+    /// <remarks>
+    /// It never decreases, and is never more than <see cref="ReplicaOptions.ClockTolerance"/> ahead of all honest clocks. A proposer that
+    /// lies or has a slow clock may repeat an earlier time.
+    /// </remarks>
     public DateTimeOffset? Time { get; init; }
 
-    /// <summary>
-    /// Fills a span with bytes that look random and are the same on all replicas, and the same each time this command asks. They come from
-    /// the block's digest: who leads a view can choose among blocks, and so among such bytes. Never draw keys or secrets from them.
-    /// </summary>
+    /// <summary>Fills a span with pseudorandom bytes, identical on all replicas and for every call by this command.</summary>
+    /// <remarks>They derive from the block's digest, so the leader can bias them. Never use them for keys or secrets.</remarks>
     public void FillRandom(Span<byte> destination)
     {
-        // HKDF's expansion ends after 255 digests, so a counter takes its place.
+        // A counter replaces HKDF, which expands to only 255 digests.
         Span<byte> seed = stackalloc byte[1 + 17 + Digest.Size + 4 + 4];
         Span<byte> next = stackalloc byte[Digest.Size];
         for (var i = 0; !destination.IsEmpty; i++)

@@ -3,17 +3,16 @@ using System.Buffers;
 namespace HotStuff.StateMachine;
 
 /// <summary>
-/// Where a command's result goes when its length is bounded: <see cref="IStateMachine"/> is given one whenever the command is part of
-/// a block. A command that reads much asks for <see cref="Room"/> first, so that it reads no more than can be answered.
+/// The bounded writer that <see cref="IStateMachine"/> receives for every command in a block. Check <see cref="Room"/> before a large read,
+/// to avoid wasted work.
 /// </summary>
 public interface IResultWriter : IBufferWriter<byte>
 {
     /// <summary>
-    /// The longest result, in bytes. A longer one is forgotten at once (<see cref="CommandStatus.ResultForgotten"/>). The same on all
-    /// replicas.
+    /// Maximum result length in bytes, identical on all replicas. A longer result becomes <see cref="CommandStatus.ResultForgotten"/>.
     /// </summary>
     int Room { get; }
 
-    /// <summary>Says that the result is longer than <see cref="Room"/>, in place of writing it.</summary>
+    /// <summary>Reports that the result exceeds <see cref="Room"/>, instead of writing it.</summary>
     void GiveUp();
 }

@@ -3,50 +3,49 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>
-/// What is replicated: the interface that a user implements. Every replica applies the same commands in the same order, so everything here
-/// must depend on nothing but the state and the arguments: no clock and no randomness but the context's, no files, no iteration order of a
-/// hash table, no floating point that varies between machines. Calls come from one thread at a time.
-/// </summary>
+/// <summary>The application's replicated state machine. Calls come from one thread at a time.</summary>
+/// <remarks>
+/// Every replica applies the same commands in the same order, so all members must depend only on the state and their arguments. Take time
+/// and randomness only from the context. Do not use files, hash table iteration order or machine-dependent floating point.
+/// </remarks>
 public interface IStateMachine
 {
-    /// <summary>
-    /// The latest version of its rules that this program knows, 1 or more. Which one holds is in the context of each command: operators
-    /// raise it, for all replicas at one height, when enough of them run a program that knows it.
-    /// </summary>
+    /// <summary>The latest version of the rules that this implementation supports, at least 1.</summary>
+    /// <remarks>
+    /// Each command's context has the active version. Operators raise it for all replicas at one height, once enough support it.
+    /// </remarks>
     int LatestVersion => 1;
 
-    /// <summary>
-    /// Applies one command and writes its result. Commands that one client has under way at the same time come in any order, the same on
-    /// all replicas: a client that needs an order awaits each result before it submits the next command. A command is whatever a client
-    /// sent, so it may be garbage: answer it with an error result of
-    /// your own. An exception stops the node, on every replica, at the same command.
-    /// </summary>
-    /// <param name="context">Height, time, client and what else all replicas know of it.</param>
-    /// <param name="command">The command's bytes, valid during the call only.</param>
-    /// <param name="result">Where the result goes; empty is a result too.</param>
+    /// <summary>Applies one command and writes its result.</summary>
+    /// <remarks>
+    /// Commands are untrusted: answer malformed ones with your own error result. An exception stops every replica at the same command. A
+    /// client's concurrent commands arrive in any order, identical on all replicas. To order them, the client awaits each result.
+    /// </remarks>
+    /// <param name="context">Height, time, client and other agreed metadata.</param>
+    /// <param name="command">Valid only during the call.</param>
+    /// <param name="result">Receives the result, which may be empty.</param>
     void Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result) => Apply(command, result);
 
-    /// <summary>The same for a state machine that needs no more than the command: implement one of the two.</summary>
-    /// <param name="command">The command's bytes, valid during the call only.</param>
-    /// <param name="result">Where the result goes; empty is a result too.</param>
+    /// <summary>Applies one command without its context, under the same rules. Implement one of the two overloads.</summary>
+    /// <param name="command">Valid only during the call.</param>
+    /// <param name="result">Receives the result, which may be empty.</param>
     void Apply(ReadOnlySpan<byte> command, IBufferWriter<byte> result) =>
         throw new NotSupportedException($"{GetType().Name} implements none of IStateMachine's two Apply methods.");
 
-    /// <summary>
-    /// Answers a query without changing anything, from the state as it is. Garbage gets an error result, as a command does. An
-    /// exception is an error for the client that asked; the node counts it and goes on.
-    /// </summary>
+    /// <summary>Answers a query from the current state, which it must not change.</summary>
+    /// <remarks>
+    /// Answer malformed queries with an error result. An exception fails only the query; the node counts it and continues.
+    /// </remarks>
     void Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result);
 
-    /// <summary>
-    /// Why a client may not give a command, or ask a query, as the end of an answer to it; null when it may. Asked only on chains that have
-    /// authorities, and like everything here it must depend on the arguments alone. Unless a state machine says otherwise, commands need
-    /// the right to write and queries that to read, and the scope counts for nothing. What a denied command is answered is a part of the
-    /// replicated state: another sentence needs another version of the state machine.
-    /// </summary>
-    /// <param name="grant">What the client may do; it holds now.</param>
-    /// <param name="command">The command or the query, which may be garbage.</param>
+    /// <summary>Returns the reason to deny a request, or null to allow it. Called only on chains with authorities.</summary>
+    /// <remarks>
+    /// It must depend only on its arguments. By default, commands need the write right, queries need the read right, and the scope is
+    /// ignored. The reason ends the client's error message. For commands it is replicated state, so rewording it requires a new state
+    /// machine version.
+    /// </remarks>
+    /// <param name="grant">The client's currently valid grant.</param>
+    /// <param name="command">The command or query, possibly malformed.</param>
     /// <param name="isQuery">Whether it is a query.</param>
     string? WhyDenied(ClientGrant grant, ReadOnlySpan<byte> command, bool isQuery)
     {
@@ -54,31 +53,26 @@ public interface IStateMachine
         return grant.Rights.HasFlag(needed) ? null : $"{grant.Name} may not {(isQuery ? "read" : "write")}";
     }
 
-    /// <summary>Writes the whole state, so that equal states write equal bytes.</summary>
+    /// <summary>Writes the whole state. Equal states must write equal bytes.</summary>
     void Snapshot(IBufferWriter<byte> destination);
 
-    /// <summary>
-    /// Begins a snapshot of the state as it is now. The replica asks for its bytes piece by piece, and applies commands in between, which
-    /// must not show in it. Unless a state machine does better, all bytes are written into memory here: nothing is executed meanwhile. For
-    /// a large state, do better (<see cref="KeyValueStore"/> does).
-    /// </summary>
-    /// <returns>What <see cref="Snapshot"/> would write now.</returns>
+    /// <summary>Begins an incremental snapshot. Commands applied between its pieces must not affect it.</summary>
+    /// <remarks>
+    /// The default copies everything into memory, blocking execution. Override it for a large state, as <see cref="KeyValueStore"/> does.
+    /// </remarks>
+    /// <returns>The bytes that <see cref="Snapshot"/> would write now.</returns>
     IStateSnapshot BeginSnapshot() => new WrittenSnapshot(Snapshot);
 
     /// <summary>Replaces the state by one that <see cref="Snapshot"/> wrote.</summary>
-    /// <exception cref="InvalidDataException">The bytes are not a snapshot; the state is as before.</exception>
+    /// <exception cref="InvalidDataException">The snapshot is invalid. The state must stay unchanged.</exception>
     void Restore(ReadOnlySpan<byte> snapshot);
 
     /// <summary>
-    /// Replaces the state by one that <see cref="Snapshot"/> wrote, read to the end of a stream. Unless a state machine does better, all
-    /// bytes are read into memory first, 2 GB at most.
+    /// Replaces the state by a <see cref="Snapshot"/>, reading the stream to its end. The default buffers it in memory, up to 2 GB.
     /// </summary>
-    /// <exception cref="InvalidDataException">The bytes are not a snapshot, or cannot be read; the state is as before.</exception>
+    /// <exception cref="InvalidDataException">The snapshot is invalid or unreadable. The state must stay unchanged.</exception>
     void Restore(Stream snapshot) => Restore(WrittenSnapshot.ReadToEnd(snapshot).Span);
 
-    /// <summary>
-    /// A digest of the state: equal for equal states, different for different ones. Unless a state machine does better, that of its
-    /// snapshot.
-    /// </summary>
+    /// <summary>Returns a digest that is equal exactly for equal states. The default hashes the snapshot.</summary>
     Digest Digest() => SnapshotDigest.Of(Snapshot);
 }

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>A buffer that grows by segments and never copies: for a snapshot, which may be large.</summary>
+/// <summary>A buffer for large snapshots, which grows without copying.</summary>
 public sealed class SegmentedBuffer : IBufferWriter<byte>
 {
     private const int SegmentBytes = 1024 * 1024;
@@ -11,7 +11,7 @@ public sealed class SegmentedBuffer : IBufferWriter<byte>
     private byte[] _current = [];
     private int _used;
 
-    /// <summary>What was written.</summary>
+    /// <summary>The bytes written.</summary>
     public ReadOnlySequence<byte> Written
     {
         get

@@ -2,12 +2,11 @@ using System.Buffers;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>A snapshot that was written into memory at once. What has been handed on is let go.</summary>
+/// <summary>A snapshot buffered in memory. Pieces are released once written.</summary>
 internal sealed class WrittenSnapshot : IStateSnapshot
 {
     private ReadOnlySequence<byte> _rest;
 
-    /// <summary>Of what <paramref name="snapshot"/> writes.</summary>
     public WrittenSnapshot(Action<IBufferWriter<byte>> snapshot)
     {
         var buffer = new SegmentedBuffer();
@@ -26,8 +25,7 @@ internal sealed class WrittenSnapshot : IStateSnapshot
 
     public void Dispose() => _rest = ReadOnlySequence<byte>.Empty;
 
-    /// <summary>All that is left of a stream, for who needs it in one piece.</summary>
-    /// <exception cref="InvalidDataException">It is longer than one piece of memory can be.</exception>
+    /// <exception cref="InvalidDataException">The stream exceeds the maximum array length.</exception>
     public static ReadOnlyMemory<byte> ReadToEnd(Stream snapshot)
     {
         ArgumentNullException.ThrowIfNull(snapshot);

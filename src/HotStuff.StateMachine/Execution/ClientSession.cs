@@ -3,10 +3,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>What is remembered about one client: what has run, and the results that are kept, by sequence number.</summary>
+/// <summary>One client's executed sequence numbers and retained results.</summary>
 internal sealed class ClientSession
 {
-    // Sorted by sequence number and disjoint; those before _first are gone already.
+    // Disjoint and sorted by sequence number. Entries before _first are removed.
     private List<LinkedListNode<KeptResults>>? _kept;
     private int _first;
 
@@ -21,23 +21,21 @@ internal sealed class ClientSession
 
     public SequenceWindow Window { get; }
 
-    /// <summary>What the client may do, on a chain that has authorities; null before it has shown that.</summary>
+    /// <summary>Null until the client presents a grant.</summary>
     public ClientGrant? Grant { get; set; }
 
-    /// <summary>The place in the table's order of activity.</summary>
+    /// <summary>Node in the table's LRU list.</summary>
     public LinkedListNode<ClientSession> Activity { get; }
 
-    /// <summary>The results kept, by sequence number.</summary>
     public ReadOnlySpan<LinkedListNode<KeptResults>> Kept => CollectionsMarshal.AsSpan(_kept)[_first..];
 
-    /// <summary>The results that hold the one of <paramref name="sequence"/>; null when they are not kept.</summary>
     public SegmentResults? Find(long sequence)
     {
         var index = CountUpTo(sequence) - 1;
         return index >= 0 && Kept[index].Value.Results is var results && sequence <= results.LastSequence ? results : null;
     }
 
-    /// <summary>Whether nothing kept overlaps these results.</summary>
+    /// <summary>Whether no retained results overlap these.</summary>
     public bool HasRoomFor(SegmentResults results) =>
         Find(results.FirstSequence) is null && CountUpTo(results.FirstSequence) == CountUpTo(results.LastSequence);
 
@@ -47,7 +45,6 @@ internal sealed class ClientSession
         _kept.Insert(_first + CountUpTo(node.Value.Results.FirstSequence), node);
     }
 
-    /// <summary>Lets go of results that are kept.</summary>
     public void Forget(LinkedListNode<KeptResults> node)
     {
         var index = CountUpTo(node.Value.Results.FirstSequence) - 1;
@@ -57,7 +54,7 @@ internal sealed class ClientSession
             return;
         }
 
-        // The usual case, in constant time: the lowest leaves first, and the space is closed once it is half of the list.
+        // Common case, in constant time: the lowest leaves first. The list is compacted when half empty.
         _kept![_first++] = null!;
         if (_first == _kept.Count)
         {
@@ -71,7 +68,7 @@ internal sealed class ClientSession
         }
     }
 
-    // How many of the results kept start at or below the sequence number.
+    // Counts retained batches that start at or below the sequence number.
     private int CountUpTo(long sequence)
     {
         var kept = Kept;

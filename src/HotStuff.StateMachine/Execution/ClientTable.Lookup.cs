@@ -2,16 +2,15 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
-/// <content>Answers for commands that come again outside the chain, which changes nothing in the table.</content>
+/// <content>Read-only lookups for resubmitted commands.</content>
 public sealed partial class ClientTable
 {
-    /// <summary>The highest sequence number of a client's commands that ran; 0 for a client that is not remembered.</summary>
+    /// <summary>A client's highest executed sequence number; 0 for an unknown client.</summary>
     public long HighestOf(ClientId client) => _sessions.TryGetValue(client, out var session) ? session.Window.Highest : 0;
 
-    /// <summary>What a client may do; null when it has not shown it, or nobody asks for that.</summary>
     internal ClientGrant? GrantOf(ClientId client) => _sessions.GetValueOrDefault(client)?.Grant;
 
-    /// <summary>The results of a segment all of whose commands have run; null when one has not.</summary>
+    /// <summary>Returns a batch's results; null unless all its commands have executed.</summary>
     public SegmentResults? Find(CommandSegment segment)
     {
         if (!_sessions.TryGetValue(segment.Client, out var session))

@@ -3,21 +3,19 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
-/// <content>How the table is written and read.</content>
+/// <content>Serialization.</content>
 public sealed partial class ClientTable
 {
-    // Of chains whose clients do not sign their commands, and of those where they do: with the highest birth forgotten, and what ran where.
+    // Format versions. Signed adds the highest evicted birth, and each batch's height and command digest.
     private const byte Unsigned = 1;
     private const byte Signed = 2;
 
-    // With what clients may do.
+    // Adds grants and revocations.
     private const byte Granted = 3;
 
     private byte Version => Access is not null ? Granted : _limits.SignedCommands ? Signed : Unsigned;
 
-    /// <summary>
-    /// Writes the table: clients in the order of their activity, then results in the order of execution. Equal tables write equal bytes.
-    /// </summary>
+    /// <summary>Writes clients in order of activity, then results in order of execution. Equal tables write equal bytes.</summary>
     public void Snapshot(IBufferWriter<byte> destination)
     {
         var writer = new CanonicalWriter(destination.GetSpan(1 + 8 + 4 + 4));
@@ -58,9 +56,7 @@ public sealed partial class ClientTable
     }
 
     /// <summary>
-    /// Reads a table from bytes that may be anything and moves past it; null when there is none that these limits allow. The new table
-    /// counts on in
-    /// <paramref name="counters"/>.
+    /// Consumes a table from untrusted bytes; null if it is malformed or exceeds the limits. It continues the given counters.
     /// </summary>
     public static ClientTable? TryRead(ref CanonicalReader reader, ProtocolLimits limits, ClientTableCounters counters)
     {
@@ -68,7 +64,7 @@ public sealed partial class ClientTable
         return TryRead(ref reader, limits, limits.ClientWindow, counters);
     }
 
-    /// <summary>As the other one, with clients whose windows may be wider than the limits allow now.</summary>
+    /// <summary>Also accepts windows wider than the current limit.</summary>
     internal static ClientTable? TryRead(
         ref CanonicalReader reader, ProtocolLimits limits, int widestWindow, ClientTableCounters counters, ClientAccess? access = null)
     {

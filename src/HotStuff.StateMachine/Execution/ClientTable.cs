@@ -5,43 +5,35 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine;
 
 /// <summary>
-/// What makes execution happen exactly once: for each client which of its commands have run, and the results that it may ask for again. It
-/// is part of the replicated state: a function of the segments executed, in their order, and nothing else.
+/// Ensures exactly-once execution by tracking each client's executed commands and recent results. It is replicated state, determined solely
+/// by the sequence of executed batches.
 /// </summary>
 /// <remarks>
-/// <para>The rule, for a command with sequence number s of a client, where <c>low</c> is the highest number up to which all of the
-/// client's commands have run (0 at first), <c>highest</c> the highest that has run, and W is
-/// <see cref="ProtocolLimits.ClientWindow"/>:</para>
+/// <para>Let <c>low</c> be the number up to which all of a client's commands have run (initially 0), <c>highest</c> the highest that has
+/// run, and W the <see cref="ProtocolLimits.ClientWindow"/>. For sequence number s:</para>
 /// <list type="number">
 /// <item>s has run and s is at most highest - W: <see cref="CommandStatus.ResultForgotten"/>.</item>
-/// <item>s has run otherwise: the result of the first time, if it is kept, else <see cref="CommandStatus.ResultForgotten"/>.</item>
+/// <item>s has run otherwise: the original result if it is kept, else <see cref="CommandStatus.ResultForgotten"/>.</item>
 /// <item>s is above low + W: <see cref="CommandStatus.OutsideWindow"/>, and it does not run.</item>
 /// <item>Otherwise it runs, and its result is kept.</item>
 /// </list>
-/// <para>Space: results are kept as the flat buffers that went to the clients, one for each segment. All together take at most
-/// <see cref="MaxKeptBytes"/>, beyond which the oldest of whatever client are forgotten, so that many clients with large results cannot
-/// fill the memory. One segment's results take <see cref="ProtocolLimits.MaxBlockBytes"/> (and two bytes for each command): a result that
-/// does not fit any more is forgotten at once, so that short commands with long results cannot either. Commands run exactly once in any
-/// case. A client that sends in order and has no results kept costs about 200 bytes; one with gaps at most W/8 bytes more.</para>
-/// <para>Beyond <see cref="ProtocolLimits.MaxSessions"/> clients the one whose last segment was executed longest ago is forgotten. Where
-/// clients sign their commands
-/// (<see cref="ProtocolLimits.SignedCommands"/>) it is refused from then on (<see cref="CommandStatus.SessionExpired"/>): identifiers say
-/// at which height a session was born, the table keeps the highest birth that it has forgotten, and opens no session that was born then or
-/// before, nor one that says to be born later than now. So a command never runs twice, and a client that was silent for long starts a new
-/// session.</para>
-/// <para>Elsewhere a forgotten client is as if it had never been: should copies of its commands still be on their way, or the client go on
-/// with the same identity, they may run again. There the limit must be
-/// above the number of clients active within the time that a copy may take.</para>
+/// <para>Results are kept in one flat reply buffer per batch. Two limits protect memory; neither affects exactly-once execution. Beyond
+/// <see cref="MaxKeptBytes"/> in total, the oldest results of any client are evicted. Beyond <see cref="ProtocolLimits.MaxBlockBytes"/> per
+/// batch (plus two bytes per command), results are not kept, since short commands can have long results. A client without results costs
+/// about 200 bytes, plus at most W/8 if its sequence has gaps.</para>
+/// <para>Beyond <see cref="ProtocolLimits.MaxSessions"/>, the least recently active session is evicted. With
+/// <see cref="ProtocolLimits.SignedCommands"/> it then gets <see cref="CommandStatus.SessionExpired"/>. Session ids contain a birth height.
+/// The table opens no session born at or below the highest evicted birth, or in the future. So no command runs twice, and a long-idle
+/// client must start a new session.</para>
+/// <para>With unsigned commands an evicted client looks new, so its delayed or resent commands may run again. The limit must then exceed
+/// the number of clients active within the longest delay.</para>
 /// </remarks>
 public sealed partial class ClientTable
 {
-    /// <summary>What is counted for each buffer of results beside its bytes, for the objects that hold it.</summary>
+    /// <summary>Bytes charged per result buffer for its objects.</summary>
     private const int Overhead = 256;
 
-    /// <summary>
-    /// The most bytes of long results that the commands of one block have together, and the most of one segment's results that are sent to
-    /// its client, unless a block may be longer.
-    /// </summary>
+    /// <summary>Limit of a block's long results. It also limits a batch's reply, unless the block size limit is higher.</summary>
     internal const int MaxLongBytes = 8 * 1024 * 1024;
 
     private ProtocolLimits _limits;
@@ -52,7 +44,7 @@ public sealed partial class ClientTable
     private readonly List<Run> _runs = [];
     private long _forgottenBirth = -1;
 
-    // What is known to have run of the segment at hand before now; none when all of it is forgotten.
+    // Earlier execution of the current batch; default if its results are all forgotten.
     private Execution _ranBefore;
 
     /// <summary>An empty table.</summary>
@@ -62,24 +54,22 @@ public sealed partial class ClientTable
         _results = new ReplyWriter(limits);
     }
 
-    /// <summary>Decides what clients may do; null where they may do everything.</summary>
+    /// <summary>Null on chains without access control.</summary>
     internal ClientAccess? Access { get; init; }
 
-    /// <summary>How many clients are remembered.</summary>
+    /// <summary>Number of retained sessions.</summary>
     public int Sessions => _sessions.Count;
 
-    /// <summary>Bytes that results take now, up to <see cref="MaxKeptBytes"/>.</summary>
+    /// <summary>Bytes of retained results, up to <see cref="MaxKeptBytes"/>.</summary>
     public long KeptBytes { get; private set; }
 
-    /// <summary>Bytes that results may take: those of 64 full blocks.</summary>
+    /// <summary>Byte limit of retained results: 64 full blocks.</summary>
     public long MaxKeptBytes => 64L * _limits.MaxBlockBytes;
 
-    /// <summary>What happened since the process started. Not part of the state.</summary>
+    /// <summary>Counters since process start. Not replicated.</summary>
     public ClientTableCounters Counters { get; private init; } = new();
 
-    /// <summary>
-    /// Goes on under the limits of another epoch. Clients and results for which there is no room any more are forgotten, the oldest first.
-    /// </summary>
+    /// <summary>Adopts an epoch's limits, evicting the oldest sessions and results as needed.</summary>
     internal void Enter(ProtocolLimits limits)
     {
         _limits = limits;
@@ -93,27 +83,21 @@ public sealed partial class ClientTable
         ForgetBeyondRoom();
     }
 
-    /// <summary>Applies those commands of a segment that have not run, and returns the results of all.</summary>
+    /// <summary>Applies a batch's unexecuted commands, and returns the results of all.</summary>
     public SegmentResults Execute(CommandSegment segment, IStateMachine machine) => Execute(segment, machine, Height.Genesis);
 
-    /// <summary>Applies those commands of a segment that have not run, and returns the results of all.</summary>
-    /// <param name="segment">The commands.</param>
-    /// <param name="machine">What they are applied to.</param>
-    /// <param name="height">The height of the block that orders them.</param>
+    /// <summary>Applies a batch's unexecuted commands at a block height, and returns the results of all.</summary>
     public SegmentResults Execute(CommandSegment segment, IStateMachine machine, Height height) =>
         Execute(segment, machine, new CommandContext { Height = height });
 
-    /// <summary>Applies those commands of a segment that have not run, and returns the results of all.</summary>
-    /// <param name="segment">The commands.</param>
-    /// <param name="machine">What they are applied to.</param>
-    /// <param name="first">The context of the first one.</param>
+    /// <summary>Applies a batch's unexecuted commands, given its first command's context, and returns the results of all.</summary>
     public SegmentResults Execute(CommandSegment segment, IStateMachine machine, in CommandContext first) =>
         Execute(segment, machine, first, MaxLongBytes);
 
-    /// <summary>Bytes of long results of the segment executed last.</summary>
+    /// <summary>Bytes of long results in the last batch.</summary>
     internal long LongBytes => _results.LongBytes;
 
-    /// <summary>As the others, with what is known of the first command, and so much room for long results.</summary>
+    /// <summary>Executes with <paramref name="room"/> bytes for long results.</summary>
     internal SegmentResults Execute(CommandSegment segment, IStateMachine machine, CommandContext first, long room)
     {
         var height = first.Height;
@@ -138,7 +122,7 @@ public sealed partial class ClientTable
     private SegmentResults ResultsOf(CommandSegment segment, ReadOnlyMemory<byte> encoded, Execution execution) =>
         new(segment.Client, segment.FirstSequence, segment.Count, encoded, _limits.SignedCommands ? execution : null);
 
-    // The client's session, a new one if need be, as the one most recently active; null when it is new and nothing of the segment may run.
+    // Marks the session as most recently used. Null if it is new and no command may run.
     private ClientSession? FindOrOpen(CommandSegment segment, Height height, out CommandStatus refusal)
     {
         refusal = CommandStatus.OutsideWindow;
@@ -192,7 +176,7 @@ public sealed partial class ClientTable
         return ResultsOf(segment, _results.ToArrays().Kept, new Execution(height, segment.BodyDigest));
     }
 
-    // The usual duplicate is the whole segment once more: its results are there as they were.
+    // Most duplicates repeat a whole batch, so its results can be reused.
     private SegmentResults? FindSame(ClientSession session, CommandSegment segment) =>
         !IsForgotten(session, segment.FirstSequence) && session.Find(segment.FirstSequence) is { } results
         && results.FirstSequence == segment.FirstSequence && results.Count == segment.Count
@@ -201,7 +185,7 @@ public sealed partial class ClientTable
 
     private bool IsForgotten(ClientSession session, long sequence) => sequence <= session.Window.Highest - _limits.ClientWindow;
 
-    // Fills _results with the results of all, and _runs with which of them are new.
+    // Fills _results for all commands, and _runs for the new ones.
     private void Apply(ClientSession session, CommandSegment segment, IStateMachine machine, CommandContext context)
     {
         _runs.Clear();
@@ -298,10 +282,11 @@ public sealed partial class ClientTable
     {
         foreach (var run in _runs)
         {
-            // Usually everything is new and the buffer is shared; else each new run is copied, so that no small slice holds a large buffer.
+            // Usually the whole buffer is shared. Partial runs are copied, so that no small slice keeps a large buffer alive.
             Keep(new KeptResults(session, run.Count == results.Count
                 ? results
-                : new SegmentResults(session.Client, run.First, run.Count, results.Encoded[run.Start..run.End].ToArray(), results.Execution)));
+                : new SegmentResults(
+                    session.Client, run.First, run.Count, results.Encoded[run.Start..run.End].ToArray(), results.Execution)));
         }
 
         ForgetOld(session);
@@ -333,6 +318,6 @@ public sealed partial class ClientTable
         _kept.Remove(node);
     }
 
-    // A row of commands that ran just now: where its results are in the segment's.
+    // Consecutive new commands, with the byte range of their results.
     private readonly record struct Run(long First, int Count, int Start, int End);
 }

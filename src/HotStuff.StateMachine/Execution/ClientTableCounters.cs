@@ -1,22 +1,20 @@
 namespace HotStuff.StateMachine;
 
-/// <summary>
-/// What a <see cref="ClientTable"/> did since the process started: for people and dashboards, not part of the replicated state.
-/// </summary>
+/// <summary>Monitoring counters of a <see cref="ClientTable"/> since process start. Not replicated.</summary>
 public sealed class ClientTableCounters
 {
-    /// <summary>Commands that ran.</summary>
+    /// <summary>Commands executed.</summary>
     public long CommandsExecuted { get; internal set; }
 
-    /// <summary>Commands that came again and did not run again.</summary>
+    /// <summary>Duplicate commands skipped.</summary>
     public long DuplicatesSuppressed { get; internal set; }
 
-    /// <summary>Commands that did not run because they were too far ahead.</summary>
+    /// <summary>Commands rejected for lying beyond the client window.</summary>
     public long OutsideWindow { get; internal set; }
 
-    /// <summary>Commands that did not run because their session is not remembered.</summary>
+    /// <summary>Commands rejected for an expired session.</summary>
     public long SessionExpired { get; internal set; }
 
-    /// <summary>Clients forgotten to make room for others.</summary>
+    /// <summary>Sessions evicted for space.</summary>
     public long SessionsEvicted { get; internal set; }
 }

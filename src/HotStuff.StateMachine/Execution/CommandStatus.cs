@@ -1,32 +1,31 @@
 namespace HotStuff.StateMachine;
 
-/// <summary>What became of a command.</summary>
+/// <summary>Outcome of a command.</summary>
 public enum CommandStatus : byte
 {
-    /// <summary>It ran, now or earlier, and this is its result: the same bytes for the first copy and for every later one.</summary>
+    /// <summary>Executed, now or earlier. Duplicates get the same result.</summary>
     Executed = 0,
 
     /// <summary>
-    /// It ran, exactly once, but its result is not kept (any more): it lies a window or more behind the client's highest executed command,
-    /// or results took more space than the table gives them (<see cref="ClientTable"/>).
+    /// Executed exactly once, but the result is gone. It lies a window or more behind the client's highest executed command, or exceeded
+    /// the space of the <see cref="ClientTable"/>.
     /// </summary>
     ResultForgotten = 1,
 
-    /// <summary>It did not run: its sequence number is further ahead of the client's unexecuted ones than the window is wide.</summary>
+    /// <summary>Not executed: its sequence number lies beyond the window that starts at the client's first unexecuted command.</summary>
     OutsideWindow = 2,
 
     /// <summary>
-    /// It did not run now: the client's session is not remembered, and may never be opened again (<see cref="ClientTable"/>). Whether an
-    /// earlier copy ran is not known.
+    /// Not executed now: the <see cref="ClientTable"/> has forgotten the session and never reopens it. An earlier copy may have executed.
     /// </summary>
     SessionExpired = 3,
 
-    /// <summary>It did not run: another command of the client ran under this sequence number.</summary>
+    /// <summary>Not executed: another command ran under this sequence number.</summary>
     NumberTaken = 4,
 
     /// <summary>
-    /// It did not run, and never will under this number: the client may not do this. The result says why, in UTF-8. Only on chains that
-    /// have authorities (<see cref="Consensus.ProtocolLimits.Authorities"/>).
+    /// Never executed under this number: the client lacks the rights (<see cref="Consensus.ProtocolLimits.Authorities"/>). The result is
+    /// the reason, in UTF-8.
     /// </summary>
     Denied = 5,
 }

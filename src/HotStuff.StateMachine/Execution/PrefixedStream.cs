@@ -1,6 +1,6 @@
 namespace HotStuff.StateMachine;
 
-/// <summary>Bytes that were read from a stream already, and what follows in it.</summary>
+/// <summary>A stream with bytes pushed back in front of it.</summary>
 internal sealed class PrefixedStream(ReadOnlyMemory<byte> prefix, Stream stream) : Stream
 {
     private ReadOnlyMemory<byte> _prefix = prefix;
@@ -27,7 +27,7 @@ internal sealed class PrefixedStream(ReadOnlyMemory<byte> prefix, Stream stream)
             return stream.Read(buffer);
         var length = Math.Min(buffer.Length, _prefix.Length);
         _prefix.Span[..length].CopyTo(buffer);
-        // Nothing holds the prefix when it has been read.
+        // Release the consumed prefix.
         _prefix = length == _prefix.Length ? ReadOnlyMemory<byte>.Empty : _prefix[length..];
         return length;
     }

@@ -4,14 +4,14 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine;
 
 /// <summary>
-/// What every replica holds: the state machine, and the client table that makes commands run exactly once. It is a function of the chain:
-/// whoever executes the same blocks gets the same results and the same <see cref="Digest"/>. Calls come from one thread at a time.
+/// The state machine together with the client table, which ensures exactly-once execution. The same blocks yield the same results and
+/// <see cref="Digest"/>. Not thread-safe.
 /// </summary>
 public sealed class ReplicatedState
 {
     private const byte Version = 2;
 
-    // Enough for a block and some clients; more is read when it is not.
+    // Enough for a block and some clients; the buffer grows if needed.
     private const int FirstRead = 1024 * 1024;
 
     private readonly IStateMachine _machine;
@@ -24,19 +24,17 @@ public sealed class ReplicatedState
     private Height _snapshotHeight = Height.Genesis;
     private long _bytesSinceSnapshot;
 
-    /// <summary>The state after the genesis block.</summary>
-    /// <param name="machine">A state machine that has executed nothing and belongs to this object from now on.</param>
-    /// <param name="limits">The limits of epoch 0.</param>
+    /// <summary>Creates the genesis state with the limits of epoch 0. It takes ownership of a state machine that must be unused.</summary>
     public ReplicatedState(IStateMachine machine, ProtocolLimits limits)
         : this(machine, limits, default, null)
     {
     }
 
-    /// <summary>As the other one, for a chain that may have authorities (<see cref="ProtocolLimits.Authorities"/>).</summary>
-    /// <param name="machine">A state machine that has executed nothing and belongs to this object from now on.</param>
+    /// <summary>Creates the genesis state of a chain that may have <see cref="ProtocolLimits.Authorities"/>.</summary>
+    /// <param name="machine">An unused state machine. This object takes ownership.</param>
     /// <param name="limits">The limits of epoch 0.</param>
     /// <param name="chain">The chain.</param>
-    /// <param name="verify">Verifies the signatures of clients and authorities; needed only where there are authorities.</param>
+    /// <param name="verify">Verifies signatures of clients and authorities; required only with authorities.</param>
     public ReplicatedState(IStateMachine machine, ProtocolLimits limits, ChainId chain, SignatureCheck? verify)
     {
         _machine = machine;
@@ -48,15 +46,14 @@ public sealed class ReplicatedState
         _clients = new ClientTable(limits) { Access = AccessUnder(limits, chain, verify) };
     }
 
-    /// <summary>Which version of the state machine's rules holds in an epoch.</summary>
+    /// <summary>Each epoch's version of the state machine's rules.</summary>
     public Func<Epoch, int> VersionIn { get; init; } = _ => 1;
 
-    /// <summary>Which limits hold in an epoch; those of epoch 0 unless it is set.</summary>
+    /// <summary>Each epoch's limits; by default those of epoch 0.</summary>
     public Func<Epoch, ProtocolLimits> LimitsIn { get; init; }
 
     /// <summary>
-    /// The replica's clock, which ends grants for queries: while no command comes, the time of the last block stands still. Without a clock
-    /// that time decides, as it does for commands.
+    /// Expires grants for queries, since block time stops on an idle chain. If null, block time decides, as for commands.
     /// </summary>
     internal TimeProvider? Clock { get; init; }
 
@@ -67,35 +64,34 @@ public sealed class ReplicatedState
     public Block? Last { get; private set; }
 
     /// <summary>
-    /// Whether a snapshot is to be taken now, after the last block: <see cref="ProtocolLimits.SnapshotBlocks"/> blocks or
-    /// <see cref="ProtocolLimits.SnapshotBytes"/> of segments after the last one. A function of the chain, so that all replicas take the
-    /// same ones, if whoever executes calls <see cref="MarkSnapshot"/> each time. Also after the first block of a later epoch, so that its
-    /// validators soon have a checkpoint that they certified themselves.
+    /// Whether <see cref="ProtocolLimits.SnapshotBlocks"/> blocks or <see cref="ProtocolLimits.SnapshotBytes"/> of commands have executed
+    /// since the last snapshot, or a new epoch has just opened.
     /// </summary>
+    /// <remarks>
+    /// The latter soon gives new validators a checkpoint that they certified themselves. All replicas take the same snapshots, provided
+    /// that they call <see cref="MarkSnapshot"/> each time.
+    /// </remarks>
     public bool IsSnapshotDue =>
         Height.Number - _snapshotHeight.Number >= _limits.SnapshotBlocks || _bytesSinceSnapshot >= _limits.SnapshotBytes
         || (Last is { IsOpening: true } && _snapshotHeight < Height);
 
-    /// <summary>Commands that ran since the process started. Not part of the state.</summary>
+    /// <summary>Commands executed since process start. Not replicated.</summary>
     public long CommandsExecuted => Counters.CommandsExecuted;
 
-    /// <summary>Commands that came again and did not run again, since the process started. Not part of the state.</summary>
+    /// <summary>Duplicates skipped since process start. Not replicated.</summary>
     public long DuplicatesSuppressed => Counters.DuplicatesSuppressed;
 
-    /// <summary>Everything that is counted. Not part of the state.</summary>
+    /// <summary>All counters. Not replicated.</summary>
     public ClientTableCounters Counters => _clients.Counters;
 
-    /// <summary>How many clients are remembered.</summary>
+    /// <summary>Number of retained sessions.</summary>
     public int Sessions => _clients.Sessions;
 
-    /// <summary>
-    /// Executes a committed block: each command that has not run, in order. Answers the results of each segment, in order.
-    /// </summary>
-    /// <exception cref="InvalidOperationException">The block does not follow the last one executed, which is a bug of the
-    /// caller.</exception>
+    /// <summary>Executes a committed block's commands in order, skipping duplicates. Returns each batch's results, in order.</summary>
+    /// <exception cref="InvalidOperationException">The block does not follow the last one executed.</exception>
     public IReadOnlyList<SegmentResults> Execute(Block block) => Execute(block, took: null);
 
-    /// <summary>As the other one; adds how long each segment took, which is not part of the state.</summary>
+    /// <summary>Also records each batch's duration, which is not replicated.</summary>
     internal IReadOnlyList<SegmentResults> Execute(Block block, List<TimeSpan>? took)
     {
         if (block.Height != Height.Next)
@@ -104,12 +100,12 @@ public sealed class ReplicatedState
         Last = block;
         if (block.Epoch != _epoch)
             Enter(block.Epoch);
-        // A change of the epoch is the protocol's own command.
+        // An epoch change is a protocol command.
         if (EpochChange.In(block) is not null)
             _closing = block;
         if (block.IsEmpty || _closing == block)
             return [];
-        // Only replicas with the first release's program order something above it in the same epoch. They have executed it.
+        // Only first-release replicas order commands above it in the same epoch, and they executed it as an ordinary block.
         if (_closing is { } taken)
         {
             _closing = null;
@@ -130,7 +126,7 @@ public sealed class ReplicatedState
         for (var i = 0; i < results.Length; i++)
         {
             var started = took is null ? 0 : TimeProvider.System.GetTimestamp();
-            // What the segments before this one have left, in equal shares: one client's long reads do not take the results of others.
+            // Share the remaining room equally, so that one client's long reads cannot displace others' results.
             results[i] = _clients.Execute(block.Segments[i], _machine, context, room / (results.Length - i));
             context = context with { Position = context.Position + block.Segments[i].Count };
             room -= _clients.LongBytes;
@@ -140,20 +136,16 @@ public sealed class ReplicatedState
         return results;
     }
 
-    /// <summary>The results of commands that have all run before; null when one has not. Changes nothing.</summary>
+    /// <summary>Looks up a batch's results without changing state; null unless all its commands have executed.</summary>
     public SegmentResults? FindResults(CommandSegment segment) => _clients.Find(segment);
 
-    /// <summary>The highest sequence number of a client's commands that ran; 0 for a client that is not remembered.</summary>
+    /// <summary>A client's highest executed sequence number; 0 for an unknown client.</summary>
     public long HighestExecuted(ClientId client) => _clients.HighestOf(client);
 
-    /// <summary>Answers a query from the state as it is.</summary>
+    /// <summary>Answers a query from the current state.</summary>
     public void Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result) => _machine.Query(query, result);
 
-    /// <summary>As the other one, if the client may ask that.</summary>
-    /// <param name="client">The session that asks.</param>
-    /// <param name="query">The query.</param>
-    /// <param name="result">Takes the answer.</param>
-    /// <returns>Why the client may not; null when there is an answer.</returns>
+    /// <summary>Answers a query if the client has the rights. Returns null, or the reason for denial.</summary>
     public string? Query(ClientId client, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
     {
         if (_clients.Access?.WhyNotQuery(_clients.GrantOf(client), Now, _machine, query) is { } denial)
@@ -163,8 +155,8 @@ public sealed class ReplicatedState
     }
 
     /// <summary>
-    /// Why a client may not have proofs of keys; null when it may. A proof that a key has no value shows the keys beside it, so it is for
-    /// those who may read all keys.
+    /// Why a client may not request state proofs, or null. It needs read access to all keys, because a proof of absence reveals the
+    /// neighbours.
     /// </summary>
     public string? WhyNotProve(ClientId client)
     {
@@ -178,10 +170,12 @@ public sealed class ReplicatedState
     }
 
     /// <summary>
-    /// SHA-256 over the digests of state machine and client table: equal if and only if the states are (unless SHA-256 collides). The
-    /// height is not part of it, so that empty blocks at the end of a run do not make replicas differ. Costs a pass over the state when
-    /// commands have executed since the last call, otherwise nothing.
+    /// SHA-256 over the digests of state machine and client table. Barring collisions, it is equal exactly when the states are.
     /// </summary>
+    /// <remarks>
+    /// The height is excluded, so trailing empty blocks make no difference. It costs a pass over the state, and is cached until the next
+    /// command.
+    /// </remarks>
     public Digest Digest()
     {
         if (_digest is { } known)
@@ -197,7 +191,7 @@ public sealed class ReplicatedState
         return digest;
     }
 
-    /// <summary>The snapshot that is due was taken, or is left out: the next one is due as far from here.</summary>
+    /// <summary>Restarts the snapshot interval, after a due snapshot was taken or skipped.</summary>
     public void MarkSnapshot()
     {
         _snapshotHeight = Height;
@@ -205,7 +199,8 @@ public sealed class ReplicatedState
     }
 
     /// <summary>
-    /// Writes the whole state: version (1 byte, 2), the length of the last block executed (4; 0 before the first), that block, client table, and the state machine's snapshot to the end.
+    /// Writes the whole state: version (1 byte, 2), length of the last executed block (4; 0 if none), that block, the client table, and the
+    /// state machine's snapshot.
     /// </summary>
     public void Snapshot(IBufferWriter<byte> destination)
     {
@@ -213,18 +208,20 @@ public sealed class ReplicatedState
         _machine.Snapshot(destination);
     }
 
-    /// <summary>Begins what <see cref="Snapshot"/> writes now; blocks may be executed while it is written.</summary>
+    /// <summary>Begins an incremental <see cref="Snapshot"/> of the current state. Blocks may execute meanwhile.</summary>
     public IStateSnapshot BeginSnapshot() => new ReplicatedSnapshot(new WrittenSnapshot(WriteHead), _machine.BeginSnapshot());
 
-    /// <summary>The last block that is in a snapshot; null when there is none of this chain.</summary>
+    /// <summary>Returns a snapshot's last block; null if it has none of this chain.</summary>
     public static Block? LastBlockOf(ReadOnlySpan<byte> snapshot, ProtocolLimits limits, ChainId chain)
     {
         var reader = new CanonicalReader(snapshot);
-        // A copy, because the block stays longer than the snapshot.
-        return reader.Byte() == Version && reader.Take(reader.Int32()).ToArray() is { Length: > 0 } encoded ? Block.TryDecode(chain, limits, encoded) : null;
+        // Copy, because the block outlives the snapshot.
+        return reader.Byte() == Version && reader.Take(reader.Int32()).ToArray() is { Length: > 0 } encoded
+            ? Block.TryDecode(chain, limits, encoded)
+            : null;
     }
 
-    /// <summary>The last block that is in a snapshot, of which only the begin is read; null when there is none of this chain.</summary>
+    /// <summary>Reads only a snapshot's beginning and returns its last block; null if it has none of this chain.</summary>
     public static Block? LastBlockOf(Stream snapshot, ProtocolLimits limits, ChainId chain)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
@@ -235,10 +232,8 @@ public sealed class ReplicatedState
         return head.Int32() is > 0 and var length ? LastBlockOf([.. begin, .. reader.Take(length)], limits, chain) : null;
     }
 
-    /// <summary>Replaces the state by one that <see cref="Snapshot"/> wrote under the limits of its epoch, when it was due.</summary>
-    /// <param name="snapshot">The bytes.</param>
-    /// <param name="chain">The chain that its block must be of.</param>
-    /// <exception cref="InvalidDataException">The bytes are not a snapshot; the state is as before.</exception>
+    /// <summary>Restores a <see cref="Snapshot"/> of this chain, taken when due and under its epoch's limits.</summary>
+    /// <exception cref="InvalidDataException">The snapshot is invalid; the state is unchanged.</exception>
     public void Restore(ReadOnlySpan<byte> snapshot, ChainId chain)
     {
         var reader = new CanonicalReader(snapshot);
@@ -248,10 +243,8 @@ public sealed class ReplicatedState
         Take(head);
     }
 
-    /// <summary>The same from a stream, to its end.</summary>
-    /// <param name="snapshot">The bytes.</param>
-    /// <param name="chain">The chain that its block must be of.</param>
-    /// <exception cref="InvalidDataException">The bytes are not a snapshot, or cannot be read; the state is as before.</exception>
+    /// <summary>Restores a snapshot of this chain, taken when due, reading the stream to its end.</summary>
+    /// <exception cref="InvalidDataException">The snapshot is invalid or unreadable; the state is unchanged.</exception>
     public void Restore(Stream snapshot, ChainId chain)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
@@ -261,11 +254,8 @@ public sealed class ReplicatedState
         Take(head);
     }
 
-    /// <summary>Where the state machine's part of a snapshot begins.</summary>
-    /// <param name="snapshot">What <see cref="Snapshot"/> wrote; it is read no further than needed, and a little.</param>
-    /// <param name="chain">The chain that its block must be of.</param>
-    /// <param name="limitsIn">Which limits hold in an epoch.</param>
-    /// <exception cref="InvalidDataException">The bytes are not a snapshot, or cannot be read.</exception>
+    /// <summary>Returns the offset of the state machine's part. It may read somewhat further.</summary>
+    /// <exception cref="InvalidDataException">The snapshot is invalid or unreadable.</exception>
     internal static long FindMachine(Stream snapshot, ChainId chain, Func<Epoch, ProtocolLimits> limitsIn) =>
         ReadHead(snapshot, chain, limitsIn, new ClientTableCounters()).Length;
 
@@ -286,9 +276,7 @@ public sealed class ReplicatedState
         _clients.Snapshot(destination);
     }
 
-    /// <summary>
-    /// Reads the head from a stream, which does not say how long it is; the bytes behind it that were read, too, come back.
-    /// </summary>
+    /// <summary>Reads the head. Its length is unknown, so excess bytes are returned too.</summary>
     private static (Head Head, ReadOnlyMemory<byte> Following, int Length) ReadHead(
         Stream snapshot,
         ChainId chain,
@@ -311,7 +299,6 @@ public sealed class ReplicatedState
         }
     }
 
-    /// <summary>Who decides what clients may do; null where nobody does.</summary>
     private static ClientAccess? AccessUnder(ProtocolLimits limits, ChainId chain, SignatureCheck? verify) =>
         limits.Authorities is { } authorities
             ? new ClientAccess(chain, verify ?? ((_, _, _) => false)) { Authorities = authorities }
@@ -328,19 +315,18 @@ public sealed class ReplicatedState
         var encoded = reader.Take(reader.Int32());
         if (reader.Failed || version != Version)
             return null;
-        // A copy, because the block stays longer than the snapshot.
+        // Copy, because the block outlives the snapshot.
         var epoch = encoded.IsEmpty ? Epoch.Genesis : Block.EpochOf(encoded);
         var limits = limitsIn(epoch);
         var last = encoded.IsEmpty ? null : Block.TryDecode(chain, limits, encoded.ToArray());
         if (last is null && !encoded.IsEmpty)
             return null;
-        // The gaps of a client's commands may be from an earlier epoch, with a wider window.
+        // Sequence gaps may date from an epoch with a wider window.
         var widest = epoch == Epoch.Genesis ? limits.ClientWindow : limits.Largest.ClientWindow;
         var access = AccessUnder(limits, chain, verify);
         return ClientTable.TryRead(ref reader, limits, widest, counters, access) is { } clients ? new Head(last, limits, clients) : null;
     }
 
-    /// <summary>The first block of another epoch: from here on its limits hold.</summary>
     private void Enter(Epoch epoch)
     {
         _epoch = epoch;
@@ -362,7 +348,7 @@ public sealed class ReplicatedState
         MarkSnapshot();
     }
 
-    /// <summary>What a snapshot has before the state machine's.</summary>
+    /// <summary>The part of a snapshot before the state machine's.</summary>
     private sealed record Head(Block? Last, ProtocolLimits Limits, ClientTable Clients);
 
     private sealed class ReplicatedSnapshot(IStateSnapshot head, IStateSnapshot machine) : IStateSnapshot

@@ -4,14 +4,13 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine;
 
 /// <summary>
-/// The results of a segment, twice: those that are remembered, which have limited space, and those that the client is sent, which have much
-/// more. They are the same bytes unless results are long; a client whose reads are long then still has all of its answers, though it cannot
-/// ask for them again.
+/// Writes a batch's results twice: to retain, and to send under a higher limit. The two differ only for long results, which a client
+/// receives but cannot request again.
 /// </summary>
 /// <remarks>
-/// What reading may cost is bounded too, because short commands can ask for long results: results above <see cref="ShortBytes"/> have
-/// together the room that <see cref="Begin"/> says. When one does not fit, there is none for the segment's further ones, and the state
-/// machine is told before it reads them. On chains whose clients do not sign their commands all that can be remembered still is, as ever.
+/// Short commands can request long results, so results above <see cref="ShortBytes"/> share the budget given to <see cref="Begin"/>. The
+/// first that does not fit exhausts it, and the state machine learns this before reading more. For compatibility, chains with unsigned
+/// commands still keep every result that fits the retention limit.
 /// </remarks>
 internal sealed class ReplyWriter
 {
@@ -33,20 +32,17 @@ internal sealed class ReplyWriter
         _keepsAll = !limits.SignedCommands;
     }
 
-    /// <summary>Bytes of the results that are remembered.</summary>
+    /// <summary>Bytes to retain.</summary>
     public int Length => _kept.Length;
 
-    /// <summary>Bytes of long results since <see cref="Begin"/>.</summary>
     public long LongBytes { get; private set; }
 
-    /// <summary>Begins anew, with room for so many bytes of long results.</summary>
     public void Begin(long room)
     {
         _kept.Clear();
         (_room, LongBytes, _differ) = (room, 0, false);
     }
 
-    /// <summary>Opens a result; what is written to it until <see cref="CloseResult"/> belongs to the result.</summary>
     public IBufferWriter<byte> OpenResult()
     {
         var room = Math.Max(_room, ShortBytes);
@@ -84,7 +80,6 @@ internal sealed class ReplyWriter
         _kept.CloseResult(_maxKept, status);
     }
 
-    /// <summary>Writes a command's status without a result.</summary>
     public void WriteStatus(CommandStatus status)
     {
         _kept.WriteStatus(status);
@@ -92,7 +87,6 @@ internal sealed class ReplyWriter
             _sent.WriteStatus(status);
     }
 
-    /// <summary>The results to be remembered, and those to be sent.</summary>
     public (ReadOnlyMemory<byte> Kept, ReadOnlyMemory<byte> Sent) ToArrays()
     {
         ReadOnlyMemory<byte> kept = _kept.Written.ToArray();

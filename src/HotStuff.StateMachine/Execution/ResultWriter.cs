@@ -2,10 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>
-/// Where the results of a segment are collected: the state machine writes its result straight behind the space for status and length. One
-/// array, used again for every segment.
-/// </summary>
+/// <summary>Reusable buffer for a batch's results. The state machine writes in place, after space reserved for status and length.</summary>
 internal sealed class ResultWriter : IResultWriter
 {
     private byte[] _buffer = new byte[4096];
@@ -14,36 +11,30 @@ internal sealed class ResultWriter : IResultWriter
     /// <inheritdoc/>
     public int Room { get; private set; } = int.MaxValue;
 
-    /// <summary>Whether the open result is longer than there is room for.</summary>
     public bool IsTooLong { get; private set; }
 
-    /// <summary>Bytes written, the open result's included.</summary>
+    /// <summary>Bytes written, including the open result.</summary>
     public int Length { get; private set; }
 
-    /// <summary>Everything written.</summary>
     public ReadOnlySpan<byte> Written => _buffer.AsSpan(0, Length);
 
-    /// <summary>What was written before the open result.</summary>
     public ReadOnlySpan<byte> WrittenBefore => _buffer.AsSpan(0, _resultStart - 2);
 
-    /// <summary>The bytes of the open result.</summary>
     public ReadOnlySpan<byte> Open => _buffer.AsSpan(_resultStart, Length - _resultStart);
 
     public void Clear() => Length = 0;
 
-    /// <summary>Whether the open result makes more than <paramref name="limit"/> bytes in all.</summary>
+    /// <summary>Whether the open result takes the total above the limit.</summary>
     public bool Exceeds(int limit)
     {
         var size = Length - _resultStart;
         return size > 0 && _resultStart - 1 + Varint.SizeOf(size) + (long)size > limit;
     }
 
-    /// <summary>Opens a result; what is written until it is closed belongs to it.</summary>
-    /// <param name="room">The longest that it may be.</param>
     public void OpenResult(int room = int.MaxValue)
     {
         (Room, IsTooLong) = (room, false);
-        // Most results are shorter than 128 bytes, so their length takes one byte; a longer one moves.
+        // Reserve one length byte, since most results are below 128 bytes. Longer ones are moved.
         GetSpan(2);
         Length += 2;
         _resultStart = Length;
@@ -52,9 +43,7 @@ internal sealed class ResultWriter : IResultWriter
     /// <inheritdoc/>
     public void GiveUp() => IsTooLong = true;
 
-    /// <summary>
-    /// Closes the open result. When that would make more than <paramref name="limit"/> bytes in all, the result is forgotten.
-    /// </summary>
+    /// <summary>Closes the result, or forgets it if the total would exceed the limit.</summary>
     public void CloseResult(int limit, CommandStatus status = CommandStatus.Executed)
     {
         var size = Length - _resultStart;
@@ -77,7 +66,6 @@ internal sealed class ResultWriter : IResultWriter
         Varint.Write(_buffer.AsSpan(_resultStart - 1), size);
     }
 
-    /// <summary>Writes a command's status without a result.</summary>
     public void WriteStatus(CommandStatus status)
     {
         var span = GetSpan(2);

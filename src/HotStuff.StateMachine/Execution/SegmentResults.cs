@@ -5,20 +5,17 @@ namespace HotStuff.StateMachine;
 
 /// <summary>The result of one command.</summary>
 /// <param name="Sequence">The command's sequence number.</param>
-/// <param name="Status">What became of it.</param>
-/// <param name="Result">What the state machine answered, or why the command is <see cref="CommandStatus.Denied"/>; otherwise empty.</param>
+/// <param name="Status">Its outcome.</param>
+/// <param name="Result">The state machine's result, or the reason for <see cref="CommandStatus.Denied"/>; otherwise empty.</param>
 public readonly record struct CommandResult(long Sequence, CommandStatus Status, ReadOnlyMemory<byte> Result);
 
-/// <summary>
-/// The results of one <see cref="CommandSegment"/> in one flat buffer, which goes to the client and stays in the client table as it is.
-/// Results are never objects of their own.
-/// </summary>
+/// <summary>The results of one <see cref="CommandSegment"/> in one flat buffer, shared by the reply and the client table.</summary>
 /// <remarks>
 /// Encoding: for each command its <see cref="CommandStatus"/> (1 byte), the result's length (LEB128, <see cref="Varint"/>) and its bytes.
 /// </remarks>
 public sealed class SegmentResults
 {
-    // Every 64th command's offset, made when a single result is first looked up.
+    // Every 64th offset is indexed at the first lookup.
     private const int IndexStep = 64;
     private int[]? _index;
 
@@ -31,34 +28,34 @@ public sealed class SegmentResults
         Execution = execution;
     }
 
-    /// <summary>Whose commands these were.</summary>
+    /// <summary>The submitting session.</summary>
     public ClientId Client { get; }
 
-    /// <summary>The sequence number of the first command, 1 or more.</summary>
+    /// <summary>The first sequence number, at least 1.</summary>
     public long FirstSequence { get; }
 
-    /// <summary>The sequence number of the last command.</summary>
+    /// <summary>The last sequence number.</summary>
     public long LastSequence => FirstSequence + Count - 1;
 
-    /// <summary>How many results there are, 1 or more.</summary>
+    /// <summary>Number of results, at least 1.</summary>
     public int Count { get; }
 
-    /// <summary>The results, one after the other.</summary>
+    /// <summary>The concatenated results.</summary>
     public ReadOnlyMemory<byte> Encoded { get; }
 
-    /// <summary>Which commands ran, and where; null on chains whose clients do not sign their commands.</summary>
+    /// <summary>Digest and height of the commands; null on chains with unsigned commands.</summary>
     public Execution? Execution { get; }
 
     /// <summary>
-    /// Reads results from bytes that may be anything. Null when they are not exactly <paramref name="count"/> well-formed results, or the
-    /// sequence numbers are out of range. Checks everything once, so that nobody after needs to; keeps <paramref name="encoded"/>, which
-    /// nobody may change any more.
+    /// Fully validates untrusted bytes. Returns null unless they are exactly <paramref name="count"/> results with valid sequence numbers.
+    /// <paramref name="encoded"/> is retained and must not change.
     /// </summary>
     public static SegmentResults? TryRead(ClientId client, long firstSequence, int count, ReadOnlyMemory<byte> encoded) =>
         TryRead(client, firstSequence, count, encoded, null);
 
-    /// <summary>As the other one, with what is said of the execution.</summary>
-    public static SegmentResults? TryRead(ClientId client, long firstSequence, int count, ReadOnlyMemory<byte> encoded, Execution? execution)
+    /// <summary>Validates and retains untrusted results, with their execution; null if they are invalid.</summary>
+    public static SegmentResults? TryRead(
+        ClientId client, long firstSequence, int count, ReadOnlyMemory<byte> encoded, Execution? execution)
     {
         if (firstSequence is < 1 or > CommandSegment.MaxSequence || count < 1 || count > encoded.Length / 2)
             return null;
@@ -79,9 +76,8 @@ public sealed class SegmentResults
     }
 
     /// <summary>
-    /// What a replica signs for a batch of replies to one client (<see cref="SignedBytes.Reply(ChainId, ReplicaId, ClientId, Digest)"/>):
-    /// SHA-256 over, for each of <paramref name="batch"/> in order, first sequence (8 bytes, big-endian), count (4), encoded length (4) and
-    /// <see cref="Encoded"/>.
+    /// The digest for <see cref="SignedBytes.Reply(ChainId, ReplicaId, ClientId, Digest)"/>: SHA-256 over each item's first sequence (8
+    /// bytes, big-endian), count (4), encoded length (4) and <see cref="Encoded"/>, in order.
     /// </summary>
     public static Digest DigestOf(IReadOnlyList<SegmentResults> batch)
     {
@@ -104,12 +100,13 @@ public sealed class SegmentResults
     }
 
     /// <summary>
-    /// What a replica signs for a batch of replies to one client where clients sign their commands
-    /// (<see cref="SignedBytes.Reply(ChainId, Epoch, ReplicaId, ClientId, Digest)"/>): SHA-256 over the receipts of
-    /// <paramref name="batch"/> in order. A receipt is SHA-256 over first sequence (8 bytes, big-endian), count (4), height (8), the digest
-    /// of the commands (32) and <see cref="Encoded"/>. So who has the receipts of the others can show one of them, with the signature, to
-    /// somebody else.
+    /// The digest for <see cref="SignedBytes.Reply(ChainId, Epoch, ReplicaId, ClientId, Digest)"/> on chains with signed commands: SHA-256
+    /// over the items' receipts, in order.
     /// </summary>
+    /// <remarks>
+    /// A receipt is SHA-256 over first sequence (8 bytes, big-endian), count (4), height (8), command digest (32) and
+    /// <see cref="Encoded"/>. Proving one item to a third party thus takes only the signature and the other items' receipts.
+    /// </remarks>
     public static Digest ReceiptsOf(IReadOnlyList<SegmentResults> batch)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -119,7 +116,6 @@ public sealed class SegmentResults
         return Digest.Of(receipts);
     }
 
-    /// <summary>The receipt of these results, as <see cref="ReceiptsOf"/> describes it.</summary>
     internal Digest ToReceipt()
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -147,10 +143,7 @@ public sealed class SegmentResults
     /// <inheritdoc/>
     public override string ToString() => $"{Client}:{FirstSequence}+{Count}";
 
-    /// <summary>
-    /// The result of <paramref name="sequence"/>, which must be one of these. Takes at most <see cref="IndexStep"/> steps, after the first
-    /// time.
-    /// </summary>
+    /// <summary>Finds a result that must be present, in at most <see cref="IndexStep"/> steps once indexed.</summary>
     internal CommandResult Find(long sequence)
     {
         var position = (int)(sequence - FirstSequence);
@@ -178,7 +171,7 @@ public sealed class SegmentResults
         return index;
     }
 
-    /// <summary>Walks over the results of a segment without allocating.</summary>
+    /// <summary>Enumerates results without allocating.</summary>
     public struct Enumerator
     {
         private readonly ReadOnlyMemory<byte> _encoded;
@@ -190,10 +183,10 @@ public sealed class SegmentResults
             _next = firstSequence;
         }
 
-        /// <summary>The result moved to.</summary>
+        /// <summary>The current result.</summary>
         public CommandResult Current { get; private set; }
 
-        /// <summary>Where the next result starts.</summary>
+        /// <summary>Offset of the next result.</summary>
         internal int Position { get; private set; }
 
         /// <summary>Moves to the next result.</summary>

@@ -5,26 +5,24 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine;
 
 /// <summary>
-/// Which of a client's commands have run: all up to <see cref="Low"/>, and those above it that a bitmap marks. The bitmap exists only while
-/// commands have run out of order, so that it costs an orderly client nothing.
+/// A client's executed sequence numbers: all up to <see cref="Low"/>, and a bitmap above it, allocated only while there are gaps.
 /// </summary>
 internal sealed class SequenceWindow
 {
-    // The last command of a segment that starts as high as one can.
+    // The end of a batch with the highest possible start.
     private const long HighestPossible = CommandSegment.MaxSequence + int.MaxValue;
 
     // A ring: bit (sequence mod size), for sequences in (Low, Highest]. Its size is a power of two and at least Highest - Low.
     private ulong[]? _bits;
 
-    /// <summary>All sequence numbers from 1 to here have run.</summary>
     public long Low { get; private set; }
 
-    /// <summary>The highest sequence number that has run; at most the width above <see cref="Low"/>.</summary>
+    /// <summary>At most one window above <see cref="Low"/>.</summary>
     public long Highest { get; private set; }
 
     public bool Contains(long sequence) => sequence <= Low || (sequence <= Highest && Bit(sequence));
 
-    /// <summary>Marks a sequence number, at most the width above <see cref="Low"/>, as run.</summary>
+    /// <summary>Adds a number at most one window above <see cref="Low"/>.</summary>
     public void Add(long sequence)
     {
         if (sequence == Low + 1)
@@ -62,7 +60,6 @@ internal sealed class SequenceWindow
         destination.Advance(16 + bytes);
     }
 
-    /// <summary>Reads what <see cref="Snapshot"/> wrote; null when it is something else.</summary>
     public static SequenceWindow? TryRead(ref CanonicalReader reader, int width)
     {
         var low = reader.Int64();
@@ -89,7 +86,7 @@ internal sealed class SequenceWindow
         foreach (var part in bitmap)
             marked += BitOperations.PopCount(part);
 
-        // One state, one encoding: the first bit is clear, the last is set, and nothing is marked beyond it.
+        // Require the canonical encoding: first bit clear, last bit set, none beyond.
         return window.Low == low && window.Highest == highest && marked == set ? window : null;
     }
 

@@ -1,6 +1,6 @@
 namespace HotStuff.StateMachine;
 
-/// <summary>Byte strings as keys of a dictionary that can also be asked with a span.</summary>
+/// <summary>Compares byte strings, with dictionary lookup by span.</summary>
 internal sealed class ByteStringComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
 {
     public static ByteStringComparer Instance { get; } = new();
@@ -11,7 +11,7 @@ internal sealed class ByteStringComparer : IEqualityComparer<byte[]>, IAlternate
 
     public int GetHashCode(byte[] obj) => GetHashCode(obj.AsSpan());
 
-    // Seeded at random by the runtime, so that nobody can choose keys that collide; the order in the dictionary is never used.
+    // The runtime's random seed prevents chosen collisions. The dictionary's order is never used.
     public int GetHashCode(ReadOnlySpan<byte> alternate)
     {
         var hash = new HashCode();

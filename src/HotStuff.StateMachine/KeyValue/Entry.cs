@@ -7,7 +7,6 @@ internal sealed class Entry(byte[] key, byte[] value)
 
     public byte[] Value { get; private set; } = value;
 
-    /// <summary>Replaces the value, in place when the size allows.</summary>
     public void Set(ReadOnlySpan<byte> value)
     {
         if (value.Length == Value.Length)

@@ -3,8 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine;
 
 /// <summary>
-/// Reads fields (<see cref="KeyValueFields"/>) from a stream of any length, which may hold anything: memory is taken for what is there, not
-/// for what a length claims.
+/// Reads <see cref="KeyValueFields"/> from an untrusted stream of any length. It allocates for actual bytes, not claimed lengths.
 /// </summary>
 internal sealed class FieldReader(Stream stream)
 {
@@ -15,10 +14,8 @@ internal sealed class FieldReader(Stream stream)
     private int _end;
     private long _read;
 
-    /// <summary>How many bytes were taken.</summary>
     public long Position => _read - (_end - _start);
 
-    /// <summary>Whether nothing is left.</summary>
     public bool IsAtEnd => !Fill(1);
 
     private ReadOnlySpan<byte> Unread => _buffer.AsSpan(_start, _end - _start);
@@ -32,7 +29,6 @@ internal sealed class FieldReader(Stream stream)
         return taken;
     }
 
-    /// <summary>The next field; null when there is none.</summary>
     public byte[]? TryReadField()
     {
         Fill(Varint.MaxSize);
@@ -43,7 +39,6 @@ internal sealed class FieldReader(Stream stream)
         return Fill(length) ? Take(length).ToArray() : null;
     }
 
-    /// <summary>Reads on until there are so many bytes; false when the stream ends before.</summary>
     private bool Fill(int length)
     {
         while (_end - _start < length)

@@ -1,27 +1,17 @@
 namespace HotStuff.StateMachine;
 
-/// <summary>
-/// The entries as they were at one moment, read once from the first to the last while they go on to change. It costs a copy of each entry
-/// that changes before it is read.
-/// </summary>
-/// <param name="now">The entries as they are.</param>
-/// <param name="count">How many there were.</param>
-/// <param name="end">Told when nobody reads on.</param>
+/// <summary>A copy-on-write view of the entries, read once in order. Only entries that change before being read are copied.</summary>
 internal sealed class FrozenEntries(OrderedEntries now, int count, Func<FrozenEntries, bool> end) : IDisposable
 {
-    // Stands for the value of a key that had none.
+    // Marks a key that was absent.
     private static readonly byte[] None = new byte[1];
 
     private readonly OrderedEntries _before = new();
     private byte[] _last = [];
 
-    /// <summary>How many there were.</summary>
     public int Count => count;
 
-    /// <summary>
-    /// Reads on, until nothing is left or <paramref name="take"/>, which is given each entry, says that it is enough. False when nothing is
-    /// left.
-    /// </summary>
+    /// <summary>Continues until <paramref name="take"/> returns false. Returns false when no entries remain.</summary>
     public bool Read(Func<Entry, bool> take)
     {
         using var changing = now.From(_last, isExclusive: true).GetEnumerator();
@@ -43,9 +33,7 @@ internal sealed class FrozenEntries(OrderedEntries now, int count, Func<FrozenEn
         return false;
     }
 
-    /// <summary>Keeps what is about to change, unless it was read or kept before.</summary>
-    /// <param name="key">A key.</param>
-    /// <param name="entry">Its entry; null when there is none.</param>
+    /// <summary>Saves an entry before it changes, unless already read or saved. Null means absent.</summary>
     public void Keep(byte[] key, Entry? entry)
     {
         if (_last.AsSpan().SequenceCompareTo(key) < 0 && !_before.Contains(key))

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>What a command to the <see cref="KeyValueStore"/> does: its first byte.</summary>
+/// <summary>First byte of a <see cref="KeyValueStore"/> command.</summary>
 internal enum KeyValueOperation : byte
 {
     Noop = 0,
@@ -16,24 +16,27 @@ internal enum KeyValueOperation : byte
 }
 
 /// <summary>
-/// Makes commands for the <see cref="KeyValueStore"/>. Keys are 1 to <see cref="MaxKeyBytes"/> bytes; keys and values may be any bytes;
-/// the command as a whole must be within the chain's <see cref="ProtocolLimits.MaxCommandBytes"/>.
+/// Builds <see cref="KeyValueStore"/> commands. Keys and values are arbitrary bytes. Keys have 1 to <see cref="MaxKeyBytes"/> bytes. A
+/// command must fit <see cref="ProtocolLimits.MaxCommandBytes"/>.
 /// </summary>
 /// <remarks>
-/// Encoding: the operation (1 byte), and, with | between fields, lengths in LEB128 and integers big-endian:
-/// no-op: anything; get and delete: key; put: key length | key | value; compare and swap: 1 if a value is expected, else 0 | key length |
-/// key | (if 1: expected length | expected) | value; increment: delta (8 bytes) | key; scan: limit (4 bytes) | start length | start | end.
-/// The command of no bytes is a no-op too.
+/// Encoding: the operation (1 byte), then these fields, with LEB128 lengths and big-endian integers.
+/// No-op: anything. An empty command is a no-op too.
+/// Get and delete: key.
+/// Put: key length | key | value.
+/// Compare and swap: 1 if a value is expected, else 0 | key length | key | (if 1: expected length | expected) | value.
+/// Increment: delta (8 bytes) | key.
+/// Scan: limit (4 bytes) | start length | start | end.
 /// </remarks>
 public static class KeyValueCommand
 {
     /// <summary>The longest key, in bytes.</summary>
     public const int MaxKeyBytes = 1024;
 
-    /// <summary>The most entries that one scan answers, whatever it asks for.</summary>
+    /// <summary>Maximum entries per scan, regardless of its limit.</summary>
     public const int MaxScanEntries = 10_000;
 
-    /// <summary>Does nothing with <paramref name="payload"/> and answers nothing: to measure ordering alone.</summary>
+    /// <summary>Ignores its payload and answers nothing, for measuring consensus alone.</summary>
     public static byte[] Noop(ReadOnlySpan<byte> payload) => [(byte)KeyValueOperation.Noop, .. payload];
 
     /// <summary>Answers <see cref="KeyValueStatus.Value"/> or <see cref="KeyValueStatus.NotFound"/>. Also a query.</summary>
@@ -63,7 +66,7 @@ public static class KeyValueCommand
 
     /// <summary>
     /// Sets a key's value if it is <paramref name="expected"/> now. Answers <see cref="KeyValueStatus.Ok"/>;
-    /// <see cref="KeyValueStatus.Mismatch"/> with the value that is there; or <see cref="KeyValueStatus.NotFound"/>.
+    /// <see cref="KeyValueStatus.Mismatch"/> with the current value; or <see cref="KeyValueStatus.NotFound"/>.
     /// </summary>
     public static byte[] CompareAndSwap(ReadOnlySpan<byte> key, ReadOnlySpan<byte> expected, ReadOnlySpan<byte> value)
     {
@@ -78,8 +81,7 @@ public static class KeyValueCommand
     }
 
     /// <summary>
-    /// Sets a key's value if it has none. Answers <see cref="KeyValueStatus.Ok"/>, or <see cref="KeyValueStatus.Mismatch"/> with the value
-    /// that is there.
+    /// Sets an absent key. Answers <see cref="KeyValueStatus.Ok"/>, or <see cref="KeyValueStatus.Mismatch"/> with the current value.
     /// </summary>
     public static byte[] PutIfAbsent(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
@@ -106,13 +108,10 @@ public static class KeyValueCommand
         return command;
     }
 
-    /// <summary>
-    /// Answers <see cref="KeyValueStatus.Entries"/>: keys from <paramref name="start"/> up to, not including, <paramref name="end"/>
-    /// (empty: to the last key), in ascending order of their bytes. Also a query.
-    /// </summary>
-    /// <param name="start">The first key, or what would come before it; empty: from the first key.</param>
-    /// <param name="end">Where to stop.</param>
-    /// <param name="limit">The most entries, 0 or more; the answer may hold fewer and says then that there are more.</param>
+    /// <summary>Answers <see cref="KeyValueStatus.Entries"/> with a range of keys in ascending byte order. Also a query.</summary>
+    /// <param name="start">Inclusive lower bound; empty for none.</param>
+    /// <param name="end">Exclusive upper bound; empty for none.</param>
+    /// <param name="limit">Maximum entries, 0 or more. The answer may be truncated earlier, and then says so.</param>
     public static byte[] Scan(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, int limit)
     {
         CheckBound(start);
@@ -129,17 +128,16 @@ public static class KeyValueCommand
     /// <summary>A <see cref="Scan"/> of the keys that start with <paramref name="prefix"/>.</summary>
     public static byte[] ScanPrefix(ReadOnlySpan<byte> prefix, int limit) => ScanPrefix(prefix, from: [], limit);
 
-    /// <summary>The same from one of these keys on.</summary>
     internal static byte[] ScanPrefix(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> from, int limit)
     {
-        // The first key after all with the prefix: the last byte that can grow grows, what follows it goes.
+        // Upper bound: increment the last byte below 0xff, and drop the rest.
         var end = prefix.TrimEnd((byte)0xff).ToArray();
         if (end.Length > 0)
             end[^1]++;
         return Scan(from.SequenceCompareTo(prefix) > 0 ? from : prefix, end, limit);
     }
 
-    /// <summary>Goes on where the answer to a scan ended; null when there is nothing left of what it asked for.</summary>
+    /// <summary>Continues a truncated scan; null if it is complete.</summary>
     internal static byte[]? ScanRest(ReadOnlySpan<byte> scan, KeyValueResult answer)
     {
         if (!answer.HasMore || answer.Entries.Count == 0)
@@ -158,7 +156,7 @@ public static class KeyValueCommand
 
     private static void CheckBound(ReadOnlySpan<byte> bound)
     {
-        // What comes after the longest key has a byte more.
+        // The longest key's successor is one byte longer.
         if (bound.Length > MaxKeyBytes + 1)
             throw new ArgumentException($"A bound of a scan has at most {MaxKeyBytes + 1} bytes, this one {bound.Length}.", nameof(bound));
     }

@@ -2,22 +2,22 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>What the <see cref="KeyValueStore"/> says about a command: the first byte of its result.</summary>
+/// <summary>First byte of a <see cref="KeyValueStore"/> result.</summary>
 public enum KeyValueStatus : byte
 {
-    /// <summary>Done; there is nothing to say. An empty result means the same.</summary>
+    /// <summary>Success without a value. An empty result means the same.</summary>
     Ok = 0,
 
-    /// <summary>The value that was asked for, or that came out.</summary>
+    /// <summary>The requested or computed value.</summary>
     Value = 1,
 
-    /// <summary>The entries that were asked for.</summary>
+    /// <summary>The requested entries.</summary>
     Entries = 2,
 
     /// <summary>The key has no value.</summary>
     NotFound = 3,
 
-    /// <summary>The value is another than expected; the result holds it.</summary>
+    /// <summary>The value differs from the expected one; the result holds it.</summary>
     Mismatch = 4,
 
     /// <summary>The value is not a 64-bit signed integer in decimal digits.</summary>
@@ -26,26 +26,25 @@ public enum KeyValueStatus : byte
     /// <summary>The sum does not fit 64 bits.</summary>
     Overflow = 6,
 
-    /// <summary>The bytes are not a command of the store, or, in a query, one that would change something.</summary>
+    /// <summary>The command is malformed, or a query tries to write.</summary>
     BadCommand = 7,
 }
 
 /// <summary>A key and its value.</summary>
 public readonly record struct KeyValueEntry(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value);
 
-/// <summary>A result of the <see cref="KeyValueStore"/>, as a client reads it.</summary>
-/// <param name="Status">What the store says.</param>
+/// <summary>A decoded <see cref="KeyValueStore"/> result.</summary>
+/// <param name="Status">The outcome.</param>
 /// <param name="Value">The value, with <see cref="KeyValueStatus.Value"/> and <see cref="KeyValueStatus.Mismatch"/>; else empty.</param>
 /// <param name="Entries">The entries in ascending order of their keys, with <see cref="KeyValueStatus.Entries"/>; else none.</param>
-/// <param name="HasMore">With <see cref="KeyValueStatus.Entries"/>: whether a limit cut them; to go on, scan from the last key with a zero
-/// byte appended.</param>
+/// <param name="HasMore">Whether a limit truncated the entries. To continue, scan from the last key plus a zero byte.</param>
 /// <remarks>
 /// Encoding: the status (1 byte), then the value to the end; with entries: 1 if there are more, else 0, and for each entry, with lengths
 /// in LEB128: key length, key, value length, value.
 /// </remarks>
 public sealed record KeyValueResult(KeyValueStatus Status, ReadOnlyMemory<byte> Value, IReadOnlyList<KeyValueEntry> Entries, bool HasMore)
 {
-    /// <summary>Reads a result from bytes that may be anything, keeping slices of them; null when they are not a result.</summary>
+    /// <summary>Decodes untrusted bytes, keeping slices of them; null if malformed.</summary>
     public static KeyValueResult? TryRead(ReadOnlyMemory<byte> bytes)
     {
         if (bytes.IsEmpty)

@@ -2,10 +2,10 @@ using System.Text;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>What a grant allows in the key-value store: its scope is the beginning of the keys.</summary>
+/// <summary>Access control of the key-value store. A grant's scope is a key prefix.</summary>
 internal static class KeyValueRights
 {
-    /// <summary>Why a command is denied; null when it is not. Garbage is for the store to answer.</summary>
+    /// <summary>Returns the reason for denial, or null. The store itself rejects malformed commands.</summary>
     public static string? WhyDenied(ClientGrant grant, ReadOnlySpan<byte> command)
     {
         var operation = command.IsEmpty ? KeyValueOperation.Noop : (KeyValueOperation)command[0];
@@ -13,7 +13,7 @@ internal static class KeyValueRights
         {
             KeyValueOperation.Noop => ClientRights.None,
             KeyValueOperation.Put or KeyValueOperation.Delete => ClientRights.Write,
-            // Their answers show the value that is there.
+            // Their results reveal the current value.
             KeyValueOperation.CompareAndSwap or KeyValueOperation.Increment => ClientRights.Read | ClientRights.Write,
             _ => ClientRights.Read,
         };
@@ -38,7 +38,7 @@ internal static class KeyValueRights
                 return arguments.Length > 8 && arguments[8..].StartsWith(scope);
             case KeyValueOperation.Scan:
                 arguments = arguments.Length < 4 ? [] : arguments[4..];
-                // Keys below the end that begin otherwise come after all that begin with the scope, or the end does too.
+                // The range is within the scope if its end has the prefix too, or is the prefix's upper bound.
                 return KeyValueFields.TryRead(ref arguments, out var start) && start.StartsWith(scope)
                     && !arguments.IsEmpty && (arguments.StartsWith(scope) || arguments.SequenceEqual(EndOf(scope)));
             default:
@@ -46,7 +46,7 @@ internal static class KeyValueRights
         }
     }
 
-    /// <summary>The first key after all that begin with a prefix.</summary>
+    /// <summary>The exclusive upper bound of a prefix.</summary>
     private static byte[] EndOf(ReadOnlySpan<byte> prefix)
     {
         var end = prefix.TrimEnd((byte)0xff).ToArray();

@@ -35,8 +35,7 @@ internal sealed class KeyValueSnapshot(FrozenEntries entries) : IStateSnapshot
 
     public void Dispose() => entries.Dispose();
 
-    /// <summary>Reads what was written, from bytes that may be anything.</summary>
-    /// <exception cref="InvalidDataException">They are something else.</exception>
+    /// <summary>Reads an untrusted snapshot; throws if it is invalid.</summary>
     public static SortedEntries Read(Stream snapshot)
     {
         var reader = new FieldReader(snapshot);
@@ -58,8 +57,7 @@ internal sealed class KeyValueSnapshot(FrozenEntries entries) : IStateSnapshot
         return reader.IsAtEnd ? entries : throw new InvalidDataException("Further bytes follow the snapshot's last entry.");
     }
 
-    /// <summary>The entries from a begin on, which were checked when the snapshot was taken or restored.</summary>
-    /// <exception cref="InvalidDataException">They are something else.</exception>
+    /// <summary>Enumerates entries that were validated when the snapshot was taken or restored; throws if malformed.</summary>
     public static IEnumerable<SnapshotEntry> ReadEntries(Stream snapshot, bool isWhole)
     {
         var reader = new FieldReader(snapshot);

@@ -79,7 +79,7 @@ public sealed class KeyValueStore : IStateMachine, IProvableState
         }
     }
 
-    /// <summary>Begins a snapshot without a pass over the entries: of each that changes before it is written, a copy is kept.</summary>
+    /// <summary>Begins a copy-on-write snapshot, without a pass over the entries.</summary>
     public IStateSnapshot BeginSnapshot() => new KeyValueSnapshot(_entries.Freeze());
 
     /// <inheritdoc/>
@@ -104,10 +104,7 @@ public sealed class KeyValueStore : IStateMachine, IProvableState
         return KeyValueSnapshot.ReadEntries(snapshot, isWhole);
     }
 
-    /// <summary>
-    /// SHA-256 of the snapshot. Costs a pass over all entries when something changed since the last call (a few ms for 10,000 keys), else
-    /// nothing.
-    /// </summary>
+    /// <summary>SHA-256 of the snapshot, cached until the next change. It costs a full pass: a few ms for 10,000 keys.</summary>
     public Digest Digest() => _digest ??= SnapshotDigest.Of(Snapshot);
 
     private void Get(ReadOnlySpan<byte> key, IBufferWriter<byte> result)
@@ -213,7 +210,7 @@ public sealed class KeyValueStore : IStateMachine, IProvableState
             return;
         }
 
-        // The flag comes before the entries that it depends on, so they are chosen first.
+        // Choose the entries first: the flag before them depends on them.
         var chosen = new List<Entry>();
         var room = (result as IResultWriter)?.Room - 2L ?? long.MaxValue;
         var bytes = 0L;
@@ -228,7 +225,7 @@ public sealed class KeyValueStore : IStateMachine, IProvableState
             room -= KeyValueFields.SizeOf(entry.Key) + KeyValueFields.SizeOf(entry.Value);
             if (room < 0)
             {
-                // Nobody will see the result, so nobody pays for the rest of it.
+                // The result would be discarded, so stop reading.
                 ((IResultWriter)result).GiveUp();
                 return;
             }

@@ -1,8 +1,8 @@
 namespace HotStuff.StateMachine;
 
 /// <summary>
-/// Entries in the order of their keys' bytes, in leaves of a few hundred: 11 bytes a key beside the entry where a tree takes 48, and read
-/// from one end to the other without jumps. Not to be changed while it is enumerated.
+/// Entries sorted by key in leaves of a few hundred, for sequential access at 11 bytes of overhead per key (a tree takes 48). Must not
+/// change during enumeration.
 /// </summary>
 internal sealed class OrderedEntries
 {
@@ -10,9 +10,7 @@ internal sealed class OrderedEntries
 
     private readonly List<Leaf> _leaves = [];
 
-    /// <summary>All entries from a key on.</summary>
-    /// <param name="start">The key; empty: from the first.</param>
-    /// <param name="isExclusive">Whether the key itself is left out.</param>
+    /// <summary>Enumerates from a key; from the first if it is empty.</summary>
     public IEnumerable<Entry> From(ReadOnlySpan<byte> start, bool isExclusive = false)
     {
         if (_leaves.Count == 0)
@@ -22,10 +20,9 @@ internal sealed class OrderedEntries
         return Enumerate(leaf, index < 0 ? ~index : isExclusive ? index + 1 : index);
     }
 
-    /// <summary>Whether there is an entry with this key.</summary>
     public bool Contains(ReadOnlySpan<byte> key) => _leaves.Count > 0 && _leaves[LeafOf(key)].Find(key) >= 0;
 
-    /// <summary>Adds an entry whose key is not there.</summary>
+    /// <summary>The key must be absent.</summary>
     public void Add(Entry entry)
     {
         if (_leaves.Count == 0)
@@ -35,7 +32,7 @@ internal sealed class OrderedEntries
         var index = ~leaf.Find(entry.Key);
         if (leaf.Count == LeafSize)
         {
-            // Keys that come in order fill each leaf.
+            // Sequential inserts fill each leaf completely.
             var kept = place == _leaves.Count - 1 && index == LeafSize ? LeafSize : LeafSize / 2;
             var next = leaf.Split(kept);
             _leaves.Insert(place + 1, next);
@@ -46,7 +43,7 @@ internal sealed class OrderedEntries
         leaf.Insert(index, entry);
     }
 
-    /// <summary>Removes the entry with a key that is there.</summary>
+    /// <summary>The key must be present.</summary>
     public void Remove(ReadOnlySpan<byte> key)
     {
         var place = LeafOf(key);
@@ -73,7 +70,7 @@ internal sealed class OrderedEntries
         }
     }
 
-    /// <summary>The last leaf that begins at the key or before it; the first one when none does.</summary>
+    /// <summary>The last leaf starting at or before the key, or else the first.</summary>
     private int LeafOf(ReadOnlySpan<byte> key)
     {
         var (low, high) = (0, _leaves.Count - 1);
@@ -97,7 +94,7 @@ internal sealed class OrderedEntries
 
         public Entry this[int index] => _entries[index];
 
-        /// <summary>Where a key is, or the complement of where it would be.</summary>
+        /// <summary>The key's index, or the complement of its insertion point.</summary>
         public int Find(ReadOnlySpan<byte> key)
         {
             var (low, high) = (0, Count - 1);
@@ -130,7 +127,6 @@ internal sealed class OrderedEntries
             _entries[Count] = null!;
         }
 
-        /// <summary>Keeps the first entries and returns a leaf of the others.</summary>
         public Leaf Split(int kept)
         {
             var next = new Leaf { Count = Count - kept };

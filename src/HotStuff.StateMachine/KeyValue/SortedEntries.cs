@@ -2,10 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>
-/// Keys and values in memory: a hash table for single keys, found by span without allocating, and the same entries in order for what needs
-/// them so. The order changes only when a key comes or goes.
-/// </summary>
+/// <summary>Entries in a hash table for allocation-free lookups, and in a sorted index that only inserts and removals touch.</summary>
 internal sealed class SortedEntries
 {
     private readonly Dictionary<byte[], Entry> _byKey = new(ByteStringComparer.Instance);
@@ -31,7 +28,7 @@ internal sealed class SortedEntries
         Add(new Entry(key.ToArray(), value.ToArray()));
     }
 
-    /// <summary>Adds an entry whose key is not there.</summary>
+    /// <summary>The key must be absent.</summary>
     public void Add(Entry entry)
     {
         Keep(entry.Key, null);
@@ -48,9 +45,7 @@ internal sealed class SortedEntries
         return true;
     }
 
-    /// <summary>
-    /// The entries from <paramref name="start"/> up to, not including, <paramref name="end"/> (empty: to the last), in order.
-    /// </summary>
+    /// <summary>The entries in [start, end), in order. An empty end is unbounded.</summary>
     public IEnumerable<Entry> Range(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
         var entries = _inOrder.From(start);
@@ -60,7 +55,6 @@ internal sealed class SortedEntries
         return entries.TakeWhile(entry => entry.Key.AsSpan().SequenceCompareTo(last) < 0);
     }
 
-    /// <summary>The entries as they are now, to be read while they change.</summary>
     public FrozenEntries Freeze()
     {
         var frozen = new FrozenEntries(_inOrder, Count, _frozen.Remove);

@@ -3,15 +3,13 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>That an entry is in a <see cref="MerkleTree"/>.</summary>
-/// <param name="Position">Where it is in the order of keys, from 0 on.</param>
-/// <param name="Key">Its key.</param>
-/// <param name="Value">Its value; null where only the key matters.</param>
-/// <param name="ValueDigest">SHA-256 of the value.</param>
-/// <param name="Path">The digests that lead to the root.</param>
+/// <summary>
+/// Inclusion proof for a <see cref="MerkleTree"/>. Position is zero-based, in key order. Value is null if only the key matters. ValueDigest
+/// is its SHA-256.
+/// </summary>
 internal sealed record EntryProof(
     int Position, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Value, Digest ValueDigest, ImmutableArray<Digest> Path)
 {
-    /// <summary>The root of the tree with so many entries; null when this is in none.</summary>
+    /// <summary>The implied root; null if the proof does not fit this tree size.</summary>
     public Digest? RootAmong(int entries) => MerkleTree.RootOver(MerkleTree.Leaf(Key.Span, ValueDigest), Position, entries, Path);
 }

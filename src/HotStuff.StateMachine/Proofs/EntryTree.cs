@@ -3,12 +3,12 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine;
 
 /// <summary>
-/// The <see cref="MerkleTree"/> over the entries of a snapshot that is on the disk. In memory are only the levels above pages of
-/// <see cref="PageEntries"/> entries, about 2 bytes for each entry; a page is read and hashed again when somebody asks for a key in it.
+/// The <see cref="MerkleTree"/> over a snapshot on disk. Memory holds only the levels above pages of <see cref="PageEntries"/>, about 2
+/// bytes per entry. Pages are reread and hashed on demand.
 /// </summary>
 internal sealed class EntryTree
 {
-    /// <summary>How many entries a page has; a power of two, so that it is a whole branch.</summary>
+    /// <summary>A power of two, so that a page is a complete subtree.</summary>
     public const int PageEntries = 64;
 
     private readonly IProvableState _state;
@@ -23,19 +23,13 @@ internal sealed class EntryTree
         Count = count;
     }
 
-    /// <summary>How many entries there are.</summary>
     public int Count { get; }
 
-    /// <summary>The root, which is equal for equal states.</summary>
+    /// <summary>Equal for equal states.</summary>
     public Digest Root => Count == 0 ? MerkleTree.Empty : _levels[^1][0];
 
-    /// <summary>
-    /// Proves a key's value, or that it has none by the entries beside it: one before the first and after the last key, none where there
-    /// are no entries.
-    /// </summary>
-    /// <param name="key">The key.</param>
-    /// <param name="open">The snapshot from a position on.</param>
-    /// <exception cref="InvalidDataException">The snapshot cannot be read any more.</exception>
+    /// <summary>Proves a key's value, or its absence by up to two neighbours. The callback opens the snapshot at an offset.</summary>
+    /// <exception cref="InvalidDataException">The snapshot is no longer readable.</exception>
     public IReadOnlyList<EntryProof> Prove(ReadOnlyMemory<byte> key, Func<long, Stream> open)
     {
         var at = PageOf(key.Span);
@@ -50,7 +44,7 @@ internal sealed class EntryTree
             : [page.Prove(before)];
     }
 
-    /// <summary>The last page whose first key is not above this one; negative before the first key.</summary>
+    /// <summary>The last page starting at or before the key; negative if none.</summary>
     private int PageOf(ReadOnlySpan<byte> key)
     {
         var (low, high) = (0, _pages.Length);
@@ -80,15 +74,12 @@ internal sealed class EntryTree
     private static Digest[] LeavesOf(SnapshotEntry[] entries, Digest[] values) =>
         [.. entries.Zip(values, (entry, value) => MerkleTree.Leaf(entry.Key.Span, value))];
 
-    /// <summary>Some entries that follow each other.</summary>
-    /// <param name="Start">Where they begin in the snapshot.</param>
-    /// <param name="FirstKey">The key of the first.</param>
-    /// <param name="Root">The root over them.</param>
+    /// <summary>Consecutive entries, with their offset in the snapshot.</summary>
     internal readonly record struct Page(long Start, byte[] FirstKey, Digest Root);
 
     private sealed record OpenPage(EntryTree Tree, int Number, SnapshotEntry[] Entries, Digest[] Values, List<Digest[]> Levels)
     {
-        /// <summary>The last entry whose key is not above this one. The first is not.</summary>
+        /// <summary>The last entry at or before the key. One must exist.</summary>
         public int LastUpTo(ReadOnlySpan<byte> key)
         {
             var last = 0;

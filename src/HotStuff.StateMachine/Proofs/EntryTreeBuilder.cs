@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>Makes an <see cref="EntryTree"/> in one pass over a snapshot, some entries at a time.</summary>
+/// <summary>Builds an <see cref="EntryTree"/> in one incremental pass over a snapshot.</summary>
 internal sealed class EntryTreeBuilder : IDisposable
 {
     private readonly IProvableState _state;
@@ -15,9 +15,7 @@ internal sealed class EntryTreeBuilder : IDisposable
     private ReadOnlyMemory<byte> _last;
     private int _count;
 
-    /// <param name="state">Reads the entries.</param>
-    /// <param name="snapshot">The state machine's snapshot.</param>
-    /// <param name="start">Where that begins, for <see cref="EntryTree.Prove"/> to find it again.</param>
+    /// <summary>Reads the state machine's part, which <see cref="EntryTree.Prove"/> finds again at <paramref name="start"/>.</summary>
     public EntryTreeBuilder(IProvableState state, Stream snapshot, long start)
     {
         _state = state;
@@ -27,9 +25,8 @@ internal sealed class EntryTreeBuilder : IDisposable
         _entries = state.ReadEntries(snapshot, isWhole: true).GetEnumerator();
     }
 
-    /// <summary>Reads on; answers the tree when nothing is left.</summary>
-    /// <param name="most">The most entries to read now.</param>
-    /// <exception cref="InvalidDataException">The snapshot cannot be read, or its entries are not in order.</exception>
+    /// <summary>Reads up to <paramref name="most"/> entries; returns the tree when done.</summary>
+    /// <exception cref="InvalidDataException">The snapshot is unreadable or unsorted.</exception>
     public EntryTree? Read(int most)
     {
         for (var i = 0; i < most; i++)

@@ -3,8 +3,8 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine;
 
 /// <summary>
-/// The tree of RFC 6962, section 2.1: leaves and nodes are hashed with different first bytes, so that none can be taken for the other. Seen
-/// from the leaves, each level has the hashes of the pairs of the one below; who has no neighbour on the right goes up as it is.
+/// The tree of RFC 6962, section 2.1. Distinct prefixes keep leaves and nodes from being confused. Each level hashes pairs of the level
+/// below; an unpaired last node moves up unchanged.
 /// </summary>
 internal static class MerkleTree
 {
@@ -12,12 +12,9 @@ internal static class MerkleTree
     private const byte NodePrefix = 1;
     private const int OnStack = 256;
 
-    /// <summary>The root of the tree without leaves.</summary>
     public static Digest Empty { get; } = Digest.Of([]);
 
-    /// <summary>
-    /// The leaf of an entry. It has the digest of the value, so that a proof about the key alone need not show the value.
-    /// </summary>
+    /// <summary>Hashes the value's digest, so that a proof of the key need not reveal the value.</summary>
     public static Digest Leaf(ReadOnlySpan<byte> key, Digest value)
     {
         var length = 1 + Varint.SizeOf(key.Length) + key.Length + Digest.Size;
@@ -29,7 +26,7 @@ internal static class MerkleTree
         return Digest.Of(leaf);
     }
 
-    /// <summary>All levels above these, the root last; one leaf is the root.</summary>
+    /// <summary>All levels, with the root last. A single leaf is the root.</summary>
     public static List<Digest[]> LevelsOver(Digest[] lowest)
     {
         var levels = new List<Digest[]> { lowest };
@@ -44,7 +41,6 @@ internal static class MerkleTree
         return levels;
     }
 
-    /// <summary>The digests that lead from a position in the lowest level to the root.</summary>
     public static IEnumerable<Digest> PathFrom(int position, List<Digest[]> levels)
     {
         foreach (var level in levels)
@@ -55,11 +51,7 @@ internal static class MerkleTree
         }
     }
 
-    /// <summary>The root to which a path leads; null when the path has another length than from this leaf.</summary>
-    /// <param name="leaf">The leaf.</param>
-    /// <param name="position">Where it is, from 0 on.</param>
-    /// <param name="leaves">How many leaves there are.</param>
-    /// <param name="path">What <see cref="PathFrom"/> gave.</param>
+    /// <summary>Computes the root from a leaf's zero-based position and path; null if either does not fit the tree.</summary>
     public static Digest? RootOver(Digest leaf, int position, int leaves, IReadOnlyList<Digest> path)
     {
         if (position < 0 || position >= leaves)

@@ -4,29 +4,22 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>
-/// Decides what clients may do on a chain that has authorities. A part of the replicated state: which keys lost their rights. Whatever it
-/// refuses all replicas refuse alike, because it looks at nothing but the chain.
-/// </summary>
+/// <summary>Access control on chains with authorities. It depends only on the chain, so all replicas decide alike.</summary>
 /// <remarks>
-/// Why a command is denied is its result, and a part of the replicated state, too. So these sentences stay as they are: with others a replica
-/// would differ from those that still run the program before.
+/// Revoked keys and denial messages are replicated state. Never reword the messages: replicas would diverge from older releases.
 /// </remarks>
-/// <param name="chain">The chain.</param>
-/// <param name="verify">Verifies Ed25519 signatures.</param>
 internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
 {
-    // A grant costs two verifications, a hundred times as much as a short command: so nobody holds up execution with them.
+    // A grant takes two signature checks, the cost of a hundred short commands. This limit keeps grants from stalling execution.
     private const int MaxGrantsInBlock = 256;
 
     private readonly SortedSet<string> _revoked = new(StringComparer.Ordinal);
     private Height _block;
     private int _grantsInBlock;
 
-    /// <summary>Who may give rights in the present epoch.</summary>
     public required ClientAuthorities Authorities { get; set; }
 
-    /// <summary>Why a grant gives no rights at a time, in one line; null when it does.</summary>
+    /// <summary>Why a grant is invalid at a time, or null.</summary>
     public string? WhyNot(ClientGrant? grant, DateTimeOffset? now) =>
         grant is null ? RightsCommand.NoGrant
         : _revoked.Count > 0 && _revoked.Contains(NameOf(grant.ClientKey.Span)) ? $"the rights of {grant.Name} were revoked"
@@ -35,8 +28,7 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
             CultureInfo.InvariantCulture, $"the rights of {grant.Name} ended on {grant.Expiry.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
         : null;
 
-    /// <summary>Runs a command about rights (<see cref="RightsCommand.Is"/>).</summary>
-    /// <returns>Why it is denied; null when it is not.</returns>
+    /// <summary>Executes a rights command; returns the reason for denial, or null.</summary>
     public string? Apply(ClientSession session, in CommandContext context, ReadOnlySpan<byte> command) =>
         RightsCommand.ContentOf(command) switch
         {
@@ -45,11 +37,10 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
             _ => "this command about rights is not known",
         };
 
-    /// <summary>Why a client may not ask this; null when it may.</summary>
     public string? WhyNotQuery(ClientGrant? grant, DateTimeOffset? now, IStateMachine machine, ReadOnlySpan<byte> query) =>
         WhyNot(grant, now) ?? machine.WhyDenied(grant!, query, isQuery: true);
 
-    /// <summary>Writes which keys were revoked: their number (4 bytes) and the keys in order.</summary>
+    /// <summary>Writes the number of revoked keys (4 bytes), then the sorted keys.</summary>
     public void Snapshot(IBufferWriter<byte> destination)
     {
         var writer = new CanonicalWriter(destination.GetSpan(4 + (_revoked.Count * SegmentProof.KeySize)));
@@ -59,7 +50,6 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
         destination.Advance(writer.Length);
     }
 
-    /// <summary>Reads what <see cref="Snapshot"/> wrote; false when there is something else.</summary>
     public bool TryRestore(ref CanonicalReader reader)
     {
         var keys = reader.Take((int)Math.Min((long)reader.Int32() * SegmentProof.KeySize, int.MaxValue));

@@ -3,9 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>
-/// What an authority allows the owner of a key to do, until when. Not secret: who uses it must have the key.
-/// </summary>
+/// <summary>Time-limited rights that an authority gives a client key. It is not secret: using it requires the private key.</summary>
 /// <remarks>
 /// Encoding, integers big-endian: version (1 byte, 1), the authority's key (32), the client's key (32), rights (1), expiry in seconds since
 /// 1970 (8), length of the name (1), name, length of the scope (2), scope, signature (64) over <see cref="SignedBytes"/>' <c>Grant</c>.
@@ -28,18 +26,16 @@ public sealed record ClientGrant
 
     private ClientGrant(ReadOnlyMemory<byte> encoded) => Encoded = encoded;
 
-    /// <summary>The client's name, for people.</summary>
+    /// <summary>The client's display name.</summary>
     public required string Name { get; init; }
 
-    /// <summary>What it may do.</summary>
+    /// <summary>The permitted operations.</summary>
     public required ClientRights Rights { get; init; }
 
-    /// <summary>
-    /// To what its rights extend: for the key-value store the beginning of the keys; any text for another state machine. Empty: everything.
-    /// </summary>
+    /// <summary>Extent of the rights: a key prefix for the key-value store, any text for other state machines. Empty means all.</summary>
     public required string Scope { get; init; }
 
-    /// <summary>Until when, by the time of blocks.</summary>
+    /// <summary>Expiry, in block time.</summary>
     public required DateTimeOffset Expiry { get; init; }
 
     /// <summary>The client's Ed25519 public key, which signs the use of the grant.</summary>
@@ -51,21 +47,20 @@ public sealed record ClientGrant
     /// <summary>The grant as it is signed and sent.</summary>
     public ReadOnlyMemory<byte> Encoded { get; }
 
-    /// <summary>The digest of the whole grant.</summary>
     internal Digest Digest => Digest.Of(Encoded.Span);
 
     private ReadOnlySpan<byte> Signed => Encoded.Span[..^SegmentProof.SignatureSize];
 
-    /// <summary>Makes a grant.</summary>
-    /// <param name="chain">The chain that it is for.</param>
+    /// <summary>Creates and signs a grant.</summary>
+    /// <param name="chain">The chain.</param>
     /// <param name="authority">The authority's public key.</param>
     /// <param name="client">The client's public key.</param>
     /// <param name="name">The client's name, 1 to 64 bytes.</param>
-    /// <param name="rights">What it may do.</param>
-    /// <param name="scope">To what its rights extend; empty: everything.</param>
-    /// <param name="expiry">Until when.</param>
+    /// <param name="rights">The permitted operations.</param>
+    /// <param name="scope">Extent of the rights; empty means all.</param>
+    /// <param name="expiry">End of validity.</param>
     /// <param name="sign">Signs with the authority's key.</param>
-    /// <exception cref="ArgumentException">Name or scope are too long.</exception>
+    /// <exception cref="ArgumentException">The name is empty, or name or scope is too long.</exception>
     public static ClientGrant Create(
         ChainId chain,
         ReadOnlySpan<byte> authority,
@@ -97,7 +92,7 @@ public sealed record ClientGrant
         return TryDecode(encoded)!;
     }
 
-    /// <summary>Reads a grant from bytes that may be anything; null when they are none. It proves nothing yet.</summary>
+    /// <summary>Decodes untrusted bytes without verifying the signature; null if malformed.</summary>
     public static ClientGrant? TryDecode(ReadOnlyMemory<byte> encoded)
     {
         var reader = new CanonicalReader(encoded.Span);
@@ -131,7 +126,6 @@ public sealed record ClientGrant
         }
     }
 
-    /// <summary>Whether an authority signed it for a chain.</summary>
     internal bool IsSigned(ChainId chain, SignatureCheck verify) =>
         verify(Authority.Span, SignedBytes.Grant(chain, Digest.Of(Signed)), Encoded.Span[^SegmentProof.SignatureSize..]);
 
@@ -142,8 +136,5 @@ public sealed record ClientGrant
     public override int GetHashCode() => Digest.GetHashCode();
 }
 
-/// <summary>Whether a key signed a message; never throws, whatever they are.</summary>
-/// <param name="key">An Ed25519 public key.</param>
-/// <param name="message">The message.</param>
-/// <param name="signature">The signature.</param>
+/// <summary>Verifies a signature with an Ed25519 public key. It must not throw for any input.</summary>
 public delegate bool SignatureCheck(ReadOnlySpan<byte> key, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature);
