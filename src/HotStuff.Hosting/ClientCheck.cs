@@ -3,9 +3,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace HotStuff.Hosting;
 
-/// <summary>
-/// Makes the host's client when the host starts, so that a wrong setting stops it then and not at the first command. It connects later.
-/// </summary>
+/// <summary>Creates the client at startup, without connecting, so that invalid settings fail before the first command.</summary>
 internal sealed class ClientCheck(IHotStuffClient client) : IHostedService
 {
     /// <inheritdoc/>

@@ -4,22 +4,18 @@ using HotStuff.Crypto;
 namespace HotStuff.Hosting;
 
 /// <summary>
-/// How the client of a host behaves. Read from the section <c>HotStuffClient</c> of the host's configuration; code counts more. What is
-/// null is as in <see cref="ClientOptions"/>.
+/// Options of a host's client. Code overrides the configuration section <c>HotStuffClient</c>. Null keeps the default of
+/// <see cref="ClientOptions"/>. Paths are relative to the content root.
 /// </summary>
 public sealed class HotStuffClientOptions
 {
-    /// <summary>
-    /// The genesis file of the chain; null: that of the replica's settings (<c>HotStuff:GenesisFile</c>), or else <c>genesis.json</c>.
-    /// </summary>
+    /// <summary>The genesis file; null uses <c>HotStuff:GenesisFile</c>, or else <c>genesis.json</c>.</summary>
     public string? GenesisFile { get; set; }
 
-    /// <summary><see cref="ClientOptions.EpochFile"/>, as a path from the host's content root.</summary>
+    /// <summary><see cref="ClientOptions.EpochFile"/>.</summary>
     public string? EpochFile { get; set; }
 
-    /// <summary>
-    /// The client's key (<c>hotstuff client-key</c>), where authorities decide what clients may do, as a path from the host's content root.
-    /// </summary>
+    /// <summary>The client's key (<c>hotstuff client-key</c>), for chains with authorities.</summary>
     public string? ClientKeyFile { get; set; }
 
     /// <summary>The grant of that key (<c>hotstuff grant</c>).</summary>

@@ -6,13 +6,11 @@ namespace HotStuff.Hosting;
 /// <summary>Health checks of the replica in a host.</summary>
 public static class HotStuffHealthChecksBuilderExtensions
 {
-    /// <summary>
-    /// Adds two checks of the host's replica: <paramref name="name"/>, with the tag <c>ready</c>, is healthy when the replica has caught up
-    /// and can reach a quorum. <paramref name="name"/> with <c>-live</c> behind it, and the tag <c>live</c>, is healthy as long as the
-    /// replica runs.
-    /// </summary>
-    /// <param name="builder">The host's health checks.</param>
-    /// <param name="name">The name of the first check.</param>
+    /// <summary>Adds a readiness check and a liveness check.</summary>
+    /// <remarks>
+    /// <paramref name="name"/>, tagged <c>ready</c>, is healthy when the replica has caught up and reaches a quorum. The same name plus
+    /// <c>-live</c>, tagged <c>live</c>, is healthy while the replica runs.
+    /// </remarks>
     public static IHealthChecksBuilder AddHotStuffReplica(this IHealthChecksBuilder builder, string name = "hotstuff")
     {
         ArgumentNullException.ThrowIfNull(builder);

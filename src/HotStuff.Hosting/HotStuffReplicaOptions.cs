@@ -1,18 +1,18 @@
 namespace HotStuff.Hosting;
 
 /// <summary>
-/// What code says about the replica of a host. It counts more than the host's configuration (command line, environment,
-/// <c>appsettings.json</c>), and that more than a HOCON file.
+/// Replica settings in code. They override the host's configuration (command line, environment, <c>appsettings.json</c>), which overrides a
+/// HOCON file.
 /// </summary>
 public sealed class HotStuffReplicaOptions
 {
     /// <summary>
-    /// The section of the host's configuration with the replica's settings. It takes every key that <c>hotstuff settings</c> lists, for
-    /// example <c>HotStuff:ViewTimeout:Base</c> for <c>hotstuff.view-timeout.base</c>.
+    /// The replica's configuration section. It takes every key of <c>hotstuff settings</c>, such as <c>HotStuff:ViewTimeout:Base</c> for
+    /// <c>hotstuff.view-timeout.base</c>.
     /// </summary>
     public string ConfigurationSection { get; set; } = "HotStuff";
 
-    /// <summary>A HOCON file with settings, as <c>hotstuff node --config</c> takes it; null: none.</summary>
+    /// <summary>An optional HOCON file, as for <c>hotstuff node --config</c>.</summary>
     public string? ConfigFile { get; set; }
 
     /// <summary>The genesis file (<c>hotstuff.genesis-file</c>); null: as configured, or else <c>genesis.json</c>.</summary>
@@ -26,8 +26,6 @@ public sealed class HotStuffReplicaOptions
     /// </summary>
     public string? DataDirectory { get; set; }
 
-    /// <summary>
-    /// Every other setting by its key, with or without <c>hotstuff.</c> before it: <c>Settings["view-timeout.base"] = "1 s"</c>.
-    /// </summary>
+    /// <summary>Other settings by key; the prefix <c>hotstuff.</c> is optional: <c>Settings["view-timeout.base"] = "1 s"</c>.</summary>
     public IDictionary<string, string> Settings { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
 }

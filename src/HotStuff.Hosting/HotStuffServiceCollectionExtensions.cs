@@ -8,20 +8,17 @@ using Microsoft.Extensions.Options;
 
 namespace HotStuff.Hosting;
 
-/// <summary>Puts a replica, or a client, into a .NET host.</summary>
+/// <summary>Adds a replica or client to a .NET host.</summary>
 public static class HotStuffServiceCollectionExtensions
 {
-    /// <summary>
-    /// Runs a replica as long as the host runs. It serves clients when the host has started. With a wrong setting the host does not start:
-    /// it throws a <see cref="HotStuffException"/>, and a program that does not catch it ends with exit code 2. A replica that
-    /// fails later stops the host, too, and the process ends with exit code 1.
-    /// </summary>
-    /// <typeparam name="TStateMachine">
-    /// What is replicated. The host's services make it, so its constructor can ask for others. It belongs to the replica: nothing else may
-    /// use it.
-    /// </typeparam>
+    /// <summary>Runs a replica for the host's lifetime. It serves clients once the host has started.</summary>
+    /// <remarks>
+    /// An invalid setting fails startup with a <see cref="HotStuffException"/>, and exit code 2 if uncaught. A later replica failure stops
+    /// the host with exit code 1.
+    /// </remarks>
+    /// <typeparam name="TStateMachine">The state machine, created by dependency injection. Only the replica may use it.</typeparam>
     /// <param name="services">The host's services.</param>
-    /// <param name="configure">Changes what the host's configuration says; null: nothing.</param>
+    /// <param name="configure">Optionally overrides the host's configuration.</param>
     /// <exception cref="InvalidOperationException">The host has a replica already.</exception>
     public static IServiceCollection AddHotStuffReplica<TStateMachine>(
         this IServiceCollection services, Action<HotStuffReplicaOptions>? configure = null)
@@ -39,12 +36,10 @@ public static class HotStuffServiceCollectionExtensions
         return services.AddHostedService(provider => provider.GetRequiredService<ReplicaService>());
     }
 
-    /// <summary>
-    /// Adds a client as <see cref="IHotStuffClient"/>, one for the whole host, which disposes it. It connects at the first call, and that
-    /// call fails when fewer than f+1 replicas answer; the next one tries again.
-    /// </summary>
+    /// <summary>Adds a singleton <see cref="IHotStuffClient"/>, which the host disposes.</summary>
+    /// <remarks>The first call connects. It fails if fewer than f+1 replicas answer, and the next call retries.</remarks>
     /// <param name="services">The host's services.</param>
-    /// <param name="configure">Changes what the host's configuration says; null: nothing.</param>
+    /// <param name="configure">Optionally overrides the host's configuration.</param>
     public static IServiceCollection AddHotStuffClient(this IServiceCollection services, Action<HotStuffClientOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);

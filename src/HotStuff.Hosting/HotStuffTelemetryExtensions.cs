@@ -5,14 +5,13 @@ using OpenTelemetry.Trace;
 
 namespace HotStuff.Hosting;
 
-/// <summary>Metrics and traces of the replica for the OpenTelemetry of its host.</summary>
+/// <summary>OpenTelemetry metrics and traces of the replica.</summary>
 public static class HotStuffTelemetryExtensions
 {
     /// <summary>
-    /// Collects the meter <c>HotStuff</c> (<see cref="NodeInstruments.MeterName"/>). What the replica says about itself is up to 5 seconds
-    /// old; counts and durations are exact.
+    /// Collects the meter <c>HotStuff</c> (<see cref="NodeInstruments.MeterName"/>). Status values are up to 5 seconds old; counts and
+    /// durations are exact.
     /// </summary>
-    /// <param name="builder">The host's metrics.</param>
     public static MeterProviderBuilder AddHotStuffInstrumentation(this MeterProviderBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -20,10 +19,9 @@ public static class HotStuffTelemetryExtensions
     }
 
     /// <summary>
-    /// Collects the source <c>HotStuff</c> (<see cref="CommandTraces.SourceName"/>), and lets the replica make spans unless
-    /// <c>hotstuff.traces.enabled</c> says otherwise. Of which share of the commands: <c>hotstuff.traces.sample</c>.
+    /// Collects the source <c>HotStuff</c> (<see cref="CommandTraces.SourceName"/>), and makes <c>hotstuff.traces.enabled</c> default to
+    /// on. <c>hotstuff.traces.sample</c> sets the share of commands traced.
     /// </summary>
-    /// <param name="builder">The host's traces.</param>
     public static TracerProviderBuilder AddHotStuffInstrumentation(this TracerProviderBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);

@@ -2,9 +2,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace HotStuff.Hosting;
 
-/// <summary>
-/// Whether the replica of a host runs or, for <paramref name="isReadiness"/>, has caught up: the same as its <c>/readyz</c> says.
-/// </summary>
+/// <summary>Reports liveness, or readiness as <c>/readyz</c> does.</summary>
 internal sealed class ReplicaHealthCheck(ReplicaService service, bool isReadiness) : IHealthCheck
 {
     /// <inheritdoc/>

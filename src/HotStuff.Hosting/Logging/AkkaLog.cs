@@ -7,14 +7,12 @@ using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 namespace HotStuff.Hosting;
 
 /// <summary>
-/// Hands the log of actors to <see cref="ILogger"/>. The category is the class that logs, so <c>HotStuff</c> and <c>Akka</c> can be
-/// filtered apart.
+/// Forwards actor logs to <see cref="ILogger"/>. The category is the logging class, so HotStuff and Akka can be filtered separately.
 /// </summary>
 internal static class AkkaLog
 {
     private const string OfTexts = "Akka";
 
-    /// <summary>The log of a node's actor systems, to be put into its settings.</summary>
     public static ActorLog To(ILoggerFactory loggers) => new((entry, text) =>
     {
         var logger = loggers.CreateLogger(CategoryOf(entry.LogClass));
@@ -33,7 +31,7 @@ internal static class AkkaLog
         _ => LogLevel.Error,
     };
 
-    /// <summary>An event with its values for logs that keep them apart. They are looked up only when such a log asks.</summary>
+    /// <summary>A log event with lazily computed structured fields.</summary>
     private sealed class Entry(LogEvent entry, string text) : IReadOnlyList<KeyValuePair<string, object?>>
     {
         private List<KeyValuePair<string, object?>>? _fields;
@@ -61,12 +59,12 @@ internal static class AkkaLog
                     fields.Add(new(name, Safe(value)));
             }
 
-            // By convention the last.
+            // Last by convention.
             fields.Add(new("{OriginalFormat}", template));
             return fields;
         }
 
-        // Texts of others must not forge lines, nor do anything to a terminal.
+        // Untrusted text must not forge log lines or control a terminal.
         private static object? Safe(object? value) => value switch
         {
             null => null,

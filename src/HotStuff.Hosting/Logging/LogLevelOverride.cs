@@ -6,9 +6,8 @@ using Microsoft.Extensions.Primitives;
 namespace HotStuff.Hosting;
 
 /// <summary>
-/// Puts the level that an operator chose for the replica's log into the filters of the host's loggers, in the place of what the host's
-/// configuration says about it. Until an operator does, they are as configured. Has no effect where something else than these filters
-/// decides, such as a logger factory of another library.
+/// Overrides the host's log filters once an operator sets the replica's level. Third-party logger factories that ignore these filters are
+/// unaffected.
 /// </summary>
 internal sealed class LogLevelOverride : IPostConfigureOptions<LoggerFilterOptions>, IOptionsChangeTokenSource<LoggerFilterOptions>
 {
@@ -26,14 +25,13 @@ internal sealed class LogLevelOverride : IPostConfigureOptions<LoggerFilterOptio
     /// <inheritdoc/>
     public IChangeToken GetChangeToken() => _changed;
 
-    /// <summary>Changes the level from now on.</summary>
     public void Set(LogLevel level)
     {
         _level = level;
         Reload();
     }
 
-    /// <summary>Keeps the host from logging why it does not start, with a stack trace, once that is logged.</summary>
+    /// <summary>Keeps the host from repeating a logged startup failure with a stack trace.</summary>
     public void SilenceHost()
     {
         _silencesHost = true;
@@ -51,7 +49,7 @@ internal sealed class LogLevelOverride : IPostConfigureOptions<LoggerFilterOptio
 
     private static void Replace(LoggerFilterOptions options, string[] categories, LogLevel level)
     {
-        // A filter for one provider counts more than one for all, so each that has any gets this one, too.
+        // Provider-specific rules take precedence, so each such provider needs its own.
         var providers = options.Rules.Select(rule => rule.ProviderName).Append(null).Distinct(StringComparer.Ordinal).ToList();
         foreach (var rule in options.Rules.Where(IsReplaced).ToList())
             options.Rules.Remove(rule);

@@ -5,13 +5,9 @@ using Microsoft.Extensions.Logging;
 namespace HotStuff.Hosting;
 
 /// <summary>
-/// The log of one replica on its way to the loggers of its host, with the hold that operators have on it: they see its lines and choose the
-/// least severe ones.
+/// Forwards a replica's log to the host. Operators can tail it, and override the host's filters with one of
+/// <see cref="ILogControl.Levels"/>.
 /// </summary>
-/// <param name="host">The host's loggers.</param>
-/// <param name="replica">Whose log it is.</param>
-/// <param name="level">The least severe lines, one of <see cref="ILogControl.Levels"/>.</param>
-/// <param name="filters">Lets lines through that an operator asks for, whatever the host's filters say.</param>
 internal sealed class ReplicaLog(ILoggerFactory host, string replica, string level, LogLevelOverride filters) : ILoggerFactory, ILogControl
 {
     private readonly Broadcast<string> _lines = new(ILogControl.MaxPast);

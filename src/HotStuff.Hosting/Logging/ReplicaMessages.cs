@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace HotStuff.Hosting;
 
-/// <summary>The lines that this library logs itself.</summary>
+/// <summary>This library's log messages.</summary>
 internal static partial class ReplicaMessages
 {
     [LoggerMessage(1, LogLevel.Information, "ready: {Chain}, pid {Pid}, clients on {Address}")]

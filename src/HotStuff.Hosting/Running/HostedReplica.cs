@@ -2,10 +2,9 @@ using HotStuff.Cluster;
 
 namespace HotStuff.Hosting;
 
-/// <summary>A replica with its services for people, as both <c>hotstuff node</c> and a .NET host run it.</summary>
+/// <summary>A replica with its operator services, as run by <c>hotstuff node</c> and .NET hosts.</summary>
 internal sealed class HostedReplica : IAsyncDisposable
 {
-    /// <summary>The category of the lines that this library logs.</summary>
     public const string LogCategory = "HotStuff.Hosting";
 
     private readonly NodeServices _services;
@@ -19,10 +18,10 @@ internal sealed class HostedReplica : IAsyncDisposable
 
     public ReplicaNode Node { get; }
 
-    /// <summary>What is measured of it; null when it has no HTTP port.</summary>
+    /// <summary>Null without an HTTP port.</summary>
     public Web.NodeMetrics? Metrics => _services.Metrics;
 
-    /// <summary>Starts it; it serves clients and people when this returns.</summary>
+    /// <summary>Returns once all ports are serving.</summary>
     /// <exception cref="HotStuffException">A setting or a file is wrong.</exception>
     /// <exception cref="Storage.StoreException">The data directory cannot be used.</exception>
     public static async Task<HostedReplica> StartAsync(ReplicaSetup setup, CancellationToken cancellationToken)
@@ -51,10 +50,7 @@ internal sealed class HostedReplica : IAsyncDisposable
         }
     }
 
-    /// <summary>Stops serving people, then the node.</summary>
-    /// <param name="bound">How long the node may take.</param>
-    /// <param name="cancellationToken">Gives up waiting for it.</param>
-    /// <exception cref="TimeoutException">It took longer. It is still stopping.</exception>
+    /// <exception cref="TimeoutException">The node exceeded the bound and is still stopping.</exception>
     public async Task StopAsync(TimeSpan bound, CancellationToken cancellationToken = default)
     {
         Node.SayItStops();
@@ -68,7 +64,7 @@ internal sealed class HostedReplica : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _services.DisposeAsync();
-        // Who gave up waiting once does not wait again.
+        // Do not wait again after StopAsync gave up.
         if (!_isGivenUp)
             await Node.StopAsync();
     }

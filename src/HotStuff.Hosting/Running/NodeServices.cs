@@ -7,10 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace HotStuff.Hosting;
 
-/// <summary>
-/// What a node offers to people beside its replica: pages, health and metrics, the port for operator commands, and traces. Ends before the
-/// replica does.
-/// </summary>
+/// <summary>A node's HTTP port, operator port and trace export. They start after the replica and stop before it.</summary>
 internal sealed class NodeServices : IAsyncDisposable
 {
     private readonly ILogger _log;
@@ -25,13 +22,9 @@ internal sealed class NodeServices : IAsyncDisposable
         _log = log;
     }
 
-    /// <summary>What the HTTP port tells of the node in figures; null when there is no such port.</summary>
+    /// <summary>Null without an HTTP port.</summary>
     public NodeMetrics? Metrics => _web?.Metrics;
 
-    /// <param name="node">The node, which serves already.</param>
-    /// <param name="setup">What it is made of.</param>
-    /// <param name="log">Takes the addresses.</param>
-    /// <param name="cancellationToken">Gives up starting.</param>
     public static async Task<NodeServices> StartAsync(
         IOperatedNode node, ReplicaSetup setup, ILogger log, CancellationToken cancellationToken)
     {
@@ -54,7 +47,7 @@ internal sealed class NodeServices : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends all of it; a second time does nothing.</summary>
+    /// <summary>Stops all services. Idempotent.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _certificates, null) is { } certificates)

@@ -3,15 +3,15 @@ using System.Runtime.InteropServices;
 
 namespace HotStuff.Hosting;
 
-/// <summary>The process that this code runs in.</summary>
+/// <summary>The current process.</summary>
 internal static partial class OwnProcess
 {
     private const int SigKill = 9;
 
-    // 128 and the signal, as a shell says it.
+    // The shell's convention.
     private const int KilledCode = 128 + SigKill;
 
-    /// <summary>SIGKILL: nothing after this runs, no handler, no flush.</summary>
+    /// <summary>Sends SIGKILL, so no handler or flush runs.</summary>
     public static void Kill()
     {
         if (OperatingSystem.IsWindows())
@@ -22,7 +22,7 @@ internal static partial class OwnProcess
         }
 
         _ = Kill(Environment.ProcessId, SigKill);
-        // The first process of a container gets no signal from inside of it that would end it.
+        // A container's PID 1 cannot be killed from inside.
         ExitAtOnce(KilledCode);
     }
 

@@ -3,10 +3,7 @@ using HotStuff.Web;
 
 namespace HotStuff.Hosting;
 
-/// <summary>
-/// Keeps the instruments of the meter <c>HotStuff</c> up to date for the host's own collectors of metrics. They read at any time, and what
-/// a replica has to be asked for cannot be had while they read.
-/// </summary>
+/// <summary>Refreshes the meter periodically: the host's collectors read at any time and cannot wait for the replica.</summary>
 internal sealed class ReplicaFigures : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
@@ -15,9 +12,7 @@ internal sealed class ReplicaFigures : IAsyncDisposable
     private readonly NodeMetrics? _own;
     private readonly Task _refreshing;
 
-    /// <summary>Begins.</summary>
-    /// <param name="replica">The replica. Its HTTP port has the instruments; without one they are made here.</param>
-    /// <param name="observer">Asks the replica how it is.</param>
+    /// <summary>Reuses the HTTP port's instruments, if any.</summary>
     public ReplicaFigures(HostedReplica replica, NodeObserver observer)
     {
         if (replica.Metrics is null)
@@ -39,7 +34,7 @@ internal sealed class ReplicaFigures : IAsyncDisposable
         using var timer = new PeriodicTimer(Interval);
         do
         {
-            // A replica that has failed ends this, too: its store is closed.
+            // A failed replica's closed store ends this loop.
             if (metrics.IsObserved)
                 await metrics.RefreshAsync();
         }

@@ -4,10 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Hosting;
 
-/// <summary>
-/// Which replica a node runs: its chain, its keys, and the lock that keeps other processes of this machine from running with them. Keys in
-/// a signer process are locked there.
-/// </summary>
+/// <summary>A node's chain and keys, locked against other local processes. A signer process holds its own lock.</summary>
 internal sealed class ReplicaIdentity : IDisposable
 {
     private readonly KeyLock? _lock;
@@ -25,15 +22,12 @@ internal sealed class ReplicaIdentity : IDisposable
 
     public ReplicaId Replica => Signer.Replica;
 
-    /// <summary>Reads the files that the settings name, and locks the key or connects to the process that has it.</summary>
-    /// <param name="settings">The node's settings.</param>
-    /// <param name="waiting">Takes a line when a signer process is waited for.</param>
-    /// <param name="cancellation">Gives up waiting.</param>
+    /// <summary>Locks the key, or connects to its signer process while reporting to <paramref name="waiting"/>.</summary>
     /// <exception cref="ConfigurationProblemException">A file or a signer cannot be used, or another process has the key.</exception>
     public static async Task<ReplicaIdentity> LoadAsync(NodeSettings settings, Action<string> waiting, CancellationToken cancellation)
     {
         var genesis = Genesis.Load(settings.GenesisFile);
-        // What is right in a later epoch, the node knows when it has read its store.
+        // Keys of a later epoch can be checked only after reading the store.
         var mayBeLater = settings.NextEpochFile is not null
             || (Directory.Exists(settings.DataDirectory) && Directory.EnumerateFileSystemEntries(settings.DataDirectory).Any());
         if (settings.Signer.Address is { } address)

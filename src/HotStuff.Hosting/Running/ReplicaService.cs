@@ -6,9 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace HotStuff.Hosting;
 
-/// <summary>
-/// Runs a replica as long as its host runs. A replica that fails stops the host, whose process then ends with exit code 1.
-/// </summary>
+/// <summary>Runs a replica for the host's lifetime. Its failure stops the host with exit code 1.</summary>
 internal sealed class ReplicaService(
     Func<IStateMachine> stateMachine,
     ReplicaConfiguration configuration,
@@ -27,10 +25,9 @@ internal sealed class ReplicaService(
     private volatile NodeObserver? _observer;
     private volatile bool _isStopping;
 
-    /// <summary>The replica; null before it has started.</summary>
+    /// <summary>Null before startup.</summary>
     public HostedReplica? Replica => _replica;
 
-    /// <summary>Whether the replica runs, and whether it has caught up.</summary>
     public async Task<(bool IsRunning, Readiness Readiness)> LookAsync()
     {
         if (_observer is { } observer && _replica is { Node.WhenStopped: var stopped })
@@ -70,7 +67,7 @@ internal sealed class ReplicaService(
         }
         catch (OperationCanceledException) when (host.ApplicationStopping.IsCancellationRequested)
         {
-            // Somebody stopped the host while it started, which is no failure.
+            // Stopping during startup is no failure.
             return;
         }
 
@@ -98,7 +95,7 @@ internal sealed class ReplicaService(
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        // Called twice by the host, which knows this as two services.
+        // Called twice, because this is registered as two services.
         await EndLookingAsync();
         if (_replica is { } replica)
             await replica.DisposeAsync();

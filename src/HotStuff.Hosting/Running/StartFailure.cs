@@ -4,17 +4,14 @@ using Microsoft.Extensions.Logging;
 
 namespace HotStuff.Hosting;
 
-/// <summary>
-/// Ends a program when its host cannot start, with one line for the reason and an exit code instead of a core dump. A program that catches
-/// the exception goes on.
-/// </summary>
+/// <summary>Turns an uncaught startup failure into one line and an exit code, instead of a core dump.</summary>
 internal sealed class StartFailure(ILoggerFactory loggers, LogLevelOverride filters)
 {
-    // As hotstuff node: a wrong setting or file stays wrong however often a service manager starts the program again.
+    // As in hotstuff node: tells service managers that restarting will not help.
     private const int ExitCodeOfSettings = 2;
     private const int ExitCodeOfOthers = 1;
 
-    /// <summary>Logs why the host cannot start. The caller throws the exception.</summary>
+    /// <summary>Logs the failure. The caller throws it.</summary>
     public void Tell(HotStuffException problem)
     {
         var log = loggers.CreateLogger(HostedReplica.LogCategory);
@@ -27,7 +24,7 @@ internal sealed class StartFailure(ILoggerFactory loggers, LogLevelOverride filt
                 return;
             if (!isLogged)
                 Console.Error.WriteLine(problem.Message);
-            // Some loggers write later.
+            // Flush asynchronous loggers.
             loggers.Dispose();
             Environment.Exit(problem is SettingsException or ConfigurationProblemException ? ExitCodeOfSettings : ExitCodeOfOthers);
         };

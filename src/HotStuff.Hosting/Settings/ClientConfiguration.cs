@@ -10,7 +10,6 @@ namespace HotStuff.Hosting;
 internal sealed class ClientConfiguration(
     IOptions<HotStuffClientOptions> options, ReplicaConfiguration replica, IHostEnvironment environment, StartFailure failure)
 {
-    /// <summary>Reads and checks them.</summary>
     /// <exception cref="SettingsException">A value is wrong.</exception>
     /// <exception cref="ConfigurationProblemException">The genesis file cannot be read.</exception>
     public ClientOptions Read()

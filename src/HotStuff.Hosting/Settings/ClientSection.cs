@@ -4,17 +4,15 @@ using Microsoft.Extensions.Configuration;
 
 namespace HotStuff.Hosting;
 
-/// <summary>Reads the options of a host's client from its configuration, as people write settings: in any spelling, with units.</summary>
+/// <summary>Reads the client's configuration section, accepting units and any key spelling.</summary>
 internal static class ClientSection
 {
-    /// <summary>The section of the host's configuration.</summary>
     public const string Name = "HotStuffClient";
 
     private static readonly Dictionary<string, PropertyInfo> Properties =
         typeof(HotStuffClientOptions).GetProperties().ToDictionary(property => property.Name, StringComparer.Ordinal);
 
-    /// <summary>Sets the options that are in the section.</summary>
-    /// <exception cref="SettingsException">A key or a value is wrong. The message has both as they were written.</exception>
+    /// <exception cref="SettingsException">A key or value is invalid; the message quotes it as written.</exception>
     public static void Read(IConfiguration configuration, HotStuffClientOptions options)
     {
         foreach (var setting in configuration.GetSection(Name).GetChildren())

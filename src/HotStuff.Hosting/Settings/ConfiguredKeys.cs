@@ -4,19 +4,13 @@ using Microsoft.Extensions.Configuration;
 
 namespace HotStuff.Hosting;
 
-/// <summary>A setting as somebody wrote it.</summary>
-/// <param name="Spelling">Its key in any spelling.</param>
-/// <param name="Value">Its value.</param>
-/// <param name="Name">What messages call it.</param>
+/// <summary>A setting with its key as written, and its name for messages.</summary>
 internal readonly record struct WrittenSetting(string Spelling, string Value, string Name);
 
 /// <summary>Reads settings from a section of a host's configuration.</summary>
 internal static class ConfiguredKeys
 {
-    /// <summary>
-    /// All settings of a section. Where two sources spell a key differently, as <c>appsettings.json</c> and the environment do, the one
-    /// that counts more in the host's configuration comes later.
-    /// </summary>
+    /// <summary>Lists settings in ascending precedence, since sources may spell the same key differently.</summary>
     public static IEnumerable<WrittenSetting> In(IConfiguration configuration, string section, IDictionary environment)
     {
         var providers = (configuration as IConfigurationRoot)?.Providers.ToList() ?? [];
@@ -30,7 +24,7 @@ internal static class ConfiguredKeys
                 setting.Name[(section.Length + 1)..], setting.Value, VariableOf(setting.Name, setting.Value, environment) ?? setting.Name));
     }
 
-    /// <summary>The variable that a setting comes from; null when it comes from elsewhere.</summary>
+    /// <summary>The environment variable behind a setting, or null.</summary>
     private static string? VariableOf(string path, string value, IDictionary environment) =>
         environment.Keys.OfType<string>().FirstOrDefault(name => environment[name] as string == value
             && name.Replace("__", ":", StringComparison.Ordinal).Equals(path, StringComparison.OrdinalIgnoreCase));

@@ -8,8 +8,7 @@ using Microsoft.Extensions.Options;
 namespace HotStuff.Hosting;
 
 /// <summary>
-/// Makes the settings of a host's replica. What counts more comes later: defaults, a HOCON file, variables HOTSTUFF__..., the host's
-/// configuration, code.
+/// Builds replica settings. In ascending precedence: defaults, HOCON file, HOTSTUFF__ variables, host configuration, code.
 /// </summary>
 internal sealed class ReplicaConfiguration(
     IConfiguration configuration,
@@ -18,11 +17,11 @@ internal sealed class ReplicaConfiguration(
     ILoggerFactory loggers,
     IEnumerable<ReplicaDefault> defaults)
 {
-    // The name of each key that was set, as its author wrote it.
+    // The user's spelling of each key.
     private readonly Dictionary<string, string> _names = new(StringComparer.Ordinal);
 
-    /// <summary>Reads and checks all settings. Relative paths begin at the host's content root.</summary>
-    /// <exception cref="SettingsException">A key or a value is wrong. The message has the key as it was written.</exception>
+    /// <summary>Reads all settings. Paths are relative to the content root.</summary>
+    /// <exception cref="SettingsException">A key or value is invalid; the message quotes the key as written.</exception>
     public NodeSettings Read()
     {
         var code = options.Value;
@@ -45,7 +44,7 @@ internal sealed class ReplicaConfiguration(
         }
     }
 
-    /// <summary>A problem with a setting, with the key as its author wrote it.</summary>
+    /// <summary>Rewrites an error with the user's spelling of the key.</summary>
     public SettingsException AsWritten(SettingsException problem)
     {
         // Messages begin with the key.
@@ -53,7 +52,7 @@ internal sealed class ReplicaConfiguration(
         var key = message[..Math.Max(0, message.IndexOfAny([' ', ':']))];
         if (!_names.TryGetValue(key, out var name))
             return problem;
-        // The same problem in other words is not its own cause.
+        // Nesting the original would only repeat the message.
         var written = $"{name}{message[key.Length..]}";
         return problem.InnerException is { } cause ? new SettingsException(written, cause) : new SettingsException(written);
     }
@@ -73,7 +72,7 @@ internal sealed class ReplicaConfiguration(
                 select new WrittenSetting(property.Key, property.Value, $"{nameof(HotStuffReplicaOptions)}.{property.Property}"));
     }
 
-    /// <summary>A spelling as a key would have it, to find similar ones.</summary>
+    /// <summary>Normalizes a spelling, to suggest similar keys.</summary>
     private static string KeyLike(string spelling)
     {
         var words = string.Concat(spelling.Select((letter, i) => StartsWord(i) ? $"-{letter}" : $"{letter}"));
@@ -88,7 +87,7 @@ internal sealed class ReplicaConfiguration(
         var implied = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var setting in defaults)
             implied[setting.Key] = setting.Value;
-        // Whoever lets debug lines through wants some.
+        // Follow the host's debug level.
         if (loggers.CreateLogger(HostedReplica.LogCategory).IsEnabled(LogLevel.Debug))
             implied.TryAdd("hotstuff.log-level", "debug");
         return implied;

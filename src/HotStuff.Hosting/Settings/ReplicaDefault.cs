@@ -1,6 +1,4 @@
 namespace HotStuff.Hosting;
 
-/// <summary>A setting that something else in the host implies, for when nobody sets it.</summary>
-/// <param name="Key">The full key.</param>
-/// <param name="Value">The value.</param>
+/// <summary>A default implied by another host service, under its full key.</summary>
 internal sealed record ReplicaDefault(string Key, string Value);
