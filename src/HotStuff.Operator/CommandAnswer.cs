@@ -4,67 +4,67 @@ using System.Text.Json.Serialization;
 
 namespace HotStuff.Operator;
 
-/// <summary>What a command answers.</summary>
+/// <summary>A command's answer.</summary>
 public abstract record CommandAnswer;
 
-/// <summary>Lines that go on until the operator has seen enough.</summary>
+/// <summary>Lines streamed until the operator stops them.</summary>
 /// <param name="Lines">The lines.</param>
 public sealed record LineStream(IAsyncEnumerable<string> Lines) : CommandAnswer;
 
-/// <summary>How a result is shown to people.</summary>
+/// <summary>Display format of a result.</summary>
 public enum ResultShape
 {
-    /// <summary>An array of texts, one a line.</summary>
+    /// <summary>An array of strings, one per line.</summary>
     Lines,
 
-    /// <summary>An object: a name and a value a line.</summary>
+    /// <summary>An object, with one property per line.</summary>
     Fields,
 
-    /// <summary>An array of objects of one kind: columns under their names.</summary>
+    /// <summary>An array of uniform objects, in columns with headers.</summary>
     Table,
 
-    /// <summary>The same without names: <c>a | b | c</c>.</summary>
+    /// <summary>An array of objects without headers: <c>a | b | c</c>.</summary>
     Rows,
 }
 
-/// <summary>A result: data for programs, and how people see it.</summary>
+/// <summary>JSON data with its display format.</summary>
 public sealed record CommandResult : CommandAnswer
 {
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
     {
-        // Chain names and log lines are for people, too.
+        // Keep chain names and log lines readable.
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    /// <summary>How people see it.</summary>
+    /// <summary>The display format.</summary>
     public required ResultShape Shape { get; init; }
 
-    /// <summary>The data, as the shape says.</summary>
+    /// <summary>Data matching the shape.</summary>
     public required JsonNode Data { get; init; }
 
-    /// <summary>A line for people after the data; null: none.</summary>
+    /// <summary>Optional line shown after the data.</summary>
     public string? Note { get; init; }
 
-    /// <summary>What is done when the answer is on its way; null: nothing.</summary>
+    /// <summary>Optional action to run after the answer is sent.</summary>
     [JsonIgnore]
     public Action? Afterwards { get; init; }
 
     /// <summary>One line.</summary>
     public static CommandResult Line(string line) => Lines([line]);
 
-    /// <summary>Some lines.</summary>
+    /// <summary>Several lines.</summary>
     public static CommandResult Lines(IEnumerable<string> lines, string? note = null) =>
         new() { Shape = ResultShape.Lines, Data = Encode(lines.ToArray()), Note = note };
 
-    /// <summary>Names and values: the properties of an object.</summary>
+    /// <summary>An object's properties.</summary>
     public static CommandResult Fields<T>(T data, string? note = null)
         where T : class => new() { Shape = ResultShape.Fields, Data = Encode(data), Note = note };
 
-    /// <summary>A table with a row for each object and a column for each property.</summary>
+    /// <summary>A table with one row per object.</summary>
     public static CommandResult Table<T>(IEnumerable<T> rows, string? note = null) =>
         new() { Shape = ResultShape.Table, Data = Encode(rows.ToArray()), Note = note };
 
-    /// <summary>A line for each object with its properties, <c>a | b | c</c>.</summary>
+    /// <summary>One line per object: <c>a | b | c</c>.</summary>
     public static CommandResult Rows<T>(IEnumerable<T> rows, string? note = null) =>
         new() { Shape = ResultShape.Rows, Data = Encode(rows.ToArray()), Note = note };
 

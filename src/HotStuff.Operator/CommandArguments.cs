@@ -2,7 +2,7 @@ using HotStuff.Cluster;
 
 namespace HotStuff.Operator;
 
-/// <summary>What an operator wrote after a command's name, checked against what the command takes.</summary>
+/// <summary>A command's validated arguments.</summary>
 public sealed class CommandArguments
 {
     private readonly Dictionary<CommandOption, string> _values;
@@ -13,14 +13,11 @@ public sealed class CommandArguments
         Operand = operand;
     }
 
-    /// <summary>The word that is no option; null when there is none.</summary>
+    /// <summary>The positional argument, or null.</summary>
     public string? Operand { get; }
 
-    /// <summary>Reads the words after a command's name.</summary>
-    /// <param name="palette">The name of the command's palette, for messages.</param>
-    /// <param name="command">The command.</param>
-    /// <param name="words">The words.</param>
-    /// <exception cref="CommandProblemException">They are not what the command takes.</exception>
+    /// <summary>Parses the words after a command's name. The palette's name is for messages.</summary>
+    /// <exception cref="CommandProblemException">The arguments are invalid.</exception>
     public static CommandArguments Parse(string palette, OperatorCommand command, ReadOnlySpan<string> words)
     {
         ArgumentNullException.ThrowIfNull(command);
@@ -59,15 +56,11 @@ public sealed class CommandArguments
     /// <summary>Whether an option is given.</summary>
     public bool Has(CommandOption option) => _values.ContainsKey(option);
 
-    /// <summary>An option's value; null when it is not given.</summary>
+    /// <summary>An option's value, or null.</summary>
     public string? Text(CommandOption option) => _values.GetValueOrDefault(option);
 
-    /// <summary>An option's value as a whole number.</summary>
-    /// <param name="option">Which.</param>
-    /// <param name="otherwise">What it is when it is not given.</param>
-    /// <param name="least">The least allowed.</param>
-    /// <param name="most">The most allowed.</param>
-    /// <exception cref="CommandProblemException">It is something else.</exception>
+    /// <summary>An option's integer value, or <paramref name="otherwise"/> if absent.</summary>
+    /// <exception cref="CommandProblemException">It is not an integer within the inclusive bounds.</exception>
     public int Number(CommandOption option, int otherwise, int least, int most)
     {
         if (Text(option) is not { } text)
@@ -79,7 +72,8 @@ public sealed class CommandArguments
 
     private static string Allowed(OperatorCommand command)
     {
-        string[] taken = [.. command.Options.Select(option => option.Written), .. command.Operand is { } operand ? (string[])[operand] : []];
+        string[] taken =
+            [.. command.Options.Select(option => option.Written), .. command.Operand is { } operand ? (string[])[operand] : []];
         return taken.Length == 0 ? "it takes none" : $"allowed: {string.Join(", ", taken)}";
     }
 }

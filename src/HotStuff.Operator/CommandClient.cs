@@ -3,10 +3,10 @@ using System.Security.Authentication;
 
 namespace HotStuff.Operator;
 
-/// <summary>Where a node takes commands, and how to get in.</summary>
+/// <summary>A node's command port, with credentials.</summary>
 /// <param name="Host">Its name or address.</param>
 /// <param name="Port">Its command port.</param>
-/// <param name="Token">The word that it asks for; null: none.</param>
+/// <param name="Token">Optional access token.</param>
 /// <param name="Security">The certificates; null: no TLS.</param>
 public sealed record CommandEndpoint(string Host, int Port, string? Token = null, CommandSecurity? Security = null)
 {
@@ -14,16 +14,16 @@ public sealed record CommandEndpoint(string Host, int Port, string? Token = null
     public override string ToString() => Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
 }
 
-/// <summary>There is no node to give commands to. The message is one line.</summary>
+/// <summary>A connection failure, with a one-line message.</summary>
 public sealed class CommandConnectionException : HotStuffException
 {
-    /// <summary>With a message.</summary>
+    /// <summary>Creates the exception.</summary>
     public CommandConnectionException(string message)
         : base(message)
     {
     }
 
-    /// <summary>With a message and what caused it.</summary>
+    /// <summary>Creates the exception with its cause.</summary>
     public CommandConnectionException(string message, Exception inner)
         : base(message, inner)
     {
@@ -35,7 +35,7 @@ public sealed class CommandClient : IAsyncDisposable
 {
     private static readonly TimeSpan ConnectBound = TimeSpan.FromSeconds(5);
 
-    // More than a node allows a command.
+    // Longer than the node's command timeout.
     private static readonly TimeSpan AnswerBound = TimeSpan.FromMinutes(2);
 
     private static readonly TimeSpan FrameBound = TimeSpan.FromSeconds(30);
@@ -54,18 +54,18 @@ public sealed class CommandClient : IAsyncDisposable
         _frames = new FrameChannel(stream, FrameChannel.MaxNodeFrame);
     }
 
-    /// <summary>What the node says that it is: a replica's name, or <c>seed</c>.</summary>
+    /// <summary>The node's reported name: a replica's, or <c>seed</c>.</summary>
     public string Name { get; private set; } = "";
 
-    /// <summary>The name of the chain that the node says it is of; null: of none.</summary>
+    /// <summary>The node's reported chain, or null.</summary>
     public string? Chain { get; private set; }
 
-    /// <summary>Whether another command can be given: not any more after one with lines, or after a problem with the connection.</summary>
-    // A node says nothing unasked, so what can be read between commands is the end.
+    /// <summary>Whether the connection is reusable: false after a stream or a connection failure.</summary>
+    // A node sends nothing unsolicited, so a readable socket is closed.
     public bool IsOpen => !_isOver && !_socket.Poll(0, SelectMode.SelectRead);
 
     /// <summary>Connects and authenticates.</summary>
-    /// <exception cref="CommandConnectionException">There is no such node, or it does not let us in.</exception>
+    /// <exception cref="CommandConnectionException">The node is unreachable or denies access.</exception>
     public static async Task<CommandClient> ConnectAsync(CommandEndpoint endpoint, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(endpoint);
@@ -85,7 +85,8 @@ public sealed class CommandClient : IAsyncDisposable
         catch (Exception problem) when (IsOfConnection(problem, cancellation))
         {
             socket.Dispose();
-            throw Explain(endpoint, problem, "; is it the command port of a node, and does it ask for TLS (--trust, --certificate) or not?");
+            throw Explain(
+                endpoint, problem, "; is it the command port of a node, and does it ask for TLS (--trust, --certificate) or not?");
         }
         catch
         {
@@ -94,12 +95,9 @@ public sealed class CommandClient : IAsyncDisposable
         }
     }
 
-    /// <summary>Gives a command.</summary>
-    /// <param name="words">The words of the command.</param>
-    /// <param name="onLine">Takes the lines of a command that goes on, until cancelled.</param>
-    /// <param name="cancellation">Gives up waiting, or has seen enough lines; the connection is over then.</param>
-    /// <returns>The result; null after a command that went on and ended by itself.</returns>
-    /// <exception cref="CommandProblemException">The node says that it was not done, and why.</exception>
+    /// <summary>Runs a command. Streamed lines go to <paramref name="onLine"/>. Cancellation leaves the connection unusable.</summary>
+    /// <returns>The result; null when a stream ends.</returns>
+    /// <exception cref="CommandProblemException">The node refused the command, or it failed.</exception>
     /// <exception cref="CommandConnectionException">The connection broke.</exception>
     public async Task<CommandResult?> RunAsync(IReadOnlyList<string> words, Action<string> onLine, CancellationToken cancellation = default)
     {
@@ -142,7 +140,8 @@ public sealed class CommandClient : IAsyncDisposable
 
     private async Task GreetAsync(CancellationToken cancellation)
     {
-        await _frames.WriteAsync<CallerMessage>(new CallerMessage.Hello(CallerMessage.CurrentVersion, _endpoint.Token), FrameChannel.MaxCallerFrame, cancellation);
+        await _frames.WriteAsync<CallerMessage>(
+            new CallerMessage.Hello(CallerMessage.CurrentVersion, _endpoint.Token), FrameChannel.MaxCallerFrame, cancellation);
         switch (await ReadAsync(ConnectBound, cancellation))
         {
             case NodeMessage.Welcome welcome:
@@ -156,9 +155,9 @@ public sealed class CommandClient : IAsyncDisposable
     }
 
     private async Task<NodeMessage> ReadAsync(TimeSpan idle, CancellationToken cancellation) =>
-        await _frames.ReadAsync<NodeMessage>(idle, FrameBound, TimeProvider.System, cancellation) ?? throw new EndOfStreamException("the node ended the connection");
+        await _frames.ReadAsync<NodeMessage>(idle, FrameBound, TimeProvider.System, cancellation)
+            ?? throw new EndOfStreamException("the node ended the connection");
 
-    /// <summary>Whether a problem is one of the connection, rather than that the caller gave up, or something else.</summary>
     private static bool IsOfConnection(Exception problem, CancellationToken cancellation) =>
         problem is OperationCanceledException && !cancellation.IsCancellationRequested
         || problem is SocketException or AuthenticationException or IOException or InvalidDataException;

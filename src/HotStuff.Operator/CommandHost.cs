@@ -7,9 +7,10 @@ using HotStuff.Cluster;
 
 namespace HotStuff.Operator;
 
-/// <summary>
-/// The port where operators give commands. Beyond this machine it listens only when callers must authenticate. Nothing is served to who has not, and nothing that comes in ends more than its own connection.
-/// </summary>
+/// <summary>Server of the operator command port.</summary>
+/// <remarks>
+/// It listens beyond loopback only with authentication, and serves nothing before that succeeds. Bad input closes only its own connection.
+/// </remarks>
 public sealed class CommandHost : IAsyncDisposable
 {
     private readonly CommandHostOptions _options;
@@ -39,19 +40,18 @@ public sealed class CommandHost : IAsyncDisposable
     /// <summary>Connections open now.</summary>
     public int Connections => _connections.Count;
 
-    /// <summary>Begins to listen.</summary>
-    /// <param name="options">Where, and for whom.</param>
-    /// <param name="catalog">The commands.</param>
-    /// <param name="context">What they may see and do.</param>
-    /// <param name="cancellation">Gives up starting.</param>
-    /// <exception cref="SettingsException">The address cannot be used, or is not this machine's own while callers need not authenticate.</exception>
-    public static async Task<CommandHost> StartAsync(CommandHostOptions options, CommandCatalog catalog, OperatorContext context, CancellationToken cancellation = default)
+    /// <summary>Starts listening.</summary>
+    /// <exception cref="SettingsException">The address is unusable, or is not loopback and authentication is off.</exception>
+    public static async Task<CommandHost> StartAsync(
+        CommandHostOptions options, CommandCatalog catalog, OperatorContext context, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(options);
         Socket? socket = null;
         try
         {
-            var address = IPAddress.TryParse(options.Host, out var parsed) ? parsed : (await Dns.GetHostAddressesAsync(options.Host, cancellation))[0];
+            var address = IPAddress.TryParse(options.Host, out var parsed)
+                ? parsed
+                : (await Dns.GetHostAddressesAsync(options.Host, cancellation))[0];
             options.RequireAuthentication(address);
             socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
             socket.Bind(new IPEndPoint(address, options.Port));
@@ -88,13 +88,14 @@ public sealed class CommandHost : IAsyncDisposable
             {
                 Begin(await _socket.AcceptAsync(_stop.Token));
             }
-            catch (Exception e) when (_stop.IsCancellationRequested && e is OperationCanceledException or SocketException or ObjectDisposedException)
+            catch (Exception e) when (
+                _stop.IsCancellationRequested && e is OperationCanceledException or SocketException or ObjectDisposedException)
             {
                 return;
             }
             catch (SocketException)
             {
-                // This one connection failed before it was ours (reset by the caller, or out of handles: the next may fare better).
+                // Reset by the caller, or out of handles. The next accept may succeed.
                 await Task.Delay(TimeSpan.FromMilliseconds(10), _options.TimeProvider, CancellationToken.None);
             }
         }
@@ -115,7 +116,7 @@ public sealed class CommandHost : IAsyncDisposable
         listed.SetResult();
     }
 
-    /// <summary>Ends the connection that has been without a command the longest; false when all have one under way.</summary>
+    /// <summary>Closes the longest idle connection; false if all are busy.</summary>
     private bool TryMakeRoom()
     {
         var idle = _connections.Where(connection => !connection.Value.Session.IsBusy).ToList();
@@ -135,7 +136,7 @@ public sealed class CommandHost : IAsyncDisposable
         }
         catch (SocketException)
         {
-            // It is gone, and will be served nothing.
+            // Already disconnected.
             return "";
         }
     }
@@ -146,18 +147,18 @@ public sealed class CommandHost : IAsyncDisposable
         try
         {
             socket.NoDelay = true;
-            // Who watches and vanishes without a word is noticed by the system.
+            // Detects stream readers that vanish silently.
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             await using var stream = new NetworkStream(socket, ownsSocket: false);
             await session.RunAsync(stream, _stop.Token);
         }
         catch (Exception exception) when (exception is SocketException or IOException or ObjectDisposedException)
         {
-            // The caller was gone before it could be served.
+            // The caller disconnected early.
         }
         catch (Exception exception)
         {
-            // A mistake of ours costs this connection and nothing else.
+            // A bug costs only this connection.
             _context.Log.Note($"a connection of an operator failed: {exception.Message.ReplaceLineEndings(" ")}");
         }
         finally

@@ -1,18 +1,16 @@
 namespace HotStuff.Operator;
 
-/// <summary>A command that was not done. The message is one line for people: what was given, what is allowed.</summary>
+/// <summary>A failed command. The one-line message names the given and the allowed input.</summary>
 public sealed class CommandProblemException : HotStuffException
 {
-    /// <summary>With a message.</summary>
-    /// <param name="message">One line.</param>
-    /// <param name="isUsage">Whether the command could not be understood, rather than not be done.</param>
+    /// <summary>Creates the exception.</summary>
     public CommandProblemException(string message, bool isUsage = false)
         : base(message)
     {
         IsUsage = isUsage;
     }
 
-    /// <summary>Whether the command could not be understood, rather than not be done.</summary>
+    /// <summary>Whether the syntax was wrong, rather than the execution failing.</summary>
     public bool IsUsage { get; }
 
     internal static CommandProblemException Usage(string message) => new(message, isUsage: true);

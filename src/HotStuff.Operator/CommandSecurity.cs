@@ -18,23 +18,22 @@ public sealed class CommandSecurity : IDisposable
     private CommandSecurity(CertificateFile? own, X509Certificate2Collection? trusted, string? trustedFile) =>
         (_own, _trusted, _trustedFile) = (own, trusted, trustedFile);
 
-    /// <summary>Whether the other side must have a certificate that a trusted one has signed.</summary>
+    /// <summary>Whether the peer needs a certificate from a trusted issuer.</summary>
     public bool AsksForCertificate => _trusted is not null;
 
-    /// <summary>When this side's certificate ends; null when there is none.</summary>
     internal DateTimeOffset? Expiry => _own?.Expiry;
 
-    /// <summary>Reads certificates in PEM.</summary>
-    /// <param name="certificateFile">This side's certificate; null: none.</param>
-    /// <param name="keyFile">Its private key, in a file that only its owner may read; null: none.</param>
-    /// <param name="trustedFile">Certificates one of which must have signed the other side's; null: that is not asked.</param>
-    /// <exception cref="ConfigurationProblemException">A file cannot be read, or holds something else.</exception>
+    /// <summary>Reads PEM files, each optional.</summary>
+    /// <param name="certificateFile">This side's certificate.</param>
+    /// <param name="keyFile">Its private key, readable only by its owner.</param>
+    /// <param name="trustedFile">Issuers, one of which must have signed the peer's certificate.</param>
+    /// <exception cref="ConfigurationProblemException">A file is unreadable or invalid.</exception>
     public static CommandSecurity Load(string? certificateFile, string? keyFile, string? trustedFile) => new(
         certificateFile is null || keyFile is null ? null : CertificateFile.Load(certificateFile, keyFile),
         trustedFile is null ? null : ReadTrusted(trustedFile),
         trustedFile);
 
-    /// <summary>The problem with this side's certificate, or with all trusted ones, in one line; null when there is none.</summary>
+    /// <summary>A one-line problem with this side's certificate or the longest-lived trusted one, or null.</summary>
     internal string? Problem() => _own?.Problem()
         ?? (_trusted?.Select(CertificateDays.Of).MaxBy(days => days.Until).ProblemAt(TimeProvider.System.GetUtcNow()) is { } problem
             ? $"{_trustedFile}: the trusted certificate {problem}"
@@ -48,7 +47,6 @@ public sealed class CommandSecurity : IDisposable
             certificate.Dispose();
     }
 
-    /// <summary>Speaks TLS as the node.</summary>
     internal async Task<Stream> AsNodeAsync(Stream stream, CancellationToken cancellation)
     {
         var secured = new SslStream(stream);
@@ -64,7 +62,6 @@ public sealed class CommandSecurity : IDisposable
         return secured;
     }
 
-    /// <summary>Speaks TLS as who calls a node.</summary>
     internal async Task<Stream> AsCallerAsync(Stream stream, string host, CancellationToken cancellation)
     {
         var secured = new SslStream(stream);
@@ -82,7 +79,7 @@ public sealed class CommandSecurity : IDisposable
 
     private X509ChainPolicy Policy()
     {
-        // The other side's certificate may name any address for its issuer.
+        // No downloads: the peer's certificate could name any URL for its issuer.
         var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
         if (_trusted is not null)
         {
@@ -105,6 +102,8 @@ public sealed class CommandSecurity : IDisposable
             throw new ConfigurationProblemException($"{file} has a certificate that cannot be read: {exception.Message}", exception);
         }
 
-        return trusted.Count > 0 ? trusted : throw new ConfigurationProblemException($"{file} has no certificate; allowed: one or more in PEM");
+        return trusted.Count > 0
+            ? trusted
+            : throw new ConfigurationProblemException($"{file} has no certificate; allowed: one or more in PEM");
     }
 }

@@ -6,19 +6,19 @@ using HotStuff.Cluster;
 
 namespace HotStuff.Operator;
 
-/// <summary>One operator's connection, from its first byte to its last.</summary>
-internal sealed class CommandSession(CommandHostOptions options, byte[]? tokenDigest, CommandCatalog catalog, OperatorContext context, string caller)
+/// <summary>One operator's connection.</summary>
+internal sealed class CommandSession(
+    CommandHostOptions options, byte[]? tokenDigest, CommandCatalog catalog, OperatorContext context, string caller)
 {
     private long _idleSince = options.TimeProvider.GetTimestamp();
     private volatile bool _isBusy;
 
-    /// <summary>Whether a command is under way.</summary>
     public bool IsBusy => _isBusy;
 
-    /// <summary>Since when none has been, as a timestamp.</summary>
+    /// <summary>A TimeProvider timestamp.</summary>
     public long IdleSince => Volatile.Read(ref _idleSince);
 
-    /// <summary>Serves it until it ends. Whatever the other side does, this does not throw.</summary>
+    /// <summary>Serves the connection. No behaviour of the peer makes it throw.</summary>
     public async Task RunAsync(Stream stream, CancellationToken stop)
     {
         try
@@ -27,15 +27,17 @@ internal sealed class CommandSession(CommandHostOptions options, byte[]? tokenDi
             var frames = new FrameChannel(secured, FrameChannel.MaxCallerFrame);
             if (!await IsWelcomeAsync(frames, stop))
                 return;
-            while (await frames.ReadAsync<CallerMessage>(options.IdleBound, options.MessageBound, options.TimeProvider, stop) is CallerMessage.Run run
+            while (await frames.ReadAsync<CallerMessage>(options.IdleBound, options.MessageBound, options.TimeProvider, stop)
+                    is CallerMessage.Run run
                 && await AnswerAsync(frames, run.Words, stop))
             {
-                // As long as the caller has commands.
+                // The condition serves each command.
             }
         }
-        catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException or AuthenticationException or SocketException or ObjectDisposedException)
+        catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException or AuthenticationException
+            or SocketException or ObjectDisposedException)
         {
-            // The other side is gone, too slow, or speaks something else: there is nobody to tell.
+            // The peer is gone, too slow or speaks another protocol, so no reply is possible.
         }
     }
 
@@ -50,10 +52,12 @@ internal sealed class CommandSession(CommandHostOptions options, byte[]? tokenDi
 
     private async Task<bool> IsWelcomeAsync(FrameChannel frames, CancellationToken stop)
     {
-        if (await frames.ReadAsync<CallerMessage>(options.MessageBound, options.MessageBound, options.TimeProvider, stop) is not CallerMessage.Hello hello)
+        if (await frames.ReadAsync<CallerMessage>(options.MessageBound, options.MessageBound, options.TimeProvider, stop)
+            is not CallerMessage.Hello hello)
             return false;
         var refusal = tokenDigest is not null && !IsToken(hello.Token) ? "a token is asked for (--token-file), and this is not it"
-            : hello.Version != CallerMessage.CurrentVersion ? $"the program speaks version {hello.Version} of operator commands; allowed: {CallerMessage.CurrentVersion}"
+            : hello.Version != CallerMessage.CurrentVersion
+                ? $"the program speaks version {hello.Version} of operator commands; allowed: {CallerMessage.CurrentVersion}"
             : null;
         NodeMessage answer = refusal is null
             ? new NodeMessage.Welcome(context.Name, context.Chain, ProgramVersion.Text)
@@ -62,11 +66,11 @@ internal sealed class CommandSession(CommandHostOptions options, byte[]? tokenDi
         return refusal is null;
     }
 
-    // Digests, so that the time says nothing about the length either.
+    // Compare digests, so that timing does not reveal the length.
     private bool IsToken(string? shown) =>
         CryptographicOperations.FixedTimeEquals(SHA256.HashData(Encoding.UTF8.GetBytes(shown ?? "")), tokenDigest);
 
-    /// <summary>Answers one command; false when the connection is over with it.</summary>
+    /// <summary>Returns false if the connection must close.</summary>
     private async Task<bool> AnswerAsync(FrameChannel frames, string?[] words, CancellationToken stop)
     {
         _isBusy = true;
@@ -92,7 +96,11 @@ internal sealed class CommandSession(CommandHostOptions options, byte[]? tokenDi
                 try
                 {
                     return await WriteAsync(frames, new NodeMessage.Result(result), stop)
-                        || await WriteAsync(frames, new NodeMessage.Refusal($"the answer is longer than {FrameChannel.MaxNodeFrame} bytes; ask for less", IsUsage: false), stop);
+                        || await WriteAsync(
+                            frames,
+                            new NodeMessage.Refusal(
+                                $"the answer is longer than {FrameChannel.MaxNodeFrame} bytes; ask for less", IsUsage: false),
+                            stop);
                 }
                 finally
                 {
@@ -121,13 +129,14 @@ internal sealed class CommandSession(CommandHostOptions options, byte[]? tokenDi
         {
             return new Refused(problem.Message, problem.IsUsage);
         }
-        catch (Exception exception) when (exception is TimeoutException || (exception is OperationCanceledException && !stop.IsCancellationRequested))
+        catch (Exception exception) when (
+            exception is TimeoutException || (exception is OperationCanceledException && !stop.IsCancellationRequested))
         {
             return new Refused("the node did not answer in time", IsUsage: false);
         }
         catch (Exception exception) when (exception is not OperationCanceledException)
         {
-            // A command meets a node that is just stopping, for example. The operator is told, and nothing else is the worse for it.
+            // For example, the node is stopping. Only this command fails.
             return new Refused($"the command failed: {exception.Message.ReplaceLineEndings(" ")}", IsUsage: false);
         }
     }
@@ -149,7 +158,7 @@ internal sealed class CommandSession(CommandHostOptions options, byte[]? tokenDi
         }
     }
 
-    /// <summary>Who watches says nothing: whatever comes, the end of the connection above all, ends the lines.</summary>
+    /// <summary>Ends the stream on any input or disconnect.</summary>
     private async Task EndWhenSpokenToAsync(FrameChannel frames, CancellationTokenSource end)
     {
         try
@@ -158,7 +167,7 @@ internal sealed class CommandSession(CommandHostOptions options, byte[]? tokenDi
         }
         catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException or ObjectDisposedException)
         {
-            // That is what was waited for.
+            // The expected disconnect.
         }
         finally
         {

@@ -2,10 +2,10 @@ using System.Text;
 
 namespace HotStuff.Operator;
 
-/// <summary>Commands as people write them in one line.</summary>
+/// <summary>Splitting, completion and help for command lines.</summary>
 public static class CommandWords
 {
-    /// <summary>The words of a line. Quotation marks, single or double, keep together what stands between them.</summary>
+    /// <summary>Splits a line into words, respecting single and double quotes.</summary>
     public static IReadOnlyList<string> Split(string line)
     {
         ArgumentNullException.ThrowIfNull(line);
@@ -41,30 +41,34 @@ public static class CommandWords
         return words;
     }
 
-    /// <summary>What the last word of a line that is not finished can become, in order.</summary>
-    /// <param name="catalog">The commands.</param>
-    /// <param name="line">The line up to where it is being written.</param>
-    /// <param name="further">First words besides the palettes' names.</param>
+    /// <summary>Sorted completions of a line's last word. <paramref name="further"/> adds first words besides palette names.</summary>
     public static IReadOnlyList<string> Completions(CommandCatalog catalog, string line, params IEnumerable<string> further)
     {
         ArgumentNullException.ThrowIfNull(catalog);
         var words = Split(line);
         var begun = line.Length > 0 && !char.IsWhiteSpace(line[^1]) && words.Count > 0 ? words[^1] : "";
         string[] before = begun.Length > 0 ? [.. words.SkipLast(1)] : [.. words];
-        return [.. Candidates(catalog, before, further).Where(word => word.StartsWith(begun, StringComparison.Ordinal)).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
+        return
+        [
+            .. Candidates(catalog, before, further)
+                .Where(word => word.StartsWith(begun, StringComparison.Ordinal))
+                .Distinct(StringComparer.Ordinal)
+                .Order(StringComparer.Ordinal)
+        ];
     }
 
-    /// <summary>What commands there are, for people.</summary>
-    /// <param name="catalog">The commands.</param>
-    /// <param name="name">Only of this palette; null: of all.</param>
+    /// <summary>Help for the named palette, or for all if null.</summary>
     /// <exception cref="CommandProblemException">There is no such palette.</exception>
     public static IEnumerable<string> Help(CommandCatalog catalog, string? name)
     {
         ArgumentNullException.ThrowIfNull(catalog);
         var palettes = catalog.Palettes.Where(palette => name is null || palette.Name == name).ToArray();
         if (palettes.Length == 0)
-            throw CommandProblemException.Usage($"'{name}' is not a command; allowed are {string.Join(", ", catalog.Palettes.Select(palette => palette.Name))}");
-        var width = palettes.SelectMany(palette => palette.Commands.Select(command => palette.Name.Length + command.Usage.Length)).Max() + 3;
+            throw CommandProblemException.Usage(
+                $"'{name}' is not a command; allowed are {string.Join(", ", catalog.Palettes.Select(palette => palette.Name))}");
+        var width = palettes
+            .SelectMany(palette => palette.Commands.Select(command => palette.Name.Length + command.Usage.Length))
+            .Max() + 3;
         foreach (var palette in palettes)
         {
             yield return $"{palette.Name}: {palette.Description}";

@@ -1,19 +1,18 @@
 namespace HotStuff.Operator;
 
-/// <summary>
-/// Operator commands that belong together under one name, such as <c>cluster</c>.
-/// </summary>
+/// <summary>A named group of operator commands, such as <c>cluster</c>.</summary>
 /// <remarks>
-/// This is the seam for another host of commands. Palettes know neither sockets nor terminals: a command takes words and answers data (<see cref="CommandAnswer"/>). Where the package Petabridge.Cmd can be had,
-/// a project with one class plugs in: it walks <see cref="OperatorPalettes.All"/>, makes a <c>CommandDefinition</c> of each <see cref="OperatorCommand"/> (name, options, description), and an actor that
-/// runs <see cref="CommandCatalog.RunAsync"/> and answers one <c>CommandResponse</c> for each line of <see cref="ResultText.Lines"/>, or of a <see cref="LineStream"/>. <see cref="CommandHost"/> is then left out.
+/// Commands take words and return a <see cref="CommandAnswer"/>, so another transport can replace <see cref="CommandHost"/>. A
+/// Petabridge.Cmd adapter would make a <c>CommandDefinition</c> of each command in <see cref="OperatorPalettes.All"/>. Its actor would call
+/// <see cref="CommandCatalog.RunAsync"/> and send a <c>CommandResponse</c> per line of <see cref="ResultText.Lines"/> or
+/// <see cref="LineStream"/>.
 /// </remarks>
 public interface ICommandPalette
 {
     /// <summary>The first word of its commands.</summary>
     string Name { get; }
 
-    /// <summary>What its commands are about, in one line.</summary>
+    /// <summary>One line of help.</summary>
     string Description { get; }
 
     /// <summary>The commands.</summary>

@@ -2,16 +2,16 @@ using HotStuff.Cluster;
 
 namespace HotStuff.Operator;
 
-/// <summary>What commands may see and do.</summary>
-/// <param name="Member">The process, in which there may be a replica.</param>
+/// <summary>The commands' access to the process.</summary>
+/// <param name="Member">The process, with or without a replica.</param>
 /// <param name="Log">The process's log.</param>
-/// <param name="Kill">Ends the process at once, without any chance to put anything right.</param>
+/// <param name="Kill">Ends the process without cleanup.</param>
 public sealed record OperatorContext(IOpsMember Member, ILogControl Log, Action Kill)
 {
-    /// <summary>What the process is, for people: the replica's name, or <c>seed</c>.</summary>
+    /// <summary>The replica's name, or <c>seed</c>.</summary>
     public string Name => Member is IOperatedNode node ? node.Self.ToString() : "seed";
 
-    /// <summary>The name of the replica's chain; null where there is no replica.</summary>
+    /// <summary>The chain's name; null without a replica.</summary>
     public string? Chain => (Member as IOperatedNode)?.Genesis.Chain;
 
     /// <summary>The node.</summary>
@@ -19,23 +19,21 @@ public sealed record OperatorContext(IOpsMember Member, ILogControl Log, Action 
     public IOperatedNode Node => Member as IOperatedNode ?? throw new CommandProblemException("there is no replica in this process");
 }
 
-/// <summary>The log of a node's process. Safe to use from any thread.</summary>
+/// <summary>Thread-safe access to a process's log.</summary>
 public interface ILogControl
 {
-    /// <summary>The most past lines that <see cref="TailAsync"/> answers.</summary>
+    /// <summary>Maximum past lines of <see cref="TailAsync"/>.</summary>
     const int MaxPast = 1000;
 
-    /// <summary>The least severe lines that are logged, one of <see cref="Levels"/>.</summary>
+    /// <summary>The minimum level, one of <see cref="Levels"/>.</summary>
     string Level { get; set; }
 
-    /// <summary>What the level can be, the most talkative first.</summary>
+    /// <summary>All levels, most verbose first.</summary>
     static IReadOnlyList<string> Levels { get; } = ["debug", "info", "warning", "error", "off"];
 
-    /// <summary>The latest lines, and each as it is logged.</summary>
-    /// <param name="past">How many of the latest, 0 to <see cref="MaxPast"/>.</param>
-    /// <param name="cancellation">Ends it.</param>
+    /// <summary>Streams the last <paramref name="past"/> lines (0 to <see cref="MaxPast"/>), then new ones.</summary>
     IAsyncEnumerable<string> TailAsync(int past, CancellationToken cancellation = default);
 
-    /// <summary>Notes that an operator did something.</summary>
+    /// <summary>Logs an operator's action.</summary>
     void Note(string line);
 }

@@ -4,27 +4,29 @@ using HotStuff.Cluster;
 
 namespace HotStuff.Operator;
 
-/// <summary>Results as lines for people. Whatever a node sends, the lines hold no control characters.</summary>
+/// <summary>Formats untrusted results as lines without control characters.</summary>
 public static class ResultText
 {
     private const int HashDigits = 64;
     private const int ShownDigits = 8;
 
-    /// <summary>The lines; none when the data are not of the result's shape.</summary>
+    /// <summary>Formats a result. Data that do not match its shape are omitted.</summary>
     public static IEnumerable<string> Lines(CommandResult result)
     {
         ArgumentNullException.ThrowIfNull(result);
         var lines = result.Shape switch
         {
             ResultShape.Lines => Items(result.Data).Select(Shown),
-            ResultShape.Fields => Aligned([.. Properties(result.Data).Select(field => (IReadOnlyList<Cell>)[new Cell(Words(field.Key)), new Cell(Shown(field.Value))])]),
+            ResultShape.Fields => Aligned(
+                [.. Properties(result.Data).Select(field =>
+                    (IReadOnlyList<Cell>)[new Cell(Words(field.Key)), new Cell(Shown(field.Value))])]),
             ResultShape.Table => Table(result.Data),
             _ => Items(result.Data).Select(row => string.Join(" | ", Properties(row).Select(field => Shown(field.Value)))),
         };
         return result.Note is { } note ? lines.Append(Clean(note)) : lines;
     }
 
-    /// <summary>A text without control characters, which could do anything to a terminal.</summary>
+    /// <summary>Neutralizes control characters, which could manipulate a terminal.</summary>
     public static string Clean(string text) => PlainText.Of(text);
 
     private static IEnumerable<string> Table(JsonNode data)
@@ -33,16 +35,21 @@ public static class ResultText
         if (rows.Length == 0)
             return [];
         IReadOnlyList<Cell> names = [.. rows[0].Select(field => new Cell(Words(field.Key)))];
-        return Aligned([names, .. rows.Select(row => (IReadOnlyList<Cell>)[.. row.Select(field => new Cell(Shown(field.Value), IsNumber(field.Value)))])]);
+        return Aligned(
+            [names, .. rows.Select(row =>
+                (IReadOnlyList<Cell>)[.. row.Select(field => new Cell(Shown(field.Value), IsNumber(field.Value)))])]);
     }
 
     private static IEnumerable<string> Aligned(IReadOnlyList<IReadOnlyList<Cell>> rows)
     {
         if (rows.Count == 0)
             yield break;
-        var widths = Enumerable.Range(0, rows.Max(row => row.Count)).Select(column => rows.Max(row => column < row.Count ? row[column].Text.Length : 0)).ToArray();
+        var widths = Enumerable.Range(0, rows.Max(row => row.Count))
+            .Select(column => rows.Max(row => column < row.Count ? row[column].Text.Length : 0))
+            .ToArray();
         foreach (var row in rows)
-            yield return string.Join("  ", row.Select((cell, column) => cell.IsRight ? cell.Text.PadLeft(widths[column]) : cell.Text.PadRight(widths[column]))).TrimEnd();
+            yield return string.Join("  ", row.Select((cell, column) =>
+                cell.IsRight ? cell.Text.PadLeft(widths[column]) : cell.Text.PadRight(widths[column]))).TrimEnd();
     }
 
     private static JsonArray Items(JsonNode? node) => node as JsonArray ?? [];
@@ -64,11 +71,13 @@ public static class ResultText
         },
     };
 
-    /// <summary>Hashes by their first digits, as logs show them.</summary>
-    private static string Short(string text) => text.Length == HashDigits && text.All(char.IsAsciiHexDigitLower) ? text[..ShownDigits] : text;
+    /// <summary>Abbreviates hashes as logs do.</summary>
+    private static string Short(string text) =>
+        text.Length == HashDigits && text.All(char.IsAsciiHexDigitLower) ? text[..ShownDigits] : text;
 
-    /// <summary>A name in camel case as words.</summary>
-    private static string Words(string name) => Clean(string.Concat(name.Select(letter => char.IsAsciiLetterUpper(letter) ? $" {char.ToLowerInvariant(letter)}" : $"{letter}")));
+    /// <summary>Splits a camel-case name.</summary>
+    private static string Words(string name) =>
+        Clean(string.Concat(name.Select(letter => char.IsAsciiLetterUpper(letter) ? $" {char.ToLowerInvariant(letter)}" : $"{letter}")));
 
     private readonly record struct Cell(string Text, bool IsRight = false);
 }

@@ -3,13 +3,14 @@ using static HotStuff.Operator.OperatorPalettes;
 
 namespace HotStuff.Operator;
 
-/// <summary><c>actor</c>: the actors of both systems, <c>hotstuff</c> that runs consensus and <c>ops</c> of the operators' cluster.</summary>
+/// <summary><c>actor</c>: actors of consensus (<c>hotstuff</c>) and of the management cluster (<c>ops</c>).</summary>
 public sealed class ActorPalette : ICommandPalette
 {
     private const int MaxLines = 10_000;
 
     private static readonly CommandOption Depth = new("-d", "--depth", "DEPTH", "How many levels below the start, 0 to 100; otherwise 4");
-    private static readonly CommandOption Start = new("-s", "--start", "PATH", "Where to begin: akka://hotstuff/user, or /user for both systems");
+    private static readonly CommandOption Start = new(
+        "-s", "--start", "PATH", "Where to begin: akka://hotstuff/user, or /user for both systems");
 
     /// <inheritdoc/>
     public string Name => "actor";
@@ -21,7 +22,12 @@ public sealed class ActorPalette : ICommandPalette
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
         new OperatorCommand { Name = "hierarchy", Description = "Lists actors by path", Options = [Depth, Start], Handler = At(Hierarchy) },
-        new OperatorCommand { Name = "count", Description = "Counts the actors of each system", Handler = At((context, _) => Count(context)) },
+        new OperatorCommand
+        {
+            Name = "count",
+            Description = "Counts the actors of each system",
+            Handler = At((context, _) => Count(context))
+        },
     ];
 
     private static CommandResult Hierarchy(OperatorContext context, CommandArguments arguments)

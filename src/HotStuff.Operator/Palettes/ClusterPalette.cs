@@ -4,11 +4,13 @@ using static HotStuff.Operator.OperatorPalettes;
 
 namespace HotStuff.Operator;
 
-/// <summary><c>cluster</c>: the operators' cluster. Whatever is done to it, consensus goes on.</summary>
+/// <summary><c>cluster</c>: the management cluster, which does not affect consensus.</summary>
 public sealed class ClusterPalette : ICommandPalette
 {
-    private static readonly CommandOption Downed = new("-a", "--address", "ADDRESS", "Which member: host:port, or as 'cluster show' has it", IsRequired: true);
-    private static readonly CommandOption Target = new("-a", "--address", "ADDRESS", "Which member: host:port, or as 'cluster show' has it; otherwise this node");
+    private static readonly CommandOption Downed = new(
+        "-a", "--address", "ADDRESS", "Which member: host:port, or as 'cluster show' has it", IsRequired: true);
+    private static readonly CommandOption Target = new(
+        "-a", "--address", "ADDRESS", "Which member: host:port, or as 'cluster show' has it; otherwise this node");
 
     /// <inheritdoc/>
     public string Name => "cluster";
@@ -20,8 +22,20 @@ public sealed class ClusterPalette : ICommandPalette
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
         new OperatorCommand { Name = "show", Description = "Lists the members", Handler = At((context, _) => Show(context)) },
-        new OperatorCommand { Name = "status", Description = "Shows this node's place among the members", Handler = At((context, _) => Status(context)) },
-        new OperatorCommand { Name = "leave", Description = "Lets a member leave cleanly", Options = [Target], Changes = true, Handler = Leave },
+        new OperatorCommand
+        {
+            Name = "status",
+            Description = "Shows this node's place among the members",
+            Handler = At((context, _) => Status(context))
+        },
+        new OperatorCommand
+        {
+            Name = "leave",
+            Description = "Lets a member leave cleanly",
+            Options = [Target],
+            Changes = true,
+            Handler = Leave
+        },
         new OperatorCommand
         {
             Name = "down",
@@ -30,9 +44,26 @@ public sealed class ClusterPalette : ICommandPalette
             Changes = true,
             Handler = At(Down),
         },
-        new OperatorCommand { Name = "down-unreachable", Description = "Removes all members that are unreachable", Changes = true, Handler = At((context, _) => DownUnreachable(context)) },
-        new OperatorCommand { Name = "join", Description = "Makes this node a member again", Changes = true, Handler = At((context, _) => Join(context)) },
-        new OperatorCommand { Name = "tail", Description = "Shows the members, and what changes among them as it happens", Handler = At((context, _) => new LineStream(ChangesAsync(Membership(context)))) },
+        new OperatorCommand
+        {
+            Name = "down-unreachable",
+            Description = "Removes all members that are unreachable",
+            Changes = true,
+            Handler = At((context, _) => DownUnreachable(context))
+        },
+        new OperatorCommand
+        {
+            Name = "join",
+            Description = "Makes this node a member again",
+            Changes = true,
+            Handler = At((context, _) => Join(context))
+        },
+        new OperatorCommand
+        {
+            Name = "tail",
+            Description = "Shows the members, and what changes among them as it happens",
+            Handler = At((context, _) => new LineStream(ChangesAsync(Membership(context))))
+        },
     ];
 
     private static OpsSystem Membership(OperatorContext context) => context.Member.Ops is { } ops
@@ -43,7 +74,8 @@ public sealed class ClusterPalette : ICommandPalette
     {
         var members = Membership(context).Members;
         return CommandResult.Rows(
-            members.Select(member => new MemberRow(member.Address, member.Roles, member.Status, member.IsReachable ? "reachable" : "unreachable", member.Version)),
+            members.Select(member => new MemberRow(
+                member.Address, member.Roles, member.Status, member.IsReachable ? "reachable" : "unreachable", member.Version)),
             $"Count: {members.Count} {(members.Count == 1 ? "node" : "nodes")}");
     }
 
@@ -95,7 +127,8 @@ public sealed class ClusterPalette : ICommandPalette
         ? CommandResult.Line("joining the operators' cluster; 'cluster show' tells when")
         : throw new CommandProblemException("this node is in the operators' cluster already, or hotstuff.ops.enabled is off");
 
-    private static async IAsyncEnumerable<string> ChangesAsync(OpsSystem ops, [EnumeratorCancellation] CancellationToken cancellation = default)
+    private static async IAsyncEnumerable<string> ChangesAsync(
+        OpsSystem ops, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         foreach (var member in ops.Members)
             yield return member.ToString();
@@ -105,7 +138,9 @@ public sealed class ClusterPalette : ICommandPalette
     }
 
     private static OpsMember Find(OpsSystem ops, string address) => ops.Members.FirstOrDefault(member => member.IsAt(address))
-        ?? throw CommandProblemException.Usage($"{Target.Name} is '{address}', which is no member; allowed are {string.Join(", ", ops.Members.Select(member => member.Address))}");
+        ?? throw CommandProblemException.Usage(
+            $"{Target.Name} is '{address}', which is no member; "
+            + $"allowed are {string.Join(", ", ops.Members.Select(member => member.Address))}");
 
     private sealed record MemberRow(string Address, IReadOnlyList<string> Roles, string Status, string Reachability, string Version);
 

@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Operator;
 
-/// <summary><c>epoch draft</c>: the file of the next epoch, and the keys that are new in it.</summary>
+/// <summary><c>epoch draft</c>: writes the next epoch's file and new keys.</summary>
 internal static class EpochDraft
 {
     private static readonly CommandOption Replaced = new(
@@ -27,11 +27,9 @@ internal static class EpochDraft
 
     private static readonly CommandOption[] Changes = [Replaced, Added, Removed, Rotated, Protocol, Leaders, Version];
 
-    /// <summary>The options.</summary>
     public static IReadOnlyList<CommandOption> Options { get; } =
         [Replaced, Added, Removed, Rotated, Hosts, BasePort, Protocol, Leaders, Version, Out];
 
-    /// <summary>Writes the files, and says which.</summary>
     /// <exception cref="CommandProblemException">An argument is not allowed.</exception>
     /// <exception cref="ConfigurationProblemException">A change is not possible, or a file cannot be written.</exception>
     public static CommandResult Write(IEpochNode node, CommandArguments arguments)

@@ -5,7 +5,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Operator;
 
-/// <summary><c>epoch</c>: other replicas, keys and rules for a chain that runs.</summary>
+/// <summary><c>epoch</c>: changes a running chain's replicas, keys and rules.</summary>
 internal sealed class EpochPalette : ICommandPalette
 {
     private const string FileOperand = "FILE";
@@ -57,12 +57,11 @@ internal sealed class EpochPalette : ICommandPalette
         },
     ];
 
-    /// <summary>The path of a file that an operator names. It must be beside the node's key file, or its genesis file.</summary>
+    /// <summary>Resolves a file name; throws unless it is beside the node's key file (or genesis file).</summary>
     /// <remarks>
-    /// Callers on the node's machine need no authentication. So the node reads and writes only where who has no right to its keys cannot
-    /// put anything, keys of their own above all.
+    /// Local callers may be unauthenticated. The node therefore uses only a directory where users without access to its keys cannot plant
+    /// files, especially keys.
     /// </remarks>
-    /// <exception cref="CommandProblemException">It is elsewhere.</exception>
     public static string PathOf(IEpochNode node, string name)
     {
         var folder = Path.GetDirectoryName(Path.GetFullPath(node.KeyFile))!;
@@ -94,7 +93,7 @@ internal sealed class EpochPalette : ICommandPalette
         var epoch = node.Configuration;
         var neighbours = node.Neighbours;
         var joining = neighbours.Next?.Committee.Members.Except(epoch.Committee.Members).ToList() ?? [];
-        // A quorum of this epoch has signed the snapshot and can hand it out without those who left.
+        // Once a quorum of this epoch has signed a snapshot, it can serve it without the departed replicas.
         var areNeeded = status.Checkpoint <= neighbours.End;
         var left = string.Join(", ", neighbours.Left);
         return CommandResult.Fields(
@@ -158,9 +157,7 @@ internal sealed class EpochPalette : ICommandPalette
             : $"{problem}; {string.Join(", ", joining)} may follow the chain now: start {them} with this file");
     }
 
-    /// <summary>
-    /// New replicas without the chain's state would count as failed ones, and a replica whose program knows no epochs would stay behind.
-    /// </summary>
+    /// <summary>New replicas without the state would count as failed. Replicas without epoch support would stay behind.</summary>
     private static async Task RequireFollowersAsync(IEpochNode node, NextEpoch next, string file, CancellationToken cancellation)
     {
         var chain = await node.AskChainAsync(file, cancellation);
@@ -168,7 +165,7 @@ internal sealed class EpochPalette : ICommandPalette
             throw new CommandProblemException(tooOld);
         if (chain.Behind is { } behind)
         {
-            // It may have started before anybody was told of it, and then nobody lets it in.
+            // If it started before it was announced, its peers reject it.
             await node.AnnounceAsync(next, file, cancellation);
             throw new CommandProblemException(
                 $"{behind.Replica.Replica} has executed height {behind.Status!.Executed.Number} of {chain.Height.Number}: "

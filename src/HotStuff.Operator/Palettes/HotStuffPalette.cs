@@ -9,7 +9,8 @@ namespace HotStuff.Operator;
 /// <summary><c>hotstuff</c>: the replica.</summary>
 public sealed class HotStuffPalette : ICommandPalette
 {
-    private static readonly CommandOption Digest = new("-g", "--digest", null, "Shows the digest of the state, too, which costs a pass over the state");
+    private static readonly CommandOption Digest = new(
+        "-g", "--digest", null, "Shows the digest of the state, too, which costs a pass over the state");
     private static readonly CommandOption Most = new("-n", "--blocks", "N", $"How many, 1 to {IOperatedNode.MaxBlocks}; otherwise 10");
 
     /// <inheritdoc/>
@@ -24,15 +25,54 @@ public sealed class HotStuffPalette : ICommandPalette
         new OperatorCommand { Name = "status", Description = "Shows how the replica is", Options = [Digest], Handler = Status },
         new OperatorCommand { Name = "view", Description = "Shows the view, and what it is locked on", Handler = ShowView },
         new OperatorCommand { Name = "leader", Description = "Shows who leads the view", Handler = Leader },
-        new OperatorCommand { Name = "peers", Description = "Lists the other replicas, and what was refused from their connections", Handler = Peers },
-        new OperatorCommand { Name = "epoch", Description = "Shows the epoch in which the replica is, and its validators", Handler = At((context, _) => ShowEpoch(context)) },
+        new OperatorCommand
+        {
+            Name = "peers",
+            Description = "Lists the other replicas, and what was refused from their connections",
+            Handler = Peers
+        },
+        new OperatorCommand
+        {
+            Name = "epoch",
+            Description = "Shows the epoch in which the replica is, and its validators",
+            Handler = At((context, _) => ShowEpoch(context))
+        },
         new OperatorCommand { Name = "blocks", Description = "Lists the newest blocks", Options = [Most], Handler = At(Blocks) },
         new OperatorCommand { Name = "mempool", Description = "Shows what waits in memory, and what was dropped", Handler = Mempool },
-        new OperatorCommand { Name = "timeout now", Description = "Makes the replica give up its view now", Changes = true, Handler = TimeoutNow },
-        new OperatorCommand { Name = "pause", Description = "Takes the replica out of consensus, as if it were cut off", Changes = true, Handler = At((context, _) => Pause(context)) },
-        new OperatorCommand { Name = "resume", Description = "Lets a paused replica take part again", Changes = true, Handler = At((context, _) => Resume(context)) },
-        new OperatorCommand { Name = "kill", Description = "Ends the process at once (SIGKILL)", Changes = true, Handler = At((context, _) => Kill(context)) },
-        new OperatorCommand { Name = "evidence", Description = "Lists what proves that replicas contradicted themselves", Handler = At((context, _) => ShowEvidence(context)) },
+        new OperatorCommand
+        {
+            Name = "timeout now",
+            Description = "Makes the replica give up its view now",
+            Changes = true,
+            Handler = TimeoutNow
+        },
+        new OperatorCommand
+        {
+            Name = "pause",
+            Description = "Takes the replica out of consensus, as if it were cut off",
+            Changes = true,
+            Handler = At((context, _) => Pause(context))
+        },
+        new OperatorCommand
+        {
+            Name = "resume",
+            Description = "Lets a paused replica take part again",
+            Changes = true,
+            Handler = At((context, _) => Resume(context))
+        },
+        new OperatorCommand
+        {
+            Name = "kill",
+            Description = "Ends the process at once (SIGKILL)",
+            Changes = true,
+            Handler = At((context, _) => Kill(context))
+        },
+        new OperatorCommand
+        {
+            Name = "evidence",
+            Description = "Lists what proves that replicas contradicted themselves",
+            Handler = At((context, _) => ShowEvidence(context))
+        },
     ];
 
     private static async Task<NodeStatus> StatusAsync(OperatorContext context, CancellationToken cancellation) =>
@@ -74,7 +114,12 @@ public sealed class HotStuffPalette : ICommandPalette
     {
         var status = await StatusAsync(context, cancellation);
         return CommandResult.Fields(new ViewStatus(
-            status.View.Number, status.Leader.ToString(), status.HighQcView.Number, status.LockedView.Number, status.Committed.Number, status.Timeouts));
+            status.View.Number,
+            status.Leader.ToString(),
+            status.HighQcView.Number,
+            status.LockedView.Number,
+            status.Committed.Number,
+            status.Timeouts));
     }
 
     private static async Task<CommandAnswer> Leader(OperatorContext context, CommandArguments arguments, CancellationToken cancellation)
@@ -94,7 +139,9 @@ public sealed class HotStuffPalette : ICommandPalette
         var epoch = context.Node.Configuration;
         return CommandResult.Table(
             epoch.Validators.Select(validator => new ValidatorRow(
-                validator.Replica.ToString(), validator.Address.At(validator.Address.Ports.Client), validator.Replica == context.Node.Self)),
+                validator.Replica.ToString(),
+                validator.Address.At(validator.Address.Ports.Client),
+                validator.Replica == context.Node.Self)),
             $"epoch {epoch.Epoch.Number}: {epoch.Protocol}, {epoch.Signatures}, version {epoch.StateMachineVersion} of the state machine"
             + (epoch.Find(context.Node.Self) is null ? $"; {context.Node.Self} only follows it" : ""));
     }
@@ -105,11 +152,14 @@ public sealed class HotStuffPalette : ICommandPalette
         var transport = TransportCounters.Of(context.Node.ConsensusSystem);
         string[] refused =
         [
-            .. Counted<LinkRefusal>(context.Node.Links.Refused), .. Counted<TransportRefusal>(transport.Refused), .. transport.Unsent > 0 ? (string[])[$"{transport.Unsent} unsent"] : [],
+            .. Counted<LinkRefusal>(context.Node.Links.Refused),
+            .. Counted<TransportRefusal>(transport.Refused),
+            .. transport.Unsent > 0 ? (string[])[$"{transport.Unsent} unsent"] : [],
         ];
         return CommandResult.Table(
             links.Select(link => new Peer(link.Address.Replica.ToString(), AddressOf(link.Address), link.Proven)),
-            $"{links.Count(link => link.Proven)} of {links.Length} have proven who they are; {(refused.Length == 0 ? "nothing was refused" : $"refused: {string.Join(", ", refused)}")}");
+            $"{links.Count(link => link.Proven)} of {links.Length} have proven who they are; "
+            + $"{(refused.Length == 0 ? "nothing was refused" : $"refused: {string.Join(", ", refused)}")}");
     }
 
     private static string AddressOf(PeerAddress peer) => HostNames.WithPort(peer.Host, peer.Port);
@@ -142,7 +192,9 @@ public sealed class HotStuffPalette : ICommandPalette
     {
         var status = await StatusAsync(context, cancellation);
         context.Node.GiveUpView();
-        return CommandResult.Line($"{context.Node.Self} gives up view {status.View.Number} of leader {status.Leader}; the others follow when a quorum does the same");
+        return CommandResult.Line(
+            $"{context.Node.Self} gives up view {status.View.Number} of leader {status.Leader}; "
+            + "the others follow when a quorum does the same");
     }
 
     private static CommandResult Pause(OperatorContext context)
@@ -161,13 +213,15 @@ public sealed class HotStuffPalette : ICommandPalette
         return CommandResult.Line($"{context.Node.Self} takes part again");
     }
 
-    private static CommandResult Kill(OperatorContext context) => CommandResult.Line($"{context.Node.Self} dies") with { Afterwards = context.Kill };
+    private static CommandResult Kill(OperatorContext context) =>
+        CommandResult.Line($"{context.Node.Self} dies") with { Afterwards = context.Kill };
 
     private static CommandResult ShowEvidence(OperatorContext context)
     {
         var pieces = context.Node.Evidence;
         return CommandResult.Table(
-            pieces.Select(piece => new EvidenceRow(piece.Culprit.ToString(), KindOf(piece), piece is DoubleProcess ? null : piece.View.Number)),
+            pieces.Select(piece => new EvidenceRow(
+                piece.Culprit.ToString(), KindOf(piece), piece is DoubleProcess ? null : piece.View.Number)),
             pieces.Count == 0 ? "no replica has contradicted itself" : "'hotstuff evidence' of the program fetches and checks the proof");
     }
 
@@ -208,7 +262,8 @@ public sealed class HotStuffPalette : ICommandPalette
         long RssMib,
         string? StateDigest);
 
-    private sealed record ViewStatus(long View, string Leader, long HighestCertificate, long LockedView, long CommittedHeight, long Timeouts);
+    private sealed record ViewStatus(
+        long View, string Leader, long HighestCertificate, long LockedView, long CommittedHeight, long Timeouts);
 
     private sealed record LeaderStatus(string Leader, long View, bool IsThisNode, string Clients, string Commands);
 
@@ -216,10 +271,17 @@ public sealed class HotStuffPalette : ICommandPalette
 
     private sealed record ValidatorRow(string Replica, string Clients, bool IsThisNode);
 
-    private sealed record BlockRow(long Height, long View, string Block, string Parent, string Proposer, int Commands, int Bytes, string State);
+    private sealed record BlockRow(
+        long Height, long View, string Block, string Parent, string Proposer, int Commands, int Bytes, string State);
 
     private sealed record Waiting(
-        long Commands, long? CommandBytes, int? UncommittedBlocks, int? Shares, int? Orphans, long PeerMessagesDropped, long ClientMessagesDropped);
+        long Commands,
+        long? CommandBytes,
+        int? UncommittedBlocks,
+        int? Shares,
+        int? Orphans,
+        long PeerMessagesDropped,
+        long ClientMessagesDropped);
 
     private sealed record EvidenceRow(string Culprit, string What, long? View);
 }

@@ -6,7 +6,8 @@ namespace HotStuff.Operator;
 /// <summary><c>log</c>: the log of the node's process.</summary>
 public sealed class LogPalette : ICommandPalette
 {
-    private static readonly CommandOption Past = new("-n", "--lines", "N", $"How many past lines come first, 0 to {ILogControl.MaxPast}; otherwise 10");
+    private static readonly CommandOption Past = new(
+        "-n", "--lines", "N", $"How many past lines come first, 0 to {ILogControl.MaxPast}; otherwise 10");
 
     /// <inheritdoc/>
     public string Name => "log";
@@ -17,7 +18,13 @@ public sealed class LogPalette : ICommandPalette
     /// <inheritdoc/>
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
-        new OperatorCommand { Name = "tail", Description = "Shows the latest lines, and each as it is logged", Options = [Past], Handler = At(Tail) },
+        new OperatorCommand
+        {
+            Name = "tail",
+            Description = "Shows the latest lines, and each as it is logged",
+            Options = [Past],
+            Handler = At(Tail)
+        },
         new OperatorCommand
         {
             Name = "level",
@@ -29,7 +36,8 @@ public sealed class LogPalette : ICommandPalette
         },
     ];
 
-    private static LineStream Tail(OperatorContext context, CommandArguments arguments) => new(context.Log.TailAsync(arguments.Number(Past, 10, 0, ILogControl.MaxPast)));
+    private static LineStream Tail(OperatorContext context, CommandArguments arguments) =>
+        new(context.Log.TailAsync(arguments.Number(Past, 10, 0, ILogControl.MaxPast)));
 
     private static CommandResult Level(OperatorContext context, CommandArguments arguments)
     {

@@ -6,16 +6,13 @@ using System.Text.Json;
 namespace HotStuff.Operator;
 
 /// <summary>
-/// Messages over a stream: each a length of four bytes, big endian, and so many bytes of JSON. What arrives may be anything: memory is taken only for bytes that came, up to a bound.
+/// JSON messages with a four-byte, big-endian length prefix. Input is untrusted, so memory grows only with received bytes, up to
+/// <paramref name="maxRead"/>. All limits are in bytes.
 /// </summary>
-/// <param name="stream">Where bytes come from and go to.</param>
-/// <param name="maxRead">The longest frame that is read, in bytes.</param>
 internal sealed class FrameChannel(Stream stream, int maxRead)
 {
-    /// <summary>The longest frame that a caller sends, in bytes.</summary>
     public const int MaxCallerFrame = 16 * 1024;
 
-    /// <summary>The longest frame that a node sends, in bytes.</summary>
     public const int MaxNodeFrame = 4 * 1024 * 1024;
 
     private const int LengthSize = 4;
@@ -31,11 +28,7 @@ internal sealed class FrameChannel(Stream stream, int maxRead)
 
     private readonly byte[] _chunk = new byte[Math.Min(Chunk, maxRead)];
 
-    /// <summary>Writes a message.</summary>
-    /// <param name="message">The message.</param>
-    /// <param name="maxBytes">The longest frame that the other side reads.</param>
-    /// <param name="cancellation">Gives up; what was written of it stays written.</param>
-    /// <returns>False when it is longer than that; nothing is written then.</returns>
+    /// <summary>Returns false without writing if the message is too long. Cancellation may leave a partial frame.</summary>
     public async Task<bool> WriteAsync<T>(T message, int maxBytes, CancellationToken cancellation)
     {
         var frame = new ArrayBufferWriter<byte>();
@@ -53,15 +46,10 @@ internal sealed class FrameChannel(Stream stream, int maxRead)
         return true;
     }
 
-    /// <summary>Reads a message.</summary>
-    /// <param name="idle">How long to wait for its first byte.</param>
-    /// <param name="whole">How long the rest of it may take.</param>
-    /// <param name="time">Where time comes from.</param>
-    /// <param name="cancellation">Gives up.</param>
-    /// <returns>The message; null when the other side has said all that it wanted to.</returns>
-    /// <exception cref="InvalidDataException">What came is no message.</exception>
-    /// <exception cref="IOException">The connection broke, or the message ended early.</exception>
-    /// <exception cref="OperationCanceledException">It took too long, or was given up.</exception>
+    /// <summary>Reads a message; null at the stream's end. The timeouts are for the first byte and for the rest.</summary>
+    /// <exception cref="InvalidDataException">The message is malformed.</exception>
+    /// <exception cref="IOException">The connection broke, or the message is truncated.</exception>
+    /// <exception cref="OperationCanceledException">It timed out or was canceled.</exception>
     public async Task<T?> ReadAsync<T>(TimeSpan idle, TimeSpan whole, TimeProvider time, CancellationToken cancellation)
         where T : class
     {
@@ -98,7 +86,7 @@ internal sealed class FrameChannel(Stream stream, int maxRead)
         }
         catch (Exception exception) when (exception is JsonException or NotSupportedException)
         {
-            // Not supported: an object without a kind.
+            // NotSupportedException means that "kind" is missing.
             throw new InvalidDataException("not a message", exception);
         }
     }
