@@ -5,21 +5,20 @@ using Microsoft.AspNetCore.Http;
 namespace HotStuff.Web;
 
 /// <summary>
-/// Keeps the port open to everybody when somebody opens many connections: a further one takes the place of the one that has been idle the
-/// longest. Health has room of its own, so that a probe is answered while requests keep all other connections busy.
+/// Keeps the port available in a connection flood by evicting the longest idle connection. Health has reserved capacity, so probes succeed
+/// under full load.
 /// </summary>
 internal sealed class HttpConnections(TimeProvider time)
 {
-    /// <summary>The most connections whose requests are served; health is served on others, too.</summary>
+    /// <summary>Maximum concurrent requests, excluding health.</summary>
     public const int Most = 256;
 
-    /// <summary>The most connections, those that are about to end not counted.</summary>
+    /// <summary>Maximum connections, excluding closing ones.</summary>
     public const int MostWithHealth = Most + 64;
 
     private readonly ConcurrentDictionary<Connection, bool> _open = new();
     private int _busy;
 
-    /// <summary>Serves a connection.</summary>
     public async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var opened = new Connection(connection, time.GetTimestamp());
@@ -36,7 +35,6 @@ internal sealed class HttpConnections(TimeProvider time)
         }
     }
 
-    /// <summary>Serves a request, unless too many others are served; health always.</summary>
     public async Task ServeAsync(HttpContext context, RequestDelegate next)
     {
         var connection = context.Features.Get<Connection>();
@@ -72,8 +70,6 @@ internal sealed class HttpConnections(TimeProvider time)
     }
 
     /// <summary>An open connection.</summary>
-    /// <param name="context">The server's.</param>
-    /// <param name="since">When it was opened.</param>
     private sealed class Connection(ConnectionContext context, long since)
     {
         private long _since = since;
@@ -81,13 +77,12 @@ internal sealed class HttpConnections(TimeProvider time)
         private volatile bool _isBusy;
         private volatile bool _isEnding;
 
-        /// <summary>Whether a request is under way.</summary>
         public bool IsBusy => _isBusy;
 
-        /// <summary>Whether it made room for another one.</summary>
+        /// <summary>Whether it was evicted.</summary>
         public bool IsEnding => _isEnding;
 
-        /// <summary>Since when no request has been under way.</summary>
+        /// <summary>Timestamp at which it became idle.</summary>
         public long Since => Volatile.Read(ref _since);
 
         public void Work() => _isBusy = true;

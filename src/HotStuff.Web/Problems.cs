@@ -6,8 +6,6 @@ namespace HotStuff.Web;
 /// <summary>Errors as RFC 9457 describes them.</summary>
 internal static class Problems
 {
-    /// <summary>A problem whose title is the status's name.</summary>
-    /// <param name="status">The HTTP status, 400 to 599.</param>
-    /// <param name="detail">What is wrong, one line.</param>
+    /// <summary>Takes a status of 400 to 599, which supplies the title, and a one-line detail.</summary>
     public static ProblemHttpResult Of(int status, string detail) => TypedResults.Problem(detail, statusCode: status);
 }

@@ -1,11 +1,11 @@
 namespace HotStuff.Web;
 
-/// <summary>The page of a run that is over: the same page and modules that a node serves, in one file that needs no server.</summary>
+/// <summary>The live page as one standalone file that replays a finished run.</summary>
 public static class ReplayPage
 {
     /// <summary>Makes the page.</summary>
-    /// <param name="trace">The run as JSON, as <c>Page/replay.js</c> reads it, with &lt; escaped as it is by the default encoder.</param>
-    /// <exception cref="ArgumentException"><paramref name="trace"/> could end the script in which it stands.</exception>
+    /// <param name="trace">JSON for <c>Page/replay.js</c>, with &lt; escaped as by the default encoder.</param>
+    /// <exception cref="ArgumentException">The trace could close its script element.</exception>
     public static string Create(string trace)
     {
         if (trace.Contains('<', StringComparison.Ordinal))
@@ -20,7 +20,8 @@ public static class ReplayPage
                 "<script type=\"module\" src=\"main.js\"></script>\n",
                 ""),
             "</body>",
-            $"<script type=\"application/json\" id=\"trace\">{trace}</script>\n<script type=\"module\">\n{ModuleBundle.Create("replay.js", PageFiles.Read)}</script>\n</body>");
+            $"<script type=\"application/json\" id=\"trace\">{trace}</script>\n"
+            + $"<script type=\"module\">\n{ModuleBundle.Create("replay.js", PageFiles.Read)}</script>\n</body>");
     }
 
     private static string Replace(string page, string text, string by) => page.Split(text) is [var before, var after]

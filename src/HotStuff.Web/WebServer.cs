@@ -15,17 +15,17 @@ using Microsoft.OpenApi;
 namespace HotStuff.Web;
 
 /// <summary>
-/// The HTTP port of a node: the live page, health, metrics, an API to read, and (when the settings want it) a gateway for commands. Who may do what: <see cref="AccessRule"/>.
+/// A node's HTTP port: live page, health, metrics, read-only API and optional command gateway. <see cref="AccessRule"/> guards it.
 /// </summary>
 public sealed class WebServer : IAsyncDisposable
 {
     internal const int RoomForHeaders = 64 * 1024;
 
-    // Longer than load balancers keep theirs, which is up to ten minutes: a request on a connection that ends at that moment fails. Idle
-    // connections make room for new ones (HttpConnections).
+    // Exceeds load balancers' idle timeouts of up to ten minutes, because a request fails on a closing connection.
+    // HttpConnections evicts idle connections when needed.
     private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(620);
 
-    // Those who watch the page would never go.
+    // Live feeds never end by themselves.
     private static readonly TimeSpan StopBound = TimeSpan.FromSeconds(1);
 
     private readonly WebApplication _application;
@@ -43,26 +43,18 @@ public sealed class WebServer : IAsyncDisposable
         Address = address;
     }
 
-    /// <summary>Where the page is.</summary>
+    /// <summary>The page's URL.</summary>
     public Uri Address { get; }
 
-    /// <summary>The node's instruments.</summary>
     internal NodeMetrics Metrics => _metrics.Metrics;
 
-    /// <summary>Starts serving; it listens when this returns.</summary>
-    /// <param name="settings">The port's settings.</param>
-    /// <param name="node">The node that is shown.</param>
-    /// <param name="cancellation">Gives up starting.</param>
+    /// <summary>Starts the server, and returns once it listens.</summary>
     /// <exception cref="SettingsException">The address cannot be listened on.</exception>
     /// <exception cref="ConfigurationProblemException">The token or the certificate cannot be read.</exception>
     public static Task<WebServer> StartAsync(HttpSettings settings, IOperatedNode node, CancellationToken cancellation = default) =>
         StartAsync(settings, HttpFiles.Load(settings), node, cancellation);
 
-    /// <summary>The same with files that were read before.</summary>
-    /// <param name="settings">The port's settings.</param>
-    /// <param name="files">The files that they name. Belong to the server.</param>
-    /// <param name="node">The node that is shown.</param>
-    /// <param name="cancellation">Gives up starting.</param>
+    /// <summary>Takes ownership of preloaded files.</summary>
     internal static Task<WebServer> StartAsync(
         HttpSettings settings, HttpFiles files, IOperatedNode node, CancellationToken cancellation) => StartAsync(
         settings,
@@ -73,14 +65,7 @@ public sealed class WebServer : IAsyncDisposable
         TimeProvider.System,
         cancellation);
 
-    /// <summary>The same with all that tests replace.</summary>
-    /// <param name="settings">The port's settings.</param>
-    /// <param name="files">The files that they name. Belong to the server.</param>
-    /// <param name="node">The node that is shown.</param>
-    /// <param name="port">The port to listen on; 0 for any that is free.</param>
-    /// <param name="gateway">What takes commands; null: nothing does. Disposed with the server.</param>
-    /// <param name="time">Where time comes from.</param>
-    /// <param name="cancellation">Gives up starting.</param>
+    /// <summary>Takes ownership of the files and the optional gateway. Tests may pass port 0 for any free port.</summary>
     internal static async Task<WebServer> StartAsync(
         HttpSettings settings,
         HttpFiles files,
@@ -150,7 +135,7 @@ public sealed class WebServer : IAsyncDisposable
         _certificate?.Dispose();
     }
 
-    /// <summary>The host as it is: no settings of its own from files and environment, no log, and no say in when the process ends.</summary>
+    /// <summary>Builds a bare host without configuration sources, logging or control of the process lifetime.</summary>
     private static WebApplication Build(
         IOperatedNode node, IReadOnlyList<IPAddress> addresses, int port, CertificateFile? certificate, HttpConnections connections)
     {
@@ -158,9 +143,9 @@ public sealed class WebServer : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            // Of a request with a whole address and another Host the address counts (RFC 9112, 3.2.2).
+            // An absolute request target overrides the Host header (RFC 9112, 3.2.2).
             kestrel.AllowHostHeaderOverride = true;
-            // Those that are about to end count here, too.
+            // Kestrel also counts closing connections.
             kestrel.Limits.MaxConcurrentConnections = 2 * HttpConnections.MostWithHealth;
             kestrel.Limits.KeepAliveTimeout = KeepAlive;
             kestrel.Limits.MaxConcurrentUpgradedConnections = 0;
@@ -173,18 +158,21 @@ public sealed class WebServer : IAsyncDisposable
                     listen.Protocols = HttpProtocols.Http1;
                     listen.Use(next => connection => connections.ServeAsync(connection, next));
                     if (certificate is not null)
-                        listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(SecuredBy(certificate)) });
+                        listen.UseHttps(
+                            new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(SecuredBy(certificate)) });
                 });
             }
         });
         builder.Services.AddSingleton<IHostLifetime, NodeLifetime>();
         builder.Services.AddRoutingCore();
-        // The number that it would add is found again in no log.
-        builder.Services.AddProblemDetails(problems => problems.CustomizeProblemDetails = problem => problem.ProblemDetails.Extensions.Remove("traceId"));
+        // The trace id appears in no log.
+        builder.Services.AddProblemDetails(problems =>
+            problems.CustomizeProblemDetails = problem => problem.ProblemDetails.Extensions.Remove("traceId"));
         builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Insert(0, WebJson.Default));
         builder.Services.AddOpenApi(description => description.AddDocumentTransformer((document, _, _) =>
         {
-            (document.Info.Title, document.Info.Version) = ("A node of HotStuff.Akka", typeof(WebServer).Assembly.GetName().Version?.ToString(3));
+            (document.Info.Title, document.Info.Version) =
+                ("A node of HotStuff.Akka", typeof(WebServer).Assembly.GetName().Version?.ToString(3));
             DescribeToken(document);
             return Task.CompletedTask;
         }));
@@ -199,8 +187,8 @@ public sealed class WebServer : IAsyncDisposable
     };
 
     /// <summary>
-    /// What can be read can be asked for without its body; the server leaves that out by itself. The live feed has no end, so nobody waits
-    /// for it. Load balancers also ask for health with OPTIONS, HAProxy unless it is told otherwise.
+    /// Routes HEAD as GET, except for the endless live feed; the server omits the body. OPTIONS on health becomes GET too, because load
+    /// balancers use it, HAProxy by default.
     /// </summary>
     private static Task ReadAsGet(HttpContext context, RequestDelegate next)
     {
@@ -214,7 +202,7 @@ public sealed class WebServer : IAsyncDisposable
         return next(context);
     }
 
-    /// <summary>The token, which callers from this machine need not show.</summary>
+    /// <summary>Declares the token optional, since local callers need none.</summary>
     private static void DescribeToken(OpenApiDocument document)
     {
         const string Token = "token";

@@ -2,13 +2,12 @@ using Microsoft.AspNetCore.Http;
 
 namespace HotStuff.Web;
 
-/// <summary>Lets through what <see cref="AccessRule"/> allows, and gives every answer the headers that keep browsers careful.</summary>
+/// <summary>Enforces <see cref="AccessRule"/> and adds browser security headers.</summary>
 internal sealed class AccessMiddleware(AccessRule rule)
 {
-    /// <summary>What a page may load: what is served here and nothing else; nobody may frame it.</summary>
+    /// <summary>Allows only same-origin resources, and no framing.</summary>
     public const string ContentSecurityPolicy = "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-    /// <summary>Judges the request.</summary>
     public Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
         var headers = context.Response.Headers;

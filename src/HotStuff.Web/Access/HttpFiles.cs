@@ -4,14 +4,13 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Web;
 
-/// <summary>The files that the settings of the HTTP port name. They are read before the node starts, because one may be wrong.</summary>
-/// <param name="Token">What callers from other machines show; null: they may read health and nothing else.</param>
-/// <param name="Certificate">The node's certificate; null: HTTP. Belongs to the server.</param>
-/// <param name="Credentials">The key and the grant of the gateway; null: it has none, or there is no gateway. Belong to the server.</param>
+/// <summary>The HTTP port's files, read before the node starts so that errors surface early. The server takes ownership.</summary>
+/// <param name="Token">Null restricts remote callers to health.</param>
+/// <param name="Certificate">Null means plain HTTP.</param>
+/// <param name="Credentials">The gateway's optional key and grant.</param>
 internal sealed record HttpFiles(AccessToken? Token, CertificateFile? Certificate, ClientCredentials? Credentials)
 {
-    /// <summary>Reads them.</summary>
-    /// <exception cref="SettingsException">One of two files that go together is missing.</exception>
+    /// <exception cref="SettingsException">One file of a pair is missing.</exception>
     /// <exception cref="ConfigurationProblemException">A file cannot be used.</exception>
     public static HttpFiles Load(HttpSettings settings) => new(
         settings.TokenFile is { } token ? AccessToken.Load(token) : null,

@@ -4,20 +4,27 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Web;
 
-/// <summary>The chain and where its replicas are: <c>GET /api/v1/cluster</c>.</summary>
+/// <summary>The chain and its replicas: <c>GET /api/v1/cluster</c>.</summary>
 /// <param name="Chain">The chain's name.</param>
 /// <param name="Protocol">The protocol variant.</param>
-/// <param name="Signatures">How quorums sign.</param>
-/// <param name="Leaders">How leaders are chosen.</param>
-/// <param name="Self">Which replica answers, 0 to n-1.</param>
-/// <param name="N">How many replicas there are.</param>
-/// <param name="F">How many of them may be faulty.</param>
-/// <param name="Quorum">How many are a quorum.</param>
-/// <param name="Replicas">All of them, by id.</param>
+/// <param name="Signatures">The signature scheme.</param>
+/// <param name="Leaders">The leader election.</param>
+/// <param name="Self">This replica's id.</param>
+/// <param name="N">Number of replicas.</param>
+/// <param name="F">Tolerated faults.</param>
+/// <param name="Quorum">Quorum size.</param>
+/// <param name="Replicas">All replicas, by id.</param>
 internal sealed record ClusterDescription(
-    string Chain, string Protocol, string Signatures, string Leaders, int Self, int N, int F, int Quorum, IReadOnlyList<ReplicaDescription> Replicas)
+    string Chain,
+    string Protocol,
+    string Signatures,
+    string Leaders,
+    int Self,
+    int N,
+    int F,
+    int Quorum,
+    IReadOnlyList<ReplicaDescription> Replicas)
 {
-    /// <summary>Of a node's chain.</summary>
     public static ClusterDescription Of(IOperatedNode node)
     {
         var epoch = node.Configuration;
@@ -31,34 +38,35 @@ internal sealed record ClusterDescription(
             committee.Size,
             committee.MaxFaulty,
             committee.Quorum,
-            [.. epoch.Validators.Select(validator => new ReplicaDescription(validator.Replica.Index, validator.Address.Host, validator.Address.Ports))]);
+            [.. epoch.Validators.Select(validator =>
+                new ReplicaDescription(validator.Replica.Index, validator.Address.Host, validator.Address.Ports))]);
     }
 }
 
 /// <summary>A replica's addresses, as the epoch states them.</summary>
-/// <param name="Id">Its number, which lasts.</param>
+/// <param name="Id">Its permanent id.</param>
 /// <param name="Host">The name or address.</param>
 /// <param name="Ports">The ports.</param>
 internal sealed record ReplicaDescription(int Id, string Host, ReplicaPorts Ports);
 
-/// <summary>How this replica is: <c>GET /api/v1/node</c>.</summary>
+/// <summary>This replica's status: <c>GET /api/v1/node</c>.</summary>
 internal sealed record NodeDescription
 {
     private const double Megabyte = 1024 * 1024;
 
-    /// <summary>0 to n-1.</summary>
+    /// <summary>The replica's id.</summary>
     public required int Id { get; init; }
 
-    /// <summary>The view it is in.</summary>
+    /// <summary>The current view.</summary>
     public required long View { get; init; }
 
-    /// <summary>The leader of that view.</summary>
+    /// <summary>The current leader.</summary>
     public required int Leader { get; init; }
 
-    /// <summary>The height of the last executed block.</summary>
+    /// <summary>The last executed height.</summary>
     public required long Height { get; init; }
 
-    /// <summary>The height of the last committed block.</summary>
+    /// <summary>The last committed height.</summary>
     public required long Committed { get; init; }
 
     /// <summary>The view of the lock.</summary>
@@ -67,13 +75,13 @@ internal sealed record NodeDescription
     /// <summary>The view of the highest quorum certificate.</summary>
     public required long HighQcView { get; init; }
 
-    /// <summary>Other replicas that have proven who they are.</summary>
+    /// <summary>Authenticated peers.</summary>
     public required int Peers { get; init; }
 
-    /// <summary>Commands that wait.</summary>
+    /// <summary>Pending commands.</summary>
     public required long Pending { get; init; }
 
-    /// <summary>Views that a quorum gave up since the start.</summary>
+    /// <summary>Views that a quorum timed out since the start.</summary>
     public required long Timeouts { get; init; }
 
     /// <summary>Commands executed since the start.</summary>
@@ -85,7 +93,7 @@ internal sealed record NodeDescription
     /// <summary>The program's version.</summary>
     public required string Version { get; init; }
 
-    /// <summary>How long the process runs, in seconds.</summary>
+    /// <summary>Process uptime, in seconds.</summary>
     public required double UptimeS { get; init; }
 
     /// <summary>Processor time, in seconds.</summary>
@@ -97,10 +105,10 @@ internal sealed record NodeDescription
     /// <summary>The height of the newest certified snapshot; 0: none.</summary>
     public required long Checkpoint { get; init; }
 
-    /// <summary>The height of the oldest block that it still has.</summary>
+    /// <summary>The oldest retained block's height.</summary>
     public required long Oldest { get; init; }
 
-    /// <summary>How many pieces of evidence it holds.</summary>
+    /// <summary>Stored pieces of evidence.</summary>
     public required int Evidence { get; init; }
 
     /// <summary>Whether an operator paused it.</summary>
@@ -109,13 +117,12 @@ internal sealed record NodeDescription
     /// <summary>Whether it has caught up.</summary>
     public required bool Ready { get; init; }
 
-    /// <summary>The members of the operators' cluster, one line each.</summary>
+    /// <summary>Management cluster members, one line each.</summary>
     public required IReadOnlyList<string> Members { get; init; }
 
-    /// <summary>What was refused since the start, by reason, without the zeros.</summary>
+    /// <summary>Nonzero refusal counts since the start, by reason.</summary>
     public required IReadOnlyDictionary<string, long> Refusals { get; init; }
 
-    /// <summary>Of a node that answered.</summary>
     public static NodeDescription Of(IOperatedNode node, NodeReport report, Readiness readiness)
     {
         var status = report.Status;
@@ -143,35 +150,41 @@ internal sealed record NodeDescription
             Paused = node.IsPaused,
             Ready = readiness.IsReady,
             Members = [.. (node.Ops?.Members ?? []).Select(member => member.ToString())],
-            Refusals = node.Counters.Refusals.ToDictionary(refusal => Names.Of(refusal.Key), refusal => refusal.Value, StringComparer.Ordinal),
+            Refusals = node.Counters.Refusals.ToDictionary(
+                refusal => Names.Of(refusal.Key), refusal => refusal.Value, StringComparer.Ordinal),
         };
     }
 }
 
 /// <summary>A block: <c>GET /api/v1/blocks</c>.</summary>
 /// <param name="Id">Its hash, in full.</param>
-/// <param name="Parent">Its parent's.</param>
+/// <param name="Parent">Its parent's hash.</param>
 /// <param name="Height">Its height.</param>
-/// <param name="View">In which view it was proposed.</param>
-/// <param name="Proposer">By whom.</param>
-/// <param name="Commands">How many commands are in it.</param>
-/// <param name="Bytes">The size of its encoding.</param>
-/// <param name="State">What it is to the replica: <c>proposed</c>, <c>certified</c>, <c>locked</c> or <c>committed</c>.</param>
+/// <param name="View">Its view.</param>
+/// <param name="Proposer">Its proposer.</param>
+/// <param name="Commands">Number of commands.</param>
+/// <param name="Bytes">Encoded size.</param>
+/// <param name="State">At this replica: <c>proposed</c>, <c>certified</c>, <c>locked</c> or <c>committed</c>.</param>
 internal sealed record BlockView(string Id, string Parent, long Height, long View, int Proposer, int Commands, int Bytes, string State)
 {
-    /// <summary>Of a description.</summary>
     public static BlockView Of(BlockDescription block) => new(
-        block.Id.Hash.ToString(), block.Parent.Hash.ToString(), block.Height.Number, block.View.Number, block.Proposer.Index, block.Commands, block.Bytes, Names.Of(block.State));
+        block.Id.Hash.ToString(),
+        block.Parent.Hash.ToString(),
+        block.Height.Number,
+        block.View.Number,
+        block.Proposer.Index,
+        block.Commands,
+        block.Bytes,
+        Names.Of(block.State));
 }
 
 /// <summary>A piece of evidence: <c>GET /api/v1/evidence</c>.</summary>
-/// <param name="Culprit">Who contradicted itself.</param>
-/// <param name="View">In which view; 0: in none.</param>
+/// <param name="Culprit">The equivocating replica.</param>
+/// <param name="View">The view, or 0.</param>
 /// <param name="Kind"><c>doubleProposal</c>, <c>doubleVote</c> or <c>doubleProcess</c>.</param>
-/// <param name="Text">The same in words.</param>
+/// <param name="Text">A description.</param>
 internal sealed record EvidenceView(int Culprit, long View, string Kind, string Text)
 {
-    /// <summary>Of a piece.</summary>
     public static EvidenceView Of(Evidence evidence)
     {
         var text = evidence switch
@@ -186,6 +199,6 @@ internal sealed record EvidenceView(int Culprit, long View, string Kind, string 
 
 /// <summary>Whether the node is alive or ready: <c>GET /healthz</c> and <c>/readyz</c>.</summary>
 /// <param name="Status"><c>ok</c>, <c>failed</c>, <c>ready</c> or <c>notReady</c>.</param>
-/// <param name="Replica">0 to n-1.</param>
-/// <param name="Reason">Why not; null when all is well.</param>
+/// <param name="Replica">The replica's id.</param>
+/// <param name="Reason">The problem, or null.</param>
 internal sealed record HealthDescription(string Status, int Replica, string? Reason = null);

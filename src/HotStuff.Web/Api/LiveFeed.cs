@@ -8,35 +8,30 @@ using Microsoft.AspNetCore.Http;
 namespace HotStuff.Web;
 
 /// <summary>
-/// What the live page watches, as server-sent events: <c>frame</c> for each frame of any replica, <c>node</c> every second, <c>blocks</c> twice a second when they have changed. Who does not read misses frames.
+/// Server-sent events of the live page: <c>frame</c> for every replica's frames, <c>node</c> every second, and <c>blocks</c> twice a second
+/// if changed. Slow readers miss frames.
 /// </summary>
-/// <param name="node">The node.</param>
-/// <param name="observer">Asks it.</param>
-/// <param name="time">Where time comes from.</param>
-/// <param name="stopping">Ends all watching.</param>
 internal sealed class LiveFeed(IOperatedNode node, NodeObserver observer, TimeProvider time, CancellationToken stopping)
 {
-    /// <summary>The most who watch at a time.</summary>
     public const int MaxWatchers = 16;
 
     private const int BeatsPerSecond = 2;
     private const int BeatsPerHeartbeat = 10 * BeatsPerSecond;
 
-    // More at a time would let the beats wait.
+    // More would delay the periodic events.
     private const int MaxFramesAtOnce = 64;
 
     private int _watchers;
 
-    /// <summary>How many watch.</summary>
     public int Watchers => Volatile.Read(ref _watchers);
 
-    /// <summary>Serves one watcher until it goes, or the server stops.</summary>
     public async Task ServeAsync(HttpContext context)
     {
         if (Interlocked.Increment(ref _watchers) > MaxWatchers)
         {
             Interlocked.Decrement(ref _watchers);
-            await Problems.Of(StatusCodes.Status503ServiceUnavailable, $"{MaxWatchers} watch already, as many as may").ExecuteAsync(context);
+            await Problems.Of(StatusCodes.Status503ServiceUnavailable, $"{MaxWatchers} watch already, as many as may")
+                .ExecuteAsync(context);
             return;
         }
 
@@ -44,13 +39,13 @@ internal sealed class LiveFeed(IOperatedNode node, NodeObserver observer, TimePr
         try
         {
             context.Response.ContentType = "text/event-stream";
-            // For proxies that would collect what is meant to come at once.
+            // Keep proxies from buffering events.
             context.Response.Headers["X-Accel-Buffering"] = "no";
             await WatchAsync(context.Response.BodyWriter, ending);
         }
         catch (OperationCanceledException) when (ending.IsCancellationRequested)
         {
-            // The watcher has gone, or the server goes.
+            // The watcher left, or the server is stopping.
         }
         finally
         {
@@ -103,7 +98,7 @@ internal sealed class LiveFeed(IOperatedNode node, NodeObserver observer, TimePr
         output.Write("\n\n"u8);
     }
 
-    /// <summary>What one watcher is told at its beats.</summary>
+    /// <summary>One watcher's periodic events.</summary>
     private sealed class Beats(IOperatedNode node, NodeObserver observer, PipeWriter output)
     {
         private long _count;
@@ -118,7 +113,8 @@ internal sealed class LiveFeed(IOperatedNode node, NodeObserver observer, TimePr
             if (observer.Blocks() is var blocks && !blocks.SequenceEqual(_blocks))
             {
                 _blocks = blocks;
-                Write(output, "blocks"u8, (IReadOnlyList<BlockView>)[.. blocks.Select(BlockView.Of)], WebJson.Default.IReadOnlyListBlockView);
+                Write(
+                    output, "blocks"u8, (IReadOnlyList<BlockView>)[.. blocks.Select(BlockView.Of)], WebJson.Default.IReadOnlyListBlockView);
             }
 
             _count++;

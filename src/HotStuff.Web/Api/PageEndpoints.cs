@@ -7,15 +7,12 @@ using Microsoft.Net.Http.Headers;
 
 namespace HotStuff.Web;
 
-/// <summary>
-/// Serves the files of the page, which are inside this assembly: each has an endpoint of its own, so there is no path to be led astray by. Browsers keep them, and ask each time whether they are still the same.
-/// </summary>
+/// <summary>Serves the page's embedded files. One endpoint per file rules out path traversal. Browsers cache and revalidate them.</summary>
 internal static class PageEndpoints
 {
     private const string Prefix = "page/";
     private const string Index = "index.html";
 
-    /// <summary>Maps them.</summary>
     public static void Map(IEndpointRouteBuilder routes)
     {
         var assembly = typeof(PageEndpoints).Assembly;

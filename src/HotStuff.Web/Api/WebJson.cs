@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Mvc;
 
 namespace HotStuff.Web;
 
-/// <summary>How what is served becomes JSON, without reflection.</summary>
+/// <summary>JSON serialization without reflection.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(ClusterDescription))]
 [JsonSerializable(typeof(NodeDescription))]

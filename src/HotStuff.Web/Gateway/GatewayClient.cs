@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Web;
 
-/// <summary>One client session with all replicas for all HTTP callers, with the same rights for all.</summary>
+/// <summary>One client session. All HTTP callers share it and its rights.</summary>
 internal sealed class GatewayClient(Genesis genesis, ClientCredentials? credentials = null) : IGatewayClient
 {
     private readonly ReconnectingClient _client = new(new ClientOptions

@@ -12,11 +12,12 @@ using Microsoft.AspNetCore.Routing;
 namespace HotStuff.Web;
 
 /// <summary>
-/// Commands over HTTP, for programs that have no client library. The answer is what f+1 replicas signed alike, as <c>X-HotStuff-Replies</c> says; but the caller believes this node that it is so.
+/// Commands over HTTP, for programs without the client library. Answers have f+1 matching signatures (<c>X-HotStuff-Replies</c>), but the
+/// caller must trust this node's check.
 /// </summary>
 internal sealed class GatewayEndpoints
 {
-    /// <summary>The most requests that wait for replicas; more are refused.</summary>
+    /// <summary>Further concurrent requests are refused.</summary>
     public const int MaxUnderWay = 1024;
 
     private const string Bytes = "application/octet-stream";
@@ -33,16 +34,13 @@ internal sealed class GatewayEndpoints
         _present = present;
     }
 
-    /// <summary>Maps them.</summary>
-    /// <param name="routes">The routes of the server.</param>
-    /// <param name="client">Who asks the replicas.</param>
-    /// <param name="present">The present epoch.</param>
     public static void Map(IEndpointRouteBuilder routes, IGatewayClient client, Func<EpochConfiguration> present)
     {
         var gateway = new GatewayEndpoints(client, present);
         Describe(routes.MapGet("/kv/{**key}", gateway.GetAsync), "kv")
             .WithSummary("A key's value. read=linearizable (as it is when the answer comes; the default), "
-                + "read=stale (as f+1 replicas have it; at height X-HotStuff-Height) or read=proven (a proof of what it was at a checkpoint)." + Receipts)
+                + "read=stale (as f+1 replicas have it; at height X-HotStuff-Height) "
+                + "or read=proven (a proof of what it was at a checkpoint)." + Receipts)
             .Produces(StatusCodes.Status200OK, contentType: Bytes).ProducesProblem(StatusCodes.Status404NotFound);
         Describe(routes.MapPut("/kv/{**key}", gateway.PutAsync), "kv")
             .WithSummary("Sets a key's value to the body: 201 when it had none, else 204." + Receipts)
@@ -54,14 +52,15 @@ internal sealed class GatewayEndpoints
             .Produces(StatusCodes.Status204NoContent).ProducesProblem(StatusCodes.Status404NotFound);
         Describe(routes.MapPost("/commands", gateway.PostAsync), "commands")
             .WithSummary("Executes the body, a command of the state machine, and answers its result." + Receipts)
-            .Accepts<Stream>(isOptional: true, "*/*").Produces(StatusCodes.Status200OK, contentType: Bytes).ProducesProblem(StatusCodes.Status413PayloadTooLarge);
+            .Accepts<Stream>(isOptional: true, "*/*")
+            .Produces(StatusCodes.Status200OK, contentType: Bytes).ProducesProblem(StatusCodes.Status413PayloadTooLarge);
     }
 
-    /// <summary>Says in their place that there are none.</summary>
     public static void MapOff(IEndpointRouteBuilder routes)
     {
         foreach (var path in (string[])["/kv/{**key}", "/commands"])
-            routes.Map(path, () => Problems.Of(StatusCodes.Status404NotFound, "no commands are taken here: hotstuff.http.gateway is off")).ExcludeFromDescription();
+            routes.Map(path, () => Problems.Of(StatusCodes.Status404NotFound, "no commands are taken here: hotstuff.http.gateway is off"))
+                .ExcludeFromDescription();
     }
 
     private static RouteHandlerBuilder Describe(RouteHandlerBuilder route, string tag) => route
@@ -114,20 +113,19 @@ internal sealed class GatewayEndpoints
         if (await ExistsAsync(bytes, context.RequestAborted))
             return OfStore(await SubmitAsync(context, command));
 
-        // Somebody else may set it at the same moment: who says that he created it did. Only of the longest values this is not known, for
-        // which there is no room to ask.
+        // Among concurrent writers, only the creator gets 201. The longest values lack this guarantee: PutIfAbsent does not fit.
         var create = KeyValueCommand.PutIfAbsent(bytes, value) is var absent && absent.Length <= MaxBytes ? absent : command;
         return KeyValueResult.TryRead(await SubmitAsync(context, create)) is { Status: KeyValueStatus.Ok }
             ? TypedResults.StatusCode(StatusCodes.Status201Created)
             : OfStore(await SubmitAsync(context, command));
     });
 
-    /// <summary>Whether the key has a value, as far as the replicas' present state says it; also when they do not say it.</summary>
+    /// <summary>Checks by a stale read; true if unknown.</summary>
     private async Task<bool> ExistsAsync(byte[] key, CancellationToken cancellation)
     {
         try
         {
-            // No entries are asked for, only whether there is one: the value stays where it is.
+            // Limit 0 avoids transferring the value.
             var answer = await _client.QueryAsync(KeyValueCommand.Scan(key, [.. key, 0], limit: 0), cancellation);
             return KeyValueResult.TryRead(answer.Result) is not { Status: KeyValueStatus.Entries, HasMore: false };
         }
@@ -153,10 +151,12 @@ internal sealed class GatewayEndpoints
 
     private int MaxBytes => _present().Limits.MaxCommandBytes;
 
-    private static byte[]? Key(HttpContext context) => KeyPath.TryRead(context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
+    private static byte[]? Key(HttpContext context) =>
+        KeyPath.TryRead(context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
 
     private static ProblemHttpResult BadKey(string? key) => Problems.Of(
-        StatusCodes.Status400BadRequest, $"'{key}' is not a key: a key has 1 to {KeyValueCommand.MaxKeyBytes} bytes, and follows /kv/ with %xx for what a path cannot hold");
+        StatusCodes.Status400BadRequest,
+        $"'{key}' is not a key: a key has 1 to {KeyValueCommand.MaxKeyBytes} bytes, and follows /kv/ with %xx for what a path cannot hold");
 
     private ProblemHttpResult TooLarge() =>
         Problems.Of(StatusCodes.Status413PayloadTooLarge, $"a command has at most {MaxBytes} bytes, with its key and value");
@@ -166,7 +166,8 @@ internal sealed class GatewayEndpoints
         { Status: KeyValueStatus.Ok } => TypedResults.NoContent(),
         { Status: KeyValueStatus.Value, Value: var value } => TypedResults.Bytes(value, Bytes),
         { Status: KeyValueStatus.NotFound } => Problems.Of(StatusCodes.Status404NotFound, "the key has no value"),
-        _ => Problems.Of(StatusCodes.Status501NotImplemented, "the replicas' answer is not one of a key-value store: they run another state machine"),
+        _ => Problems.Of(
+            StatusCodes.Status501NotImplemented, "the replicas' answer is not one of a key-value store: they run another state machine"),
     };
 
     private async Task<ReadOnlyMemory<byte>> SubmitAsync(HttpContext context, byte[] command) =>
@@ -174,9 +175,10 @@ internal sealed class GatewayEndpoints
 
     private ReadOnlyMemory<byte> Confirmed(HttpContext context, CommandResult result)
     {
-        // Without this a result that is not there would look like one that is empty.
+        // A forgotten result would otherwise look empty.
         if (result.Status != CommandStatus.Executed)
-            throw new HotStuffClientException(ClientFailure.ResultForgotten, "the command was executed, but the replicas no longer have its result");
+            throw new HotStuffClientException(
+                ClientFailure.ResultForgotten, "the command was executed, but the replicas no longer have its result");
         Confirm(context);
         return result.Result;
     }
@@ -204,14 +206,15 @@ internal sealed class GatewayEndpoints
                 ClientFailure.CommandTooLarge => TooLarge(),
                 ClientFailure.Denied => Problems.Of(StatusCodes.Status403Forbidden, exception.Message),
                 ClientFailure.NoProof => Problems.Of(StatusCodes.Status501NotImplemented, exception.Message),
-                ClientFailure.ResultForgotten or ClientFailure.QueryFailed => Problems.Of(StatusCodes.Status500InternalServerError, exception.Message),
+                ClientFailure.ResultForgotten or ClientFailure.QueryFailed =>
+                    Problems.Of(StatusCodes.Status500InternalServerError, exception.Message),
                 ClientFailure.TimedOut => Problems.Of(StatusCodes.Status504GatewayTimeout, exception.Message),
                 _ => Problems.Of(StatusCodes.Status503ServiceUnavailable, exception.Message),
             };
         }
         catch (BadHttpRequestException exception)
         {
-            // The body is longer than the server reads, or broken.
+            // The body is too long or malformed.
             return exception.StatusCode == StatusCodes.Status413PayloadTooLarge
                 ? TooLarge()
                 : Problems.Of(exception.StatusCode, exception.Message);
@@ -228,12 +231,12 @@ internal sealed class GatewayEndpoints
         return Problems.Of(StatusCodes.Status429TooManyRequests, detail);
     }
 
-    /// <summary>The body; null when it is longer than a command may be, whatever it said of its length.</summary>
+    /// <summary>Returns null if the declared or actual length exceeds the command limit.</summary>
     private async Task<byte[]?> BodyAsync(HttpContext context)
     {
         if (context.Request.ContentLength > MaxBytes)
             return null;
-        // The server was started with the bound of another epoch.
+        // The server's limit is that of the genesis epoch.
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } bound)
             bound.MaxRequestBodySize = MaxBytes + WebServer.RoomForHeaders;
         var body = context.Request.BodyReader;

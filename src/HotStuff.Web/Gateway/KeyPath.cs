@@ -3,16 +3,17 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Web;
 
-/// <summary>
-/// Reads a key from the path as it was sent: everything after <c>/kv/</c>, each <c>%xx</c> one byte. The path that the server has decoded already tells a slash from an encoded one no more, and holds no bytes that are not text.
-/// The server takes no path with the byte 0, so a key may also stand in the query: <c>/kv?key=%00</c>.
-/// </summary>
+/// <summary>Reads a key from the raw path after <c>/kv/</c>, one byte per <c>%xx</c>.</summary>
+/// <remarks>
+/// The decoded path confuses slashes with encoded ones, and holds only text. The server rejects byte 0 in paths, so <c>/kv?key=%00</c>
+/// works too.
+/// </remarks>
 internal static class KeyPath
 {
     private const string Prefix = "/kv/";
     private const string Parameter = "key=";
 
-    /// <summary>The key, 1 to <see cref="KeyValueCommand.MaxKeyBytes"/> bytes; null when there is none.</summary>
+    /// <summary>Returns 1 to <see cref="KeyValueCommand.MaxKeyBytes"/> bytes, or null.</summary>
     public static byte[]? TryRead(string rawTarget)
     {
         var end = rawTarget.IndexOf('?', StringComparison.Ordinal);
@@ -41,7 +42,8 @@ internal static class KeyPath
                 continue;
             }
 
-            if (encoded.Length - i < 3 || !byte.TryParse(encoded.Slice(i + 1, 2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var value))
+            if (encoded.Length - i < 3
+                || !byte.TryParse(encoded.Slice(i + 1, 2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var value))
                 return null;
             key.Add(value);
             i += 2;

@@ -2,20 +2,20 @@ using System.IO.Enumeration;
 
 namespace HotStuff.Web;
 
-/// <summary>How much room a node's data directory takes, and how much it has left.</summary>
+/// <summary>Used and free space of the data directory.</summary>
 internal static class DataDirectory
 {
     private static readonly EnumerationOptions Everything = new() { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.None };
 
-    /// <summary>The bytes of all files in it; the node adds and removes some meanwhile.</summary>
+    /// <summary>Total bytes. Files may change during the scan.</summary>
     public static long? Size(string directory) => Try(() =>
         new FileSystemEnumerable<long>(directory, (ref entry) => entry.IsDirectory ? 0 : entry.Length, Everything).Sum());
 
-    /// <summary>The bytes that this user may still write to its file system.</summary>
+    /// <summary>Bytes available to this user.</summary>
     public static long? Free(string directory) => Try(() =>
         new DriveInfo(OperatingSystem.IsWindows() ? Path.GetPathRoot(Path.GetFullPath(directory))! : directory).AvailableFreeSpace);
 
-    // It may be gone, or on a network.
+    // The directory may be deleted, or on a network share.
     private static long? Try(Func<long> measure)
     {
         try

@@ -10,7 +10,7 @@ namespace HotStuff.Web;
 /// <summary>Serves the meters <c>HotStuff</c> and <c>System.Runtime</c> in the text format of Prometheus.</summary>
 internal sealed class MetricsExport(NodeMetrics metrics) : IDisposable
 {
-    // As many combinations of labels as any instrument has, and a few. Room for each is set aside at the start; the usual 2000 would be megabytes.
+    // Slightly above any instrument's label combinations. Series are preallocated, so the default of 2000 would take megabytes.
     private const int MaxSeries = 64;
 
     private readonly MeterProvider _provider = Sdk.CreateMeterProviderBuilder()
@@ -21,10 +21,9 @@ internal sealed class MetricsExport(NodeMetrics metrics) : IDisposable
         .AddPrometheusExporter(exporter => (exporter.ScopeInfoEnabled, exporter.TargetInfoEnabled) = (false, false))
         .Build();
 
-    /// <summary>What is served.</summary>
     public NodeMetrics Metrics => metrics;
 
-    /// <summary>Maps the endpoint. Each collection asks the node first.</summary>
+    /// <summary>Each scrape refreshes the metrics first.</summary>
     public void Map(IEndpointRouteBuilder routes, string path) => routes.MapPrometheusScrapingEndpoint(
         path,
         _provider,

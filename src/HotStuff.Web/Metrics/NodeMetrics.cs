@@ -6,7 +6,8 @@ using HotStuff.Cluster.Clients;
 namespace HotStuff.Web;
 
 /// <summary>
-/// What a node has counted, as instruments of the meter <c>HotStuff</c>: docs/metrics.md explains each. They are read when somebody collects; what the replica has to be asked for is as of the last <see cref="RefreshAsync"/>, and missing while it does not answer.
+/// A node's observable instruments (docs/metrics.md). Status values date from the last <see cref="RefreshAsync"/>, and are absent while the
+/// replica does not answer.
 /// </summary>
 internal sealed class NodeMetrics : IDisposable
 {
@@ -17,7 +18,6 @@ internal sealed class NodeMetrics : IDisposable
     private volatile NodeReport? _report;
     private volatile bool _isReady;
 
-    /// <summary>Of a node.</summary>
     public NodeMetrics(IOperatedNode node, NodeObserver observer, Func<int> watchers)
     {
         _observer = observer;
@@ -38,14 +38,12 @@ internal sealed class NodeMetrics : IDisposable
         Counter("hotstuff.snapshots_fetched", "{snapshot}", "Snapshots fetched from other replicas", () => node.Counters.SnapshotsFetched);
     }
 
-    /// <summary>Whether somebody collects them.</summary>
+    /// <summary>Whether a collector listens.</summary>
     public bool IsObserved => _answering.Enabled;
 
-    /// <summary>Whether an instrument is of another node of this process.</summary>
     public bool IsOfAnotherNode(Instrument instrument) =>
         instrument.Meter.Name == NodeInstruments.MeterName && instrument.Meter != _meter && instrument.Meter != NodeInstruments.Meter;
 
-    /// <summary>Asks the node how it is.</summary>
     public async Task RefreshAsync()
     {
         (_report, var readiness) = await _observer.LookAsync();
@@ -75,13 +73,15 @@ internal sealed class NodeMetrics : IDisposable
             "How far the clocks of others are ahead of its own, or behind it when negative; 0 while that does no harm");
         StatusCounter("hotstuff.timeouts", "{view}", "Views that a quorum gave up", status => status.Timeouts);
         StatusCounter("hotstuff.commands", "{command}", "Commands executed", status => status.CommandsExecuted);
-        StatusCounter("hotstuff.duplicates", "{command}", "Commands that came again and were not executed again", status => status.Duplicates);
+        StatusCounter(
+            "hotstuff.duplicates", "{command}", "Commands that came again and were not executed again", status => status.Duplicates);
     }
 
     private void ObserveHoldings()
     {
         HoldingsGauge("hotstuff.mempool", "By", "Bytes of commands that wait", holdings => holdings.Bytes);
-        HoldingsGauge("hotstuff.uncommitted_blocks", "{block}", "Blocks that it holds and that are not committed", holdings => holdings.Blocks);
+        HoldingsGauge(
+            "hotstuff.uncommitted_blocks", "{block}", "Blocks that it holds and that are not committed", holdings => holdings.Blocks);
         HoldingsGauge("hotstuff.shares", "{share}", "Shares of votes and complaints that it holds", holdings => holdings.Shares);
         HoldingsGauge("hotstuff.orphans", "{proposal}", "Proposals whose parent it does not have", holdings => holdings.Orphans);
     }
@@ -91,8 +91,13 @@ internal sealed class NodeMetrics : IDisposable
         var transport = TransportCounters.Of(node.ConsensusSystem);
         var drops = MailboxDrops.Of(node.ConsensusSystem);
         ByReason<Consensus.Refusal>("hotstuff.refusals", "{input}", "Inputs that the protocol did not accept", node.Counters.RefusedFor);
-        ByReason<LinkRefusal>("hotstuff.link_refusals", "{message}", "Messages about links between replicas that were not accepted", node.Links.Refused);
-        ByReason<TransportRefusal>("hotstuff.transport_refusals", "{refusal}", "Connections and messages that the transport between replicas did not let in", transport.Refused);
+        ByReason<LinkRefusal>(
+            "hotstuff.link_refusals", "{message}", "Messages about links between replicas that were not accepted", node.Links.Refused);
+        ByReason<TransportRefusal>(
+            "hotstuff.transport_refusals",
+            "{refusal}",
+            "Connections and messages that the transport between replicas did not let in",
+            transport.Refused);
         ByReason<TransportRefusal>(
             "hotstuff.ops_refusals",
             "{refusal}",
@@ -100,13 +105,26 @@ internal sealed class NodeMetrics : IDisposable
             reason => node.Ops is { } ops ? TransportCounters.Of(ops.System).Refused(reason) : 0);
         ByReason<ClientDisconnect>(
             "hotstuff.client_disconnects", "{connection}", "Connections of clients that ended, by why", node.ClientDisconnects);
-        Counter("hotstuff.unproven_messages", "{message}", "Messages of peers that had not proven who they are", () => node.Counters.UnprovenMessages);
+        Counter(
+            "hotstuff.unproven_messages",
+            "{message}",
+            "Messages of peers that had not proven who they are",
+            () => node.Counters.UnprovenMessages);
         Counter("hotstuff.failed_queries", "{query}", "Queries that the state machine failed to answer", () => node.Counters.QueriesFailed);
-        Counter("hotstuff.dropped_while_paused", "{message}", "Messages dropped because an operator kept the replica paused", () => node.Counters.DroppedWhilePaused);
-        Counter("hotstuff.transport_unsent", "{message}", "Messages to replicas that were dropped because too many waited", () => transport.Unsent);
+        Counter(
+            "hotstuff.dropped_while_paused",
+            "{message}",
+            "Messages dropped because an operator kept the replica paused",
+            () => node.Counters.DroppedWhilePaused);
+        Counter(
+            "hotstuff.transport_unsent",
+            "{message}",
+            "Messages to replicas that were dropped because too many waited",
+            () => transport.Unsent);
         _meter.CreateObservableCounter(
             "hotstuff.mailbox_drops",
-            () => (Measurement<long>[])[new(drops.Peer, _replica, new("source", "peer")), new(drops.Client, _replica, new("source", "client"))],
+            () => (Measurement<long>[])
+                [new(drops.Peer, _replica, new("source", "peer")), new(drops.Client, _replica, new("source", "client"))],
             "{message}",
             "Messages that a full mailbox dropped");
     }
@@ -141,7 +159,8 @@ internal sealed class NodeMetrics : IDisposable
         _meter.CreateObservableCounter(name, () => Known(_report, report => value(report.Status)), unit, description);
 
     private void HoldingsGauge(string name, string unit, string description, Func<Consensus.Holdings, double> value) =>
-        _meter.CreateObservableGauge(name, () => Known(_report?.Holdings is null ? null : _report, report => value(report.Holdings!.Value)), unit, description);
+        _meter.CreateObservableGauge(
+            name, () => Known(_report?.Holdings is null ? null : _report, report => value(report.Holdings!.Value)), unit, description);
 
     private IEnumerable<Measurement<double>> Known(NodeReport? report, Func<NodeReport, double> value) =>
         report is null ? [] : [new Measurement<double>(value(report), _replica)];
@@ -149,7 +168,10 @@ internal sealed class NodeMetrics : IDisposable
     private void ByReason<T>(string name, string unit, string description, Func<T, long> count)
         where T : struct, Enum
     {
-        var reasons = Enum.GetValues<T>().Select(reason => (Reason: reason, Tag: new KeyValuePair<string, object?>("reason", Names.Of(reason)))).ToArray();
-        _meter.CreateObservableCounter(name, () => reasons.Select(reason => new Measurement<long>(count(reason.Reason), _replica, reason.Tag)), unit, description);
+        var reasons = Enum.GetValues<T>()
+            .Select(reason => (Reason: reason, Tag: new KeyValuePair<string, object?>("reason", Names.Of(reason))))
+            .ToArray();
+        _meter.CreateObservableCounter(
+            name, () => reasons.Select(reason => new Measurement<long>(count(reason.Reason), _replica, reason.Tag)), unit, description);
     }
 }
