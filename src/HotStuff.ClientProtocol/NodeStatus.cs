@@ -55,7 +55,7 @@ public sealed record NodeStatus
     /// <summary>Views that a quorum timed out since start.</summary>
     public long Timeouts { get; init; }
 
-    /// <summary>Blocks executed since start.</summary>
+    /// <summary>Blocks committed since start.</summary>
     public long Blocks { get; init; }
 
     /// <summary>Commands executed since start.</summary>
