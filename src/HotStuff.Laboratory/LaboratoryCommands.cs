@@ -1,9 +1,8 @@
 namespace HotStuff.Laboratory;
 
-/// <summary>The commands that start clusters on this machine and try what they bear.</summary>
+/// <summary>The commands that start, test and measure local clusters.</summary>
 internal static class LaboratoryCommands
 {
-    /// <summary>All of them.</summary>
     public static IReadOnlyList<CommandEntry> All { get; } =
     [
         new("demo", () => new DemoCommand()),

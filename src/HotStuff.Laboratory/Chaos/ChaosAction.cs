@@ -4,11 +4,9 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>What is done to a cluster in one round: data. <see cref="object.ToString"/> says it in words, and is equal for equal actions.</summary>
-/// <param name="Victims">The replicas that it is done to.</param>
+/// <summary>The fault of one chaos round. Equal actions have equal <see cref="object.ToString"/> descriptions.</summary>
 internal abstract record ChaosAction(ImmutableArray<ReplicaId> Victims)
 {
-    /// <summary>What kind of action it is, in one word.</summary>
     public abstract string Kind { get; }
 
     protected string Names => string.Join(" and ", Victims);
@@ -16,7 +14,7 @@ internal abstract record ChaosAction(ImmutableArray<ReplicaId> Victims)
     protected static string Milliseconds(TimeSpan time) => string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds:0} ms");
 }
 
-/// <summary>SIGKILL, and a start after a while.</summary>
+/// <summary>SIGKILL and a delayed restart.</summary>
 internal sealed record KillAction(ImmutableArray<ReplicaId> Victims, TimeSpan Down) : ChaosAction(Victims)
 {
     public override string Kind => "kill";
@@ -24,7 +22,7 @@ internal sealed record KillAction(ImmutableArray<ReplicaId> Victims, TimeSpan Do
     public override string ToString() => $"kill {Names} for {Milliseconds(Down)}";
 }
 
-/// <summary>SIGKILL to all replicas at the same time, and a start of all: the one action that more than f bear, because no disk loses anything.</summary>
+/// <summary>Kills and restarts all replicas at once. Exceeding f is safe here, because no writes are lost.</summary>
 internal sealed record BlackoutAction(ImmutableArray<ReplicaId> Victims, TimeSpan Down) : ChaosAction(Victims)
 {
     public override string Kind => "blackout";
@@ -32,9 +30,7 @@ internal sealed record BlackoutAction(ImmutableArray<ReplicaId> Victims, TimeSpa
     public override string ToString() => $"kill all {Victims.Length} for {Milliseconds(Down)}";
 }
 
-/// <summary>All machines lose their power at the same time: what is not on their disks is gone.</summary>
-/// <param name="Victims">All replicas.</param>
-/// <param name="After">How long they run with these disks.</param>
+/// <summary>All replicas lose power, and their unflushed writes, after running for <paramref name="After"/>.</summary>
 internal sealed record PowerLossAction(ImmutableArray<ReplicaId> Victims, TimeSpan After) : ChaosAction(Victims)
 {
     public override string Kind => "power";
@@ -50,7 +46,7 @@ internal sealed record FreezeAction(ImmutableArray<ReplicaId> Victims, TimeSpan 
     public override string ToString() => $"freeze {Names} for {Milliseconds(Duration)}";
 }
 
-/// <summary>SIGKILL, a start of a process that kills itself at one of its writes, and another start.</summary>
+/// <summary>Restarts a replica so that it kills itself at a chosen write, then restarts it normally.</summary>
 internal sealed record DieAction(ReplicaId Victim, DeathPoint Point) : ChaosAction([Victim])
 {
     public override string Kind => "die";
@@ -58,10 +54,7 @@ internal sealed record DieAction(ReplicaId Victim, DeathPoint Point) : ChaosActi
     public override string ToString() => $"{Victim} dies at {Point}";
 }
 
-/// <summary>SIGKILL, damage to the files, and a start.</summary>
-/// <param name="Victim">Whose files.</param>
-/// <param name="Damage">What happens to them.</param>
-/// <param name="Seed">Decides which bytes.</param>
+/// <summary>Kills a replica, damages its files and restarts it. The seed selects the bytes.</summary>
 internal sealed record DamageAction(ReplicaId Victim, DiskDamage Damage, ulong Seed) : ChaosAction([Victim])
 {
     public override string Kind => "damage";
@@ -77,9 +70,7 @@ internal sealed record DamageAction(ReplicaId Victim, DiskDamage Damage, ulong S
     };
 }
 
-/// <summary>A replica is replaced by a new one with other keys, while another one is killed.</summary>
-/// <param name="Victim">Who is replaced.</param>
-/// <param name="Killed">Who is killed meanwhile.</param>
+/// <summary>Replaces the victim by a replica with new keys while another replica is down.</summary>
 internal sealed record ReplaceAction(ReplicaId Victim, ReplicaId Killed) : ChaosAction([Victim])
 {
     public override string Kind => "reconfigure";
@@ -87,7 +78,7 @@ internal sealed record ReplaceAction(ReplicaId Victim, ReplicaId Killed) : Chaos
     public override string ToString() => $"replace {Victim} and kill {Killed}";
 }
 
-/// <summary>The disk of a replica becomes full while it runs, and empty again.</summary>
+/// <summary>Temporarily fills a running replica's disk.</summary>
 internal sealed record FillAction(ReplicaId Victim) : ChaosAction([Victim])
 {
     public override string Kind => "fill";
@@ -95,7 +86,7 @@ internal sealed record FillAction(ReplicaId Victim) : ChaosAction([Victim])
     public override string ToString() => $"fill the disk of {Victim}";
 }
 
-/// <summary>A replica reaches nobody and nobody reaches it, for a while.</summary>
+/// <summary>Temporarily cuts a replica off from peers and clients.</summary>
 internal sealed record IsolateAction(ReplicaId Victim, TimeSpan Duration) : ChaosAction([Victim])
 {
     public override string Kind => "isolate";
@@ -103,7 +94,7 @@ internal sealed record IsolateAction(ReplicaId Victim, TimeSpan Duration) : Chao
     public override string ToString() => $"isolate {Victim} for {Milliseconds(Duration)}";
 }
 
-/// <summary>Half of the replicas do not reach the others, for a while; clients reach all.</summary>
+/// <summary>Temporarily partitions the replicas into halves. Clients reach both.</summary>
 internal sealed record SplitAction(ImmutableArray<ReplicaId> Victims, TimeSpan Duration) : ChaosAction(Victims)
 {
     public override string Kind => "split";
@@ -111,10 +102,7 @@ internal sealed record SplitAction(ImmutableArray<ReplicaId> Victims, TimeSpan D
     public override string ToString() => $"split {Names} off for {Milliseconds(Duration)}";
 }
 
-/// <summary>All packets are late and some are lost, for a while.</summary>
-/// <param name="Delay">How long each takes.</param>
-/// <param name="LossPercent">How many of a hundred never arrive.</param>
-/// <param name="Duration">For how long.</param>
+/// <summary>Temporary packet delay and loss on all links.</summary>
 internal sealed record WeatherAction(TimeSpan Delay, int LossPercent, TimeSpan Duration) : ChaosAction([])
 {
     public override string Kind => "weather";
@@ -122,7 +110,7 @@ internal sealed record WeatherAction(TimeSpan Delay, int LossPercent, TimeSpan D
     public override string ToString() => $"{Milliseconds(Delay)} delay, {LossPercent} % loss for {Milliseconds(Duration)}";
 }
 
-/// <summary>What can happen to a replica's files.</summary>
+/// <summary>Kinds of file damage.</summary>
 internal enum DiskDamage
 {
     FlipLogTail,

@@ -5,13 +5,10 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>
-/// Clients that go on whatever happens: a few workers on each of a few keys, with a pause after each command, so that a history of it can be judged. From one check to the
-/// next the keys are new.
-/// </summary>
+/// <summary>Continuous client load. Few paced workers per key keep the history checkable. Each check interval uses new keys.</summary>
 internal sealed class ChaosLoad : IAsyncDisposable
 {
-    // Longer than anything that a round may take.
+    // Longer than any round.
     private static readonly TimeSpan OverallTimeout = TimeSpan.FromSeconds(120);
 
     private static readonly TimeSpan ResendAfter = TimeSpan.FromMilliseconds(500);
@@ -39,13 +36,12 @@ internal sealed class ChaosLoad : IAsyncDisposable
         _seed = seed;
     }
 
-    /// <summary>Commands that were answered.</summary>
     public long Answered => Interlocked.Read(ref _answered);
 
-    /// <summary>Commands of which nobody knows what became of them.</summary>
+    /// <summary>Commands with an unknown outcome.</summary>
     public long Unanswered => Interlocked.Read(ref _unanswered);
 
-    /// <summary>What was sent and answered since the last <see cref="Begin"/>.</summary>
+    /// <summary>The operations since the last <see cref="Begin"/>.</summary>
     public IReadOnlyList<HistoryOperation> History => _history.Operations;
 
     public static async Task<ChaosLoad> ConnectAsync(Genesis genesis, int sessions, ulong seed, CancellationToken cancellationToken)
@@ -60,7 +56,7 @@ internal sealed class ChaosLoad : IAsyncDisposable
         return new ChaosLoad(clients, seed);
     }
 
-    /// <summary>Begins to send, on new keys and with a new history.</summary>
+    /// <summary>Starts the workers with new keys and a new history.</summary>
     public void Begin()
     {
         _chapter++;
@@ -70,15 +66,15 @@ internal sealed class ChaosLoad : IAsyncDisposable
         _workers =
         [
             .. Enumerable.Range(0, SharedKeys * WorkersPerKey).Select(i =>
-                new SharedKeyWorker(Client(i), $"chaos/{_chapter}/shared-{i / WorkersPerKey}", _seed ^ (((ulong)_chapter << 32) + (ulong)i))),
+                new SharedKeyWorker(
+                    Client(i), $"chaos/{_chapter}/shared-{i / WorkersPerKey}", _seed ^ (((ulong)_chapter << 32) + (ulong)i))),
         ];
         var counting = Enumerable.Range(0, Counters * WorkersPerKey).Select(i =>
             (Func<CancellationToken, Task>)(cancellation => _books[i / WorkersPerKey].StepAsync(Client(i), cancellation)));
         _work = Task.WhenAll(_workers.Select(worker => (Func<CancellationToken, Task>)worker.StepAsync).Concat(counting).Select(WorkAsync));
     }
 
-    /// <summary>Sends no more, waits for all answers, and reads every key once.</summary>
-    /// <returns>What is wrong with the counters, in one line; null when nothing is.</returns>
+    /// <summary>Drains the workers and reads back the keys. Returns the first counter discrepancy, or null.</summary>
     public async Task<string?> EndAsync(CancellationToken cancellationToken)
     {
         _resting = true;
@@ -91,7 +87,7 @@ internal sealed class ChaosLoad : IAsyncDisposable
         return problem;
     }
 
-    /// <summary>When the first command was answered that was sent after a moment, both as timestamps of <see cref="Stopwatch"/>.</summary>
+    /// <summary>Awaits the first response to a command sent after the given time. Both are <see cref="Stopwatch"/> timestamps.</summary>
     public Task<long> AnsweredAfterAsync(long since)
     {
         var answered = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -100,7 +96,7 @@ internal sealed class ChaosLoad : IAsyncDisposable
         return answered.Task;
     }
 
-    /// <summary>Fails when the workers have ended although nobody asked them to.</summary>
+    /// <summary>Faults once all workers have ended, if any of them failed.</summary>
     public Task WhenBroken => _work;
 
     public async ValueTask DisposeAsync()
@@ -111,7 +107,7 @@ internal sealed class ChaosLoad : IAsyncDisposable
         await _work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    // The workers of a key are of different sessions, where there are as many.
+    // Spreads a key's workers over the sessions.
     private KeyValueClient Client(int worker) => new(_sessions[worker % _sessions.Length], _history);
 
     private async Task WorkAsync(Func<CancellationToken, Task> step)

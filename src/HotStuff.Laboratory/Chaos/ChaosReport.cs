@@ -1,6 +1,6 @@
 namespace HotStuff.Laboratory;
 
-/// <summary>What <c>chaos --json</c> writes. The JSON keys are the properties in snake case.</summary>
+/// <summary>The output of <c>chaos --json</c>. Keys are the property names in snake case.</summary>
 internal sealed record ChaosReport
 {
     public required string Protocol { get; init; }
@@ -13,34 +13,34 @@ internal sealed record ChaosReport
 
     public required ulong Seed { get; init; }
 
-    /// <summary>Rounds that were done.</summary>
+    /// <summary>Completed rounds.</summary>
     public required int Rounds { get; init; }
 
-    /// <summary>How often each kind of action was done.</summary>
+    /// <summary>Action counts by kind.</summary>
     public required IReadOnlyDictionary<string, int> Actions { get; init; }
 
-    /// <summary>Damaged disks that their replica refused to start with.</summary>
+    /// <summary>Starts refused because of a damaged disk.</summary>
     public required int Refusals { get; init; }
 
-    /// <summary>Commands that were answered.</summary>
+    /// <summary>Acknowledged commands.</summary>
     public required long Committed { get; init; }
 
-    /// <summary>Commands of which nobody knows what became of them.</summary>
+    /// <summary>Commands with an unknown outcome.</summary>
     public required long Unanswered { get; init; }
 
-    /// <summary>How often everything was compared.</summary>
+    /// <summary>Consistency checks performed.</summary>
     public required int Checks { get; init; }
 
-    /// <summary>Commands whose history was judged.</summary>
+    /// <summary>Commands checked for linearizability.</summary>
     public required long Judged { get; init; }
 
-    /// <summary>From the beginning of a round to the first answer to a command that was sent after it: the mean over all rounds.</summary>
+    /// <summary>Mean time from a round's start to the first response to a command sent in that round.</summary>
     public required double ProgressMeanMs { get; init; }
 
     public required double ProgressMaxMs { get; init; }
 
     public required double Seconds { get; init; }
 
-    /// <summary>What did not hold, in one line; null when everything did.</summary>
+    /// <summary>The failure in one line, or null.</summary>
     public string? Failure { get; init; }
 }

@@ -5,13 +5,8 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Rounds of sabotage under load, with a check of everything after every few of them.</summary>
-/// <param name="cluster">Runs already.</param>
-/// <param name="load">Has not begun.</param>
-/// <param name="seed">Decides what is done.</param>
-/// <param name="kinds">Some of <see cref="ChaosSchedule.Kinds"/>: what may be done.</param>
-/// <param name="network">What joins the replicas; null where that is the machine's own network.</param>
-/// <param name="tell">Takes a line for each thing that happened.</param>
+/// <summary>Injects rounds of faults into a running cluster, with periodic consistency checks.</summary>
+/// <remarks>The load must not have begun. A null network means the host's own.</remarks>
 internal sealed class ChaosRun(
     LocalCluster cluster, ChaosLoad load, ulong seed, IReadOnlyCollection<string> kinds, VirtualSwitch? network, Action<string> tell)
 {
@@ -19,7 +14,8 @@ internal sealed class ChaosRun(
     private static readonly TimeSpan SettleBound = TimeSpan.FromSeconds(60);
 
     private readonly ClusterObserver _observer = new(cluster.Genesis, cluster.Traitor?.Replica, () => cluster.EpochFile);
-    private readonly Saboteur _saboteur = new(cluster, new ClusterObserver(cluster.Genesis, cluster.Traitor?.Replica, () => cluster.EpochFile), network);
+    private readonly Saboteur _saboteur = new(
+        cluster, new ClusterObserver(cluster.Genesis, cluster.Traitor?.Replica, () => cluster.EpochFile), network);
     private readonly ChaosSchedule _schedule = new(seed, cluster.Genesis.Committee, kinds);
     private readonly SortedDictionary<string, int> _actions = new(StringComparer.Ordinal);
     private readonly List<double> _progress = [];
@@ -28,11 +24,8 @@ internal sealed class ChaosRun(
     private int _refusals;
     private long _judged;
 
-    /// <summary>Does all rounds.</summary>
-    /// <param name="rounds">How many, 1 and up.</param>
-    /// <param name="checkEvery">After how many rounds everything is compared, 1 and up; it is after the last one, too.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="ProblemException">Something did not hold; one line says what and in which round.</exception>
+    /// <summary>Checks every <paramref name="checkEvery"/> rounds and after the last. Both counts must be positive.</summary>
+    /// <exception cref="ProblemException">A round or check failed; the message names the round.</exception>
     public async Task RunAsync(int rounds, int checkEvery, CancellationToken cancellationToken)
     {
         load.Begin();
@@ -56,7 +49,6 @@ internal sealed class ChaosRun(
         }
     }
 
-    /// <summary>What was done so far.</summary>
     public ChaosReport Report(ClusterSpec spec, string? failure) => new()
     {
         Protocol = spec.Protocol,
@@ -85,14 +77,16 @@ internal sealed class ChaosRun(
         var whole = Stopwatch.GetTimestamp();
         await ProgressAsync(load.AnsweredAfterAsync(whole), cancellationToken);
 
-        // Who went on during the sabotage was answered long ago.
+        // If the cluster stayed available, the first response came during the fault.
         var progress = Stopwatch.GetElapsedTime(start, await first).TotalMilliseconds;
         _progress.Add(progress);
         _actions[action.Kind] = _actions.GetValueOrDefault(action.Kind) + 1;
         _refusals += outcome.Refused ? 1 : 0;
         tell(string.Create(
             CultureInfo.InvariantCulture,
-            $"round {round,4}  {action,-48} answers after {progress,7:N0} ms, whole after {Stopwatch.GetElapsedTime(start, whole).TotalMilliseconds,7:N0} ms{(outcome.Words is null ? "" : $"  ({outcome.Words})")}"));
+            $"round {round,4}  {action,-48} answers after {progress,7:N0} ms, "
+            + $"whole after {Stopwatch.GetElapsedTime(start, whole).TotalMilliseconds,7:N0} ms"
+            + $"{(outcome.Words is null ? "" : $"  ({outcome.Words})")}"));
     }
 
     private async Task ProgressAsync(Task answered, CancellationToken cancellationToken)
@@ -105,7 +99,7 @@ internal sealed class ChaosRun(
         await ended;
     }
 
-    /// <summary>Lets everything come to rest, and compares it.</summary>
+    /// <summary>Drains the load, then checks states, counters and linearizability.</summary>
     private async Task CheckAsync(CancellationToken cancellationToken)
     {
         var start = Stopwatch.GetTimestamp();
@@ -127,8 +121,11 @@ internal sealed class ChaosRun(
             throw new ProblemException("check: the history is not linearizable");
         tell(string.Create(
             CultureInfo.InvariantCulture,
-            $"check       one state {answers[0]!.StateDigest!.Value.ToString()[..8]} at height {answers.Max(answer => answer!.Executed.Number)}, nothing lost, nothing twice, linearizable: {verdict.Summary}; {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s"));
+            $"check       one state {answers[0]!.StateDigest!.Value.ToString()[..8]} "
+            + $"at height {answers.Max(answer => answer!.Executed.Number)}, nothing lost, nothing twice, "
+            + $"linearizable: {verdict.Summary}; {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s"));
     }
 
-    private static string Describe(NodeStatus? status) => $"{status!.Replica} {status.StateDigest?.ToString()[..8]} at {status.Executed.Number}";
+    private static string Describe(NodeStatus? status) =>
+        $"{status!.Replica} {status.StateDigest?.ToString()[..8]} at {status.Executed.Number}";
 }

@@ -4,10 +4,7 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>What is done in which round: a function of the seed, the round, the cluster's size and the kinds of faults, and of nothing else.</summary>
-/// <param name="seed">Decides.</param>
-/// <param name="committee">The cluster.</param>
-/// <param name="kinds">Some of <see cref="Kinds"/>.</param>
+/// <summary>Chooses each round's fault as a pure function of seed, round, committee and enabled <see cref="Kinds"/>.</summary>
 internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCollection<string> kinds)
 {
     private static readonly TimeSpan LongestDown = TimeSpan.FromMilliseconds(400);
@@ -15,15 +12,18 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
     private static readonly TimeSpan ShortestFreeze = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestFreeze = TimeSpan.FromMilliseconds(1500);
 
-    // A replica that was started passes so many of its writes within a second or two.
+    // A restarted replica reaches this many writes within two seconds.
     private const int LastWrite = 30;
 
-    // Blocks are only put when they were fetched, all that are missing at once.
+    // Put is called only for fetched blocks, all in one call.
     private const int LastPut = 1;
 
-    // How often each kind comes, in relation to the others.
+    // Relative frequencies.
     private static readonly ImmutableArray<(string Kind, int Weight)> Weights =
-        [("kill", 45), ("freeze", 15), ("die", 18), ("damage", 13), ("blackout", 7), ("fill", 2), ("isolate", 20), ("split", 15), ("weather", 25)];
+    [
+        ("kill", 45), ("freeze", 15), ("die", 18), ("damage", 13), ("blackout", 7), ("fill", 2),
+        ("isolate", 20), ("split", 15), ("weather", 25)
+    ];
 
     // Long enough for timeouts, short enough that connections are not given up.
     private static readonly TimeSpan ShortestCut = TimeSpan.FromMilliseconds(200);
@@ -31,24 +31,22 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
     private static readonly TimeSpan ShortestDelay = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan LongestDelay = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Replaces replicas. One that joins is in no network but the machine's own.</summary>
+    /// <summary>Replaces replicas. New replicas can join only on the host's network.</summary>
     public const string Reconfigure = "reconfigure";
 
-    /// <summary>Cuts the power of all.</summary>
     public const string Power = "power";
 
-    // Of a hundred rounds. Drawn apart from the others, so that these are the same with and without them.
+    // Percent of rounds. Drawn separately, so that enabling these kinds leaves the other rounds unchanged.
     private const int ReconfigureShare = 15;
     private const int PowerShare = 4;
 
-    /// <summary>All kinds of faults.</summary>
     public static IReadOnlyList<string> Kinds { get; } = [.. Weights.Select(entry => entry.Kind), Reconfigure, Power];
 
-    /// <summary>Those that need a network of their own.</summary>
+    /// <summary>Kinds that need the virtual network.</summary>
     public static IReadOnlyList<string> NetworkKinds { get; } = ["isolate", "split", "weather"];
 
     /// <summary>
-    /// The action of a round, 1 and up. Never more than f victims, but all in a blackout or a loss of power, and half of them in a split.
+    /// Rounds count from 1. An action has at most f victims, except for blackouts and power losses (all) and splits (half).
     /// </summary>
     public ChaosAction Round(int round)
     {
@@ -94,5 +92,6 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
 
     private ImmutableArray<ReplicaId> Victims(Dice dice) => Some(dice, dice.Between(1, committee.MaxFaulty));
 
-    private ImmutableArray<ReplicaId> Some(Dice dice, int howMany) => [.. dice.Some(howMany, committee.Size).Select(index => new ReplicaId(index)).Order()];
+    private ImmutableArray<ReplicaId> Some(Dice dice, int howMany) =>
+        [.. dice.Some(howMany, committee.Size).Select(index => new ReplicaId(index)).Order()];
 }

@@ -5,10 +5,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>
-/// A counter that several workers increment by one, and the book about it: what was acknowledged and how. Told apart from the history, so that what is lost and what ran twice
-/// is found by counting, too.
-/// </summary>
+/// <summary>Tracks increments of a shared counter, to detect lost and duplicated commands independently of the history.</summary>
 internal sealed class CounterBook(string key)
 {
     private readonly byte[] _key = Encoding.UTF8.GetBytes(key);
@@ -17,7 +14,6 @@ internal sealed class CounterBook(string key)
     private long _repeated;
     private long _unanswered;
 
-    /// <summary>Increments the counter once.</summary>
     public async Task StepAsync(KeyValueClient client, CancellationToken cancellationToken)
     {
         try
@@ -31,26 +27,24 @@ internal sealed class CounterBook(string key)
         }
     }
 
-    /// <summary>An increment was answered with this sum.</summary>
     public void Acknowledge(long sum)
     {
         lock (_lock)
             _repeated += _sums.Add(sum) ? 0 : 1;
     }
 
-    /// <summary>An increment has no answer.</summary>
+    /// <summary>Records an unanswered increment.</summary>
     public void Miss()
     {
         lock (_lock)
             _unanswered++;
     }
 
-    /// <summary>Reads the counter through the log, when all workers rest, and compares it with the book.</summary>
-    /// <returns>What is wrong, in one line; null when nothing is.</returns>
+    /// <summary>Reads the counter through consensus and checks it. All workers must be idle.</summary>
     public async Task<string?> CheckAsync(KeyValueClient client, CancellationToken cancellationToken) =>
         Compare(NumberIn(await client.SubmitAsync(KeyValueCommand.Get(_key), cancellationToken)));
 
-    /// <summary>Compares the counter's value with the book.</summary>
+    /// <summary>Describes the discrepancy, or returns null.</summary>
     public string? Compare(long value)
     {
         lock (_lock)
@@ -61,9 +55,12 @@ internal sealed class CounterBook(string key)
             if (value < acknowledged)
                 return $"{key} is {value} after {acknowledged} acknowledged increments: {acknowledged - value} are lost";
             if (value > acknowledged + _unanswered)
-                return $"{key} is {value} after {acknowledged} acknowledged increments and {_unanswered} without an answer: {value - acknowledged - _unanswered} ran twice";
-            // With every answer there, the sums are 1, 2, 3 ... without a gap.
-            return _sums.Count > 0 && _sums.Max() > value ? $"an increment of {key} was answered with {_sums.Max()}, and it is {value}" : null;
+                return $"{key} is {value} after {acknowledged} acknowledged increments and {_unanswered} without an answer: "
+                    + $"{value - acknowledged - _unanswered} ran twice";
+            // If all increments were answered, this leaves only the gapless sums 1, 2, 3 ...
+            return _sums.Count > 0 && _sums.Max() > value
+                ? $"an increment of {key} was answered with {_sums.Max()}, and it is {value}"
+                : null;
         }
     }
 

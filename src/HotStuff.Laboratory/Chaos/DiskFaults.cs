@@ -3,18 +3,14 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Damages the files of a replica that does not run.</summary>
+/// <summary>Damages a stopped replica's files.</summary>
 internal static class DiskFaults
 {
-    // About as much as a device may lose that said it had written it.
+    // Roughly the bytes that a device may lose after acknowledging them.
     private const int Tail = 4096;
     private const int MostFlips = 8;
 
-    /// <summary>Does it.</summary>
-    /// <param name="directory">The replica's data directory.</param>
-    /// <param name="damage">What to do.</param>
-    /// <param name="dice">Decides which bytes.</param>
-    /// <returns>What was done, in a few words; null when there is nothing to do it to.</returns>
+    /// <summary>Damages a data directory and describes the damage; null if there is no suitable file.</summary>
     public static string? Do(string directory, DiskDamage damage, Dice dice)
     {
         switch (damage)
@@ -31,7 +27,7 @@ internal static class DiskFaults
         }
     }
 
-    /// <summary>The file with the highest number for its name that has anything in it.</summary>
+    /// <summary>The highest-numbered non-empty file.</summary>
     private static FileInfo? Newest(string directory, string pattern) => !Directory.Exists(directory)
         ? null
         : new DirectoryInfo(directory).GetFiles(pattern, SearchOption.AllDirectories)

@@ -3,12 +3,10 @@ using System.Diagnostics;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>What chaos does with file systems of its own.</summary>
+/// <summary>Helpers for the file systems that chaos runs mount.</summary>
 internal static class FileSystems
 {
-    /// <summary>
-    /// Whether this process may mount with such arguments. Tried in a mount namespace of its own, which goes with the process.
-    /// </summary>
+    /// <summary>Tries the mount in a private namespace, which disappears with the probing process.</summary>
     public static bool MayMount(params string[] arguments)
     {
         if (!OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess)
@@ -30,7 +28,6 @@ internal static class FileSystems
         }
     }
 
-    /// <summary>Copies all files of a directory.</summary>
     public static void Copy(string from, string to)
     {
         foreach (var file in new DirectoryInfo(from).EnumerateFiles("*", SearchOption.AllDirectories))
@@ -41,7 +38,7 @@ internal static class FileSystems
         }
     }
 
-    /// <summary>Runs a program; what it complains about when it fails, and null when it does not.</summary>
+    /// <summary>Runs a program. Returns its standard error on failure, otherwise null.</summary>
     public static async Task<string?> RunAsync(params string[] words)
     {
         using var process = Start(words);

@@ -1,9 +1,6 @@
 namespace HotStuff.Laboratory;
 
-/// <summary>
-/// Some directories on a disk of their own, with ext4 and its journal, while this object lives. The disk is a file, in which there is only
-/// what was flushed or has been written back since.
-/// </summary>
+/// <summary>Temporarily moves directories to a journaled ext4 image. The image file holds only flushed or written-back data.</summary>
 internal sealed class PoweredDisk : IAsyncDisposable
 {
     private const long Mebibyte = 1024 * 1024;
@@ -21,10 +18,8 @@ internal sealed class PoweredDisk : IAsyncDisposable
         _mounted = image + ".mounted";
     }
 
-    /// <summary>What it takes, for those who do not have it.</summary>
     public static string Needs => "a loss of power needs Linux, root, mkfs.ext4 and the right to mount a file";
 
-    /// <summary>Whether this process may mount one.</summary>
     public static async Task<bool> IsPossibleAsync()
     {
         var image = Path.GetTempFileName();
@@ -43,7 +38,7 @@ internal sealed class PoweredDisk : IAsyncDisposable
         }
     }
 
-    /// <summary>Moves directories there. Nobody uses them meanwhile.</summary>
+    /// <summary>Moves the directories onto the disk. They must not be in use.</summary>
     public static async Task<PoweredDisk> MountAsync(IReadOnlyList<string> directories)
     {
         var disk = new PoweredDisk(directories, Path.GetDirectoryName(directories[0]) + ".disk");
@@ -56,19 +51,19 @@ internal sealed class PoweredDisk : IAsyncDisposable
             Require(await FileSystems.RunAsync("mount", "--bind", disk.PlaceOf(i), directories[i]));
         }
 
-        // What was there before is on the disk.
+        // The existing files must survive the power loss.
         Require(await FileSystems.RunAsync("sync", "-f", disk._mounted));
         return disk;
     }
 
-    /// <summary>What is on the disk now is all that will be left. Nobody writes meanwhile.</summary>
+    /// <summary>Captures the image as the surviving state. All writers must be stopped.</summary>
     public void LosePower()
     {
         File.Copy(_image, LeftImage);
         _hasLostPower = true;
     }
 
-    /// <summary>Puts what is left where it was before. Nobody uses the directories any more.</summary>
+    /// <summary>Moves the surviving files back. The directories must not be in use.</summary>
     public async ValueTask DisposeAsync()
     {
         foreach (var directory in _directories)
@@ -108,6 +103,6 @@ internal sealed class PoweredDisk : IAsyncDisposable
 
     private string PlaceOf(int directory) => Path.Combine(_mounted, $"{directory}");
 
-    // Without the option the file system writes what nobody flushed every five seconds.
+    // By default, ext4 commits unflushed writes every five seconds.
     private async Task MountAsync(string image) => Require(await FileSystems.RunAsync("mount", "-o", "loop,commit=300", image, _mounted));
 }

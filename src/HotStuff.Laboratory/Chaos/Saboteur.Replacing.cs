@@ -57,7 +57,7 @@ internal sealed partial class Saboteur
         }
     }
 
-    /// <summary>Waits until the validators need none of those who left: a quorum of them has a checkpoint of its own.</summary>
+    /// <summary>Waits until a quorum has a checkpoint of the new epoch, so that former members can stop.</summary>
     private async Task IndependentAsync(EpochConfiguration epoch, CancellationToken cancellationToken)
     {
         var start = Stopwatch.GetTimestamp();
@@ -67,7 +67,8 @@ internal sealed partial class Saboteur
             if (status.Replicas.Count(replica => replica?.Checkpoint > status.Epochs?.End?.Statement.Height) >= epoch.Committee.Quorum)
                 return;
             if (Stopwatch.GetElapsedTime(start) > WholeBound)
-                throw new ProblemException($"the replicas of epoch {epoch.Epoch.Number} have no checkpoint after {WholeBound.TotalSeconds:0} s");
+                throw new ProblemException(
+                    $"the replicas of epoch {epoch.Epoch.Number} have no checkpoint after {WholeBound.TotalSeconds:0} s");
             await Task.Delay(Interval, cancellationToken);
         }
     }

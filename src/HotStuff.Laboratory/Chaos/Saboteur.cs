@@ -4,23 +4,17 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>What came of an action that the action does not say.</summary>
-/// <param name="Words">In a few words; null when there is nothing to say.</param>
-/// <param name="Refused">Whether a replica refused to start with its disk.</param>
+/// <summary>An optional note on an action, and whether a replica refused to start with its disk.</summary>
 internal readonly record struct SabotageOutcome(string? Words, bool Refused = false);
 
-/// <summary>
-/// Does to a cluster of processes what an action says, and makes it whole again: when it returns all replicas run, know each other, and have executed what the others had.
-/// </summary>
-/// <param name="cluster">The replicas.</param>
-/// <param name="observer">Asks them.</param>
-/// <param name="network">What joins them; null where that is the machine's own network.</param>
+/// <summary>Injects a fault, then waits until the affected replicas run, are connected and have caught up.</summary>
+/// <remarks>A null network means the host's own.</remarks>
 internal sealed partial class Saboteur(LocalCluster cluster, ClusterObserver observer, VirtualSwitch? network)
 {
     private static readonly TimeSpan WholeBound = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan DeathBound = TimeSpan.FromSeconds(60);
 
-    // A replica that missed nothing while it was away fetches nothing, and puts nothing.
+    // Short, because a replica that missed no blocks never calls Put.
     private static readonly TimeSpan PutBound = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FullBound = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(30);
@@ -28,15 +22,13 @@ internal sealed partial class Saboteur(LocalCluster cluster, ClusterObserver obs
     /// <summary>This process's port of the switch.</summary>
     private int ClientPort => cluster.Genesis.Committee.Size;
 
-    /// <summary>Does it.</summary>
-    /// <exception cref="ProblemException">A replica did what it must not do.</exception>
+    /// <exception cref="ProblemException">A replica stopped unexpectedly or did not recover.</exception>
     public Task<SabotageOutcome> DoAsync(ChaosAction action, CancellationToken cancellationToken)
     {
         RequireAllRun();
         return DispatchAsync(action, cancellationToken);
     }
 
-    /// <summary>Fails when a replica has stopped although nobody did anything to it.</summary>
     public void RequireAllRun()
     {
         if (cluster.Genesis.Committee.Members.Select(cluster.Problem).FirstOrDefault(line => line is not null) is { } problem)
@@ -53,8 +45,12 @@ internal sealed partial class Saboteur(LocalCluster cluster, ClusterObserver obs
         DamageAction damage => DamageAsync(damage, cancellationToken),
         ReplaceAction replace => ReplaceAsync(replace, cancellationToken),
         FillAction fill => FillAsync(fill, cancellationToken),
-        IsolateAction isolate => BadNetworkAsync(NetworkConditions.Cut([isolate.Victim.Index], Enumerable.Range(0, ClientPort + 1)), isolate.Duration, cancellationToken),
-        SplitAction split => BadNetworkAsync(NetworkConditions.Cut(split.Victims.Select(id => id.Index), Enumerable.Range(0, ClientPort)), split.Duration, cancellationToken),
+        IsolateAction isolate => BadNetworkAsync(
+            NetworkConditions.Cut([isolate.Victim.Index], Enumerable.Range(0, ClientPort + 1)), isolate.Duration, cancellationToken),
+        SplitAction split => BadNetworkAsync(
+            NetworkConditions.Cut(split.Victims.Select(id => id.Index), Enumerable.Range(0, ClientPort)),
+            split.Duration,
+            cancellationToken),
         WeatherAction weather => BadNetworkAsync(
             NetworkConditions.Fine with { Delay = weather.Delay, Loss = weather.LossPercent / 100.0 }, weather.Duration, cancellationToken),
         _ => throw new ArgumentException($"nobody knows how to {action}", nameof(action)),
@@ -93,7 +89,8 @@ internal sealed partial class Saboteur(LocalCluster cluster, ClusterObserver obs
     {
         await cluster.KillAsync(die.Victim);
         cluster.Start(die.Victim, "--die-at", die.Point.ToString());
-        var exit = await cluster.ExitAsync(die.Victim, die.Point.Point == PersistencePoint.BeforePut ? PutBound : DeathBound, cancellationToken);
+        var exit = await cluster.ExitAsync(
+            die.Victim, die.Point.Point == PersistencePoint.BeforePut ? PutBound : DeathBound, cancellationToken);
         if (exit is not null and not { Code: ReplicaExit.Killed })
             throw new ProblemException($"replica {die.Victim} was to die at {die.Point}, and stopped: {exit.Reason}");
         await cluster.KillAsync(die.Victim);
@@ -111,7 +108,7 @@ internal sealed partial class Saboteur(LocalCluster cluster, ClusterObserver obs
         if (await RefusalAsync(victim, cancellationToken) is not { } refusal)
             return new SabotageOutcome(done ?? "there was none");
 
-        // It noticed, which is right. An operator replaces such a replica; here it comes back with an empty disk.
+        // Refusing a damaged disk is correct. An operator would replace the replica; here it restarts with an empty disk.
         DiskFaults.Do(cluster.Directory.DataDirectory(cluster.HolderOf(victim)), DiskDamage.Empty, new Dice(action.Seed));
         cluster.Start(victim);
         await WholeAsync(action.Victims, cancellationToken);
@@ -133,7 +130,9 @@ internal sealed partial class Saboteur(LocalCluster cluster, ClusterObserver obs
                 cluster.Start(victim);
                 await WholeAsync(fill.Victims, cancellationToken);
                 disk.Fill();
-                result = await cluster.ExitAsync(victim, FullBound, cancellationToken) is { } exit ? $"it stopped: {Short(exit.Reason, victim)}" : "it went on";
+                result = await cluster.ExitAsync(victim, FullBound, cancellationToken) is { } exit
+                    ? $"it stopped: {Short(exit.Reason, victim)}"
+                    : "it went on";
             }
             finally
             {
@@ -148,7 +147,8 @@ internal sealed partial class Saboteur(LocalCluster cluster, ClusterObserver obs
         return new SabotageOutcome(result);
     }
 
-    private async Task<SabotageOutcome> BadNetworkAsync(NetworkConditions conditions, TimeSpan duration, CancellationToken cancellationToken)
+    private async Task<SabotageOutcome> BadNetworkAsync(
+        NetworkConditions conditions, TimeSpan duration, CancellationToken cancellationToken)
     {
         if (network is null)
             throw new InvalidOperationException("the machine's own network is not to be touched");
@@ -159,7 +159,7 @@ internal sealed partial class Saboteur(LocalCluster cluster, ClusterObserver obs
         return default;
     }
 
-    /// <summary>Waits until replicas are as they should be.</summary>
+    /// <summary>Waits until the replicas have recovered.</summary>
     /// <exception cref="ProblemException">One of them stopped, or it takes too long.</exception>
     private async Task WholeAsync(IReadOnlyList<ReplicaId> replicas, CancellationToken cancellationToken)
     {
@@ -180,7 +180,7 @@ internal sealed partial class Saboteur(LocalCluster cluster, ClusterObserver obs
         return [.. replicas.Where(replica => !complete.Contains(cluster.HolderOf(replica)))];
     }
 
-    /// <summary>Waits until a damaged replica is as it should be, or refuses to be: returns why then, and null when it is whole.</summary>
+    /// <summary>Returns a damaged replica's reason for refusing to start, or null once it has recovered.</summary>
     private async Task<string?> RefusalAsync(ReplicaId victim, CancellationToken cancellationToken)
     {
         using var noLonger = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -188,7 +188,7 @@ internal sealed partial class Saboteur(LocalCluster cluster, ClusterObserver obs
         var exiting = cluster.ExitAsync(victim, WholeBound, noLonger.Token);
         await Task.WhenAny(whole, exiting);
         await noLonger.CancelAsync();
-        // Waiting for it may have seen first that it stopped.
+        // Either task may have noticed the exit first.
         if (await cluster.ExitAsync(victim, TimeSpan.Zero, CancellationToken.None) is not { } exit)
         {
             await whole;
@@ -201,7 +201,7 @@ internal sealed partial class Saboteur(LocalCluster cluster, ClusterObserver obs
             : throw new ProblemException($"replica {victim} with a damaged disk ended with exit code {exit.Code}: {exit.Reason}");
     }
 
-    /// <summary>Why a replica stopped: without what the line says anyway, and without advice.</summary>
+    /// <summary>Strips the replica's name, path and advice from an exit reason.</summary>
     private string Short(string reason, ReplicaId victim) =>
         reason.Replace($"replica {victim} stopped: ", "", StringComparison.Ordinal)
             .Replace(cluster.Directory.DataDirectory(cluster.HolderOf(victim)), "its directory", StringComparison.Ordinal)

@@ -1,6 +1,6 @@
 namespace HotStuff.Laboratory;
 
-/// <summary>A directory on a small filesystem of its own in memory, while this object lives: what was in it before is there, and what is in it then stays.</summary>
+/// <summary>Moves a directory to a small tmpfs, and back on disposal.</summary>
 internal sealed class SmallDisk : IAsyncDisposable
 {
     private const long Mebibyte = 1024 * 1024;
@@ -15,10 +15,8 @@ internal sealed class SmallDisk : IAsyncDisposable
         _filler = Path.Combine(directory, "filler");
     }
 
-    /// <summary>What it takes, for those who do not have it.</summary>
     public static string Needs => "a full disk needs Linux, root and the right to mount a tmpfs";
 
-    /// <summary>Whether this process may mount.</summary>
     public static bool IsPossible { get; } = FileSystems.MayMount("-t", "tmpfs", "hotstuff-chaos");
 
     public static async Task<SmallDisk> MountAsync(string directory, CancellationToken cancellationToken)
@@ -27,14 +25,15 @@ internal sealed class SmallDisk : IAsyncDisposable
         Directory.Move(directory, outside);
         Directory.CreateDirectory(directory);
         var size = new DirectoryInfo(outside).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length) + Room;
-        if (await FileSystems.RunAsync("mount", "-t", "tmpfs", "-o", $"size={size / Mebibyte}m", "hotstuff-chaos", directory) is { } problem)
+        if (await FileSystems.RunAsync("mount", "-t", "tmpfs", "-o", $"size={size / Mebibyte}m", "hotstuff-chaos", directory)
+            is { } problem)
             throw new ProblemException($"no tmpfs could be mounted on {directory}: {problem}");
         FileSystems.Copy(outside, directory);
         cancellationToken.ThrowIfCancellationRequested();
         return new SmallDisk(directory);
     }
 
-    /// <summary>Leaves not a byte.</summary>
+    /// <summary>Fills the disk to the last byte.</summary>
     public void Fill()
     {
         using var file = new FileStream(_filler, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0);
@@ -51,7 +50,6 @@ internal sealed class SmallDisk : IAsyncDisposable
         }
     }
 
-    /// <summary>Makes room again.</summary>
     public void Free() => File.Delete(_filler);
 
     public async ValueTask DisposeAsync()

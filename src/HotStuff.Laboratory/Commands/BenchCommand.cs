@@ -9,16 +9,25 @@ internal sealed class BenchCommand : HostCommand
     private const int MaxBlockBytes = 16 * 1024 * 1024;
 
     private readonly ClusterOptions _cluster = new();
-    private readonly Option<string?> _genesis = CommonOptions.Genesis("Loads the running cluster of this genesis file instead of starting one");
+    private readonly Option<string?> _genesis = CommonOptions.Genesis(
+        "Loads the running cluster of this genesis file instead of starting one");
     private readonly CredentialOptions _credentials = new();
-    private readonly Option<int> _outstanding = NewOption.Integer("--outstanding", "Closed loop: commands under way at any time, over all clients", 4000, 1, 1_000_000);
-    private readonly Option<double?> _rate = NewOption.OptionalRate("--rate", "Open loop: commands due per second, over all clients, whatever becomes of them", 0.01, 100_000_000);
-    private readonly Option<string> _arrivals = NewOption.Choice("--arrivals", "Open loop: when commands are due", "steady", "steady", "poisson");
+    private readonly Option<int> _outstanding = NewOption.Integer(
+        "--outstanding", "Closed loop: commands under way at any time, over all clients", 4000, 1, 1_000_000);
+    private readonly Option<double?> _rate = NewOption.OptionalRate(
+        "--rate", "Open loop: commands due per second, over all clients, whatever becomes of them", 0.01, 100_000_000);
+    private readonly Option<string> _arrivals = NewOption.Choice(
+        "--arrivals", "Open loop: when commands are due", "steady", "steady", "poisson");
     private readonly Option<int> _maxOutstanding = NewOption.Integer(
-        "--max-outstanding", "Open loop: the most commands of one client under way; what is due above that is counted and not sent", 10_000, 1, 1_000_000);
+        "--max-outstanding",
+        "Open loop: the most commands of one client under way; what is due above that is counted and not sent",
+        10_000,
+        1,
+        1_000_000);
 
     private readonly Option<int> _clients = NewOption.Integer("--clients", "Client sessions", 4, 1, 1000);
-    private readonly Option<int> _clientProcesses = NewOption.Integer("--client-processes", "Processes that the clients are in; 0: this one", 0, 0, 64);
+    private readonly Option<int> _clientProcesses = NewOption.Integer(
+        "--client-processes", "Processes that the clients are in; 0: this one", 0, 0, 64);
     private readonly Option<int> _payload = NewOption.Bytes("--payload", "Bytes of a command", 0, 0, 64 * 1024);
     private readonly Option<double> _duration = NewOption.Seconds("--duration", "How long to measure, in seconds", 15, 0.1, 86_400);
     private readonly Option<double> _warmup = NewOption.Seconds("--warmup", "How long to load before measuring, in seconds", 3, 0, 3600);
@@ -29,25 +38,32 @@ internal sealed class BenchCommand : HostCommand
     private readonly Option<int> _delay =
         NewOption.Milliseconds("--delay", "Milliseconds by which everything between replicas is held back", 0, 0, 10_000);
     private readonly Option<bool> _tls = NewOption.Flag("--tls", "Encrypts all connections with replicas, as between machines");
-    private readonly Option<bool> _inProcess = NewOption.Flag("--in-process", "Runs all replicas inside this process: for a quick look, not for figures");
+    private readonly Option<bool> _inProcess = NewOption.Flag(
+        "--in-process", "Runs all replicas inside this process: for a quick look, not for figures");
 
-    private readonly Option<bool> _operators = NewOption.Flag("--operators", "Replicas have the cluster, page and port for operators too, as up starts them");
+    private readonly Option<bool> _operators = NewOption.Flag(
+        "--operators", "Replicas have the cluster, page and port for operators too, as up starts them");
 
     private readonly Option<bool> _signers = NewOption.Flag("--signers", "Each replica has its keys in a signer process (hotstuff signer)");
 
     private readonly Option<string?> _misbehave = ClusterOptions.Misbehave();
 
     private readonly Option<bool> _check = NewOption.Flag(
-        "--check", "Sends key-value commands on shared keys instead, records all that clients send and are answered, and judges whether that is linearizable");
+        "--check",
+        "Sends key-value commands on shared keys instead, records all that clients send and are answered, "
+        + "and judges whether that is linearizable");
 
     private readonly Option<string?> _json = CommonOptions.Json();
     private readonly Option<string?> _csv = NewOption.OptionalText("--csv", "Writes a row for each second to a file", "FILE");
-    private readonly Option<string?> _histogram = NewOption.OptionalText("--histogram", "Writes percentiles of the latency to a file, as HdrHistogram's tools plot them", "FILE");
+    private readonly Option<string?> _histogram = NewOption.OptionalText(
+        "--histogram", "Writes percentiles of the latency to a file, as HdrHistogram's tools plot them", "FILE");
 
     public BenchCommand()
         : base("bench", "Starts a cluster, or joins one, loads it, measures it and compares all replicas.")
     {
-        foreach (var option in (Option[])[_genesis, .. _credentials.All, _outstanding, _rate, _arrivals, _maxOutstanding, _clients, _clientProcesses, _payload, _duration, _warmup])
+        foreach (var option in (Option[])[
+            _genesis, .. _credentials.All, _outstanding, _rate, _arrivals, _maxOutstanding, _clients, _clientProcesses, _payload,
+            _duration, _warmup])
             Options.Add(option);
         foreach (var option in (Option[])[_killLeaderAt, _crashed, _delay, _tls, _inProcess, _operators, _signers, _misbehave, _check])
             Options.Add(option);
@@ -69,17 +85,18 @@ internal sealed class BenchCommand : HostCommand
         "hotstuff bench --genesis keys/genesis.json --client-key alice.key --grant alice.grant",
     ];
 
-    /// <summary>The options that say where results go.</summary>
+    /// <summary>The output file options.</summary>
     public IReadOnlyList<Option<string?>> Files => [_json, _csv, _histogram];
 
-    /// <summary>What a command line asks to measure.</summary>
-    /// <exception cref="ProblemException">Its options do not go together.</exception>
+    /// <exception cref="ProblemException">The options conflict.</exception>
     public BenchSpec Read(ParseResult arguments)
     {
         var outstanding = arguments.GetValue(_outstanding);
         var rate = arguments.GetValue(_rate);
-        // Nobody asked for more clients than commands; who does is told.
-        var clients = arguments.IsGiven(_clients) || rate is not null ? arguments.GetValue(_clients) : Math.Min(arguments.GetValue(_clients), outstanding);
+        // Only the default client count is capped at the outstanding commands. An explicit excess is an error.
+        var clients = arguments.IsGiven(_clients) || rate is not null
+            ? arguments.GetValue(_clients)
+            : Math.Min(arguments.GetValue(_clients), outstanding);
         var load = new LoadSpec
         {
             Clients = clients,
@@ -132,7 +149,7 @@ internal sealed class BenchCommand : HostCommand
     {
         var spec = _cluster.Read(arguments);
         var limits = spec.Limits;
-        // A batch must fit a block whatever the payload, and a client's share its window.
+        // Raises the limits so that a full batch fits a block, and a client's outstanding commands fit its window.
         var batchBytes = limits.SegmentOverhead + ((long)limits.MaxBlockCommands * (load.Payload + Varint.SizeOf(load.Payload)));
         return spec with
         {
@@ -155,11 +172,14 @@ internal sealed class BenchCommand : HostCommand
     {
         RefuseTogether(arguments);
         if (load.Outstanding < load.Clients)
-            throw ProblemException.Usage($"--outstanding is '{load.Outstanding}'; allowed is no less than --clients, which is {load.Clients}");
+            throw ProblemException.Usage(
+                $"--outstanding is '{load.Outstanding}'; allowed is no less than --clients, which is {load.Clients}");
         if (arguments.GetValue(_killLeaderAt) is { } at && at >= arguments.GetValue(_duration))
-            throw ProblemException.Usage($"--kill-leader-at is '{at}'; allowed is less than --duration, which is {arguments.GetValue(_duration)}");
+            throw ProblemException.Usage(
+                $"--kill-leader-at is '{at}'; allowed is less than --duration, which is {arguments.GetValue(_duration)}");
         if (arguments.GetValue(_clientProcesses) is var processes && processes > load.Clients)
-            throw ProblemException.Usage($"--client-processes is '{processes}'; allowed is no more than --clients, which is {load.Clients}");
+            throw ProblemException.Usage(
+                $"--client-processes is '{processes}'; allowed is no more than --clients, which is {load.Clients}");
         if (arguments.GetValue(_genesis) is null)
             CheckFaults(arguments);
     }
@@ -177,17 +197,20 @@ internal sealed class BenchCommand : HostCommand
         }
     }
 
-    /// <summary>Options that would have no effect, or another one than meant, are refused rather than ignored.</summary>
+    /// <summary>Rejects ineffective or misleading option combinations rather than ignoring them.</summary>
     private void RefuseTogether(ParseResult arguments)
     {
         if (arguments.GetValue(_misbehave) is not null && Given(_genesis, _inProcess, _crashed) is { } other)
-            throw ProblemException.Usage($"{_misbehave.Name} starts the last replica as a process of its own; it cannot be combined with {other.Name}");
+            throw ProblemException.Usage(
+                $"{_misbehave.Name} starts the last replica as a process of its own; it cannot be combined with {other.Name}");
         if (arguments.GetValue(_check) && arguments.IsGiven(_payload))
             throw ProblemException.Usage("--payload is for empty commands; it cannot be combined with --check");
         if (arguments.GetValue(_check) && (Given(_rate, _clientProcesses) is { } closed))
             throw ProblemException.Usage($"--check is a closed loop in this process; it cannot be combined with {closed.Name}");
         if (arguments.GetValue(_rate) is not null && arguments.IsGiven(_outstanding))
-            throw ProblemException.Usage("--outstanding makes a closed loop and --rate an open one; only one of them can be given (--max-outstanding bounds an open loop)");
+            throw ProblemException.Usage(
+                "--outstanding makes a closed loop and --rate an open one; "
+                + "only one of them can be given (--max-outstanding bounds an open loop)");
         if (arguments.GetValue(_rate) is null && Given(_arrivals, _maxOutstanding) is { } open)
             throw ProblemException.Usage($"{open.Name} is for an open loop; it needs --rate");
         if (arguments.GetValue(_inProcess) && Given(_killLeaderAt) is not null)
@@ -195,10 +218,12 @@ internal sealed class BenchCommand : HostCommand
         if (arguments.GetValue(_inProcess) && Given(_signers) is not null)
             throw ProblemException.Usage("--signers starts processes; it cannot be combined with --in-process");
         if (arguments.GetValue(_genesis) is null && Given([.. _credentials.All]) is { } credential)
-            throw ProblemException.Usage($"{credential.Name} is for a chain with authorities, which bench does not start; it needs --genesis");
+            throw ProblemException.Usage(
+                $"{credential.Name} is for a chain with authorities, which bench does not start; it needs --genesis");
         if (arguments.GetValue(_genesis) is not null
             && Given([.. _cluster.All, _killLeaderAt, _crashed, _delay, _tls, _inProcess, _signers]) is { } unfit)
-            throw ProblemException.Usage($"{unfit.Name} is only for a cluster that bench starts itself; it cannot be combined with --genesis");
+            throw ProblemException.Usage(
+                $"{unfit.Name} is only for a cluster that bench starts itself; it cannot be combined with --genesis");
 
         Option? Given(params Option[] options) => options.FirstOrDefault(arguments.IsGiven);
     }

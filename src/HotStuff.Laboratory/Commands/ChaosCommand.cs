@@ -5,7 +5,7 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
 
-/// <summary><c>hotstuff chaos</c>: real processes that are killed, frozen and robbed of their disks, by a schedule that a seed decides.</summary>
+/// <summary><c>hotstuff chaos</c>: injects seeded faults into real replica processes.</summary>
 internal sealed class ChaosCommand : HostCommand
 {
     // Snapshots within a few rounds, and view changes in less time than a process takes to start.
@@ -17,20 +17,27 @@ internal sealed class ChaosCommand : HostCommand
     private readonly ClusterOptions _cluster = new(SnapshotBlocks);
     private readonly Option<int> _rounds = NewOption.Integer("--rounds", "How many rounds", 50, 1, 1_000_000);
     private readonly Option<int> _seed = NewOption.Integer("--seed", "Decides what is done in which round", 1, 0, int.MaxValue);
-    private readonly Option<int> _checkEvery = NewOption.Integer("--check-every", "After how many rounds everything comes to rest and is compared", 10, 1, 1000);
+    private readonly Option<int> _checkEvery = NewOption.Integer(
+        "--check-every", "After how many rounds everything comes to rest and is compared", 10, 1, 1000);
     private readonly Option<string[]> _faults = NewOption.Several("--faults", "What may happen", [.. ChaosSchedule.Kinds]);
     private readonly Option<bool> _network = NewOption.Flag(
-        "--network", "Gives each replica a network namespace of its own, joined by a switch that cuts, delays and loses; needs Linux and root");
+        "--network",
+        "Gives each replica a network namespace of its own, joined by a switch that cuts, delays and loses; needs Linux and root");
 
     private readonly Option<int> _clients = NewOption.Integer("--clients", "Client sessions", 4, 1, 100);
     private readonly Option<string?> _directory = NewOption.OptionalText(
-        "--dir", "A new directory for keys, data, logs and what fails, which stays; without it a temporary one, which stays only after a failure", "DIR");
+        "--dir",
+        "A new directory for keys, data, logs and what fails, which stays; without it a temporary one, which stays only after a failure",
+        "DIR");
 
     private readonly Option<string?> _misbehave = ClusterOptions.Misbehave();
     private readonly Option<string?> _json = CommonOptions.Json();
 
     public ChaosCommand()
-        : base("chaos", "Kills, freezes and damages replicas under load, round after round by a seed, and checks that nothing is lost, nothing runs twice and all agree.")
+        : base(
+            "chaos",
+            "Kills, freezes and damages replicas under load, round after round by a seed, "
+            + "and checks that nothing is lost, nothing runs twice and all agree.")
     {
         foreach (var option in (Option[])[_rounds, _seed, _faults, _network, _checkEvery, _clients, _misbehave, _directory])
             Options.Add(option);
@@ -50,7 +57,7 @@ internal sealed class ChaosCommand : HostCommand
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
-        // Half of what a start costs, and nothing that a round tests, is the operators' cluster.
+        // The management cluster would double the startup cost, and no round tests it.
         var spec = _cluster.Read(arguments);
         spec = spec with { Ops = false, Http = false, Commands = false, TimeoutMs = spec.TimeoutMs ?? TimeoutMs };
         Check(arguments, spec);
@@ -63,7 +70,10 @@ internal sealed class ChaosCommand : HostCommand
             path: arguments.GetValue(_directory), launcher: lab is null ? null : NetworkLab.LauncherOf);
         cluster.KeepFiles = arguments.GetValue(_directory) is not null;
         await cluster.StartAsync(ReadyBound, cancellationToken);
-        Terminal.Line($"{spec.Replicas} replicas run ({spec.Protocol}, {spec.Signatures}, {spec.Durability}, {string.Join(", ", cluster.Genesis.Committee.Members.Select(id => $"{id} pid {cluster.ProcessId(id)}"))}); files in {cluster.Directory.Root}");
+        Terminal.Line(
+            $"{spec.Replicas} replicas run ({spec.Protocol}, {spec.Signatures}, {spec.Durability}, "
+            + $"{string.Join(", ", cluster.Genesis.Committee.Members.Select(id => $"{id} pid {cluster.ProcessId(id)}"))}); "
+            + $"files in {cluster.Directory.Root}");
 
         var seed = (ulong)arguments.GetValue(_seed);
         await using var load = await ChaosLoad.ConnectAsync(cluster.Genesis, arguments.GetValue(_clients), seed, cancellationToken);
@@ -86,19 +96,27 @@ internal sealed class ChaosCommand : HostCommand
             return ExitCode.Ok;
 
         cluster.KeepFiles = true;
-        await File.WriteAllLinesAsync(Path.Combine(cluster.Directory.Root, "history.txt"), load.History.OrderBy(operation => operation.Invoked).Select(KeyModel.Describe), cancellationToken);
-        throw new ProblemException($"{failure} (logs, data and history.txt are in {cluster.Directory.Root}; replay: {Replay(arguments, spec)})");
+        await File.WriteAllLinesAsync(
+            Path.Combine(cluster.Directory.Root, "history.txt"),
+            load.History.OrderBy(operation => operation.Invoked).Select(KeyModel.Describe),
+            cancellationToken);
+        throw new ProblemException(
+            $"{failure} (logs, data and history.txt are in {cluster.Directory.Root}; replay: {Replay(arguments, spec)})");
     }
 
     private static string Summary(ChaosReport report) => string.Create(
         CultureInfo.InvariantCulture,
-        $"{report.Rounds} rounds of seed {report.Seed} in {report.Seconds:0} s ({string.Join(", ", report.Actions.Select(action => $"{action.Value} {action.Key}"))}; {report.Refusals} damaged disks refused): {report.Committed:N0} commands answered, {report.Unanswered} not; {report.Judged:N0} judged in {report.Checks} {(report.Checks == 1 ? "check" : "checks")}; answers came after {report.ProgressMeanMs:0} ms on average, {report.ProgressMaxMs:0} ms at most");
+        $"{report.Rounds} rounds of seed {report.Seed} in {report.Seconds:0} s "
+        + $"({string.Join(", ", report.Actions.Select(action => $"{action.Value} {action.Key}"))}; "
+        + $"{report.Refusals} damaged disks refused): {report.Committed:N0} commands answered, {report.Unanswered} not; "
+        + $"{report.Judged:N0} judged in {report.Checks} {(report.Checks == 1 ? "check" : "checks")}; "
+        + $"answers came after {report.ProgressMeanMs:0} ms on average, {report.ProgressMaxMs:0} ms at most");
 
-    private string[] Asked(ParseResult arguments) => arguments.IsGiven(_faults) ? arguments.GetRequiredValue(_faults) : [.. ChaosSchedule.Kinds];
+    private string[] Asked(ParseResult arguments) =>
+        arguments.IsGiven(_faults) ? arguments.GetRequiredValue(_faults) : [.. ChaosSchedule.Kinds];
 
     /// <summary>
-    /// What may happen with a network of the cluster's own, or without one. Who flushes nothing loses something with the power: that must
-    /// be asked for.
+    /// The requested faults that suit the network mode. Without fsync a power loss loses commands, so it must be requested explicitly.
     /// </summary>
     private string[] Faults(ParseResult arguments, ClusterSpec spec)
     {
@@ -114,10 +132,13 @@ internal sealed class ChaosCommand : HostCommand
 
     private string Replay(ParseResult arguments, ClusterSpec spec)
     {
-        var given = ((Option[])[_faults, _cluster.Protocol, _cluster.Signatures, _cluster.Leaders, _cluster.Durability, _cluster.SnapshotBlocks, _cluster.Batch, _cluster.Timeout, _clients, _checkEvery, _misbehave])
+        var given = ((Option[])[
+                _faults, _cluster.Protocol, _cluster.Signatures, _cluster.Leaders, _cluster.Durability, _cluster.SnapshotBlocks,
+                _cluster.Batch, _cluster.Timeout, _clients, _checkEvery, _misbehave])
             .Where(arguments.IsGiven)
             .Select(option => $" {option.Name} {arguments.GetResult(option)!.Tokens[0].Value}");
-        return $"hotstuff chaos --replicas {spec.Replicas} --seed {arguments.GetValue(_seed)} --rounds {arguments.GetValue(_rounds)}{(arguments.GetValue(_network) ? $" {_network.Name}" : "")}{string.Concat(given)}";
+        return $"hotstuff chaos --replicas {spec.Replicas} --seed {arguments.GetValue(_seed)} --rounds {arguments.GetValue(_rounds)}"
+            + $"{(arguments.GetValue(_network) ? $" {_network.Name}" : "")}{string.Concat(given)}";
     }
 
     private void Check(ParseResult arguments, ClusterSpec spec)
@@ -127,12 +148,16 @@ internal sealed class ChaosCommand : HostCommand
         if (spec.Replicas < 4)
             throw ProblemException.Usage($"--replicas is '{spec.Replicas}'; a cluster that survives a killed replica has 4 or more");
         if (spec.Durability == "memory")
-            throw ProblemException.Usage("--durability is 'memory'; allowed are fsync, os, because a replica that forgets its votes must not come back");
+            throw ProblemException.Usage(
+                "--durability is 'memory'; allowed are fsync, os, because a replica that forgets its votes must not come back");
         var faults = Asked(arguments);
-        if (!arguments.GetValue(_network) && faults.Length < ChaosSchedule.Kinds.Count && faults.Intersect(ChaosSchedule.NetworkKinds, StringComparer.Ordinal).Any())
-            throw ProblemException.Usage($"--faults is '{string.Join(',', faults)}'; {string.Join(", ", ChaosSchedule.NetworkKinds)} need --network");
+        if (!arguments.GetValue(_network) && faults.Length < ChaosSchedule.Kinds.Count
+            && faults.Intersect(ChaosSchedule.NetworkKinds, StringComparer.Ordinal).Any())
+            throw ProblemException.Usage(
+                $"--faults is '{string.Join(',', faults)}'; {string.Join(", ", ChaosSchedule.NetworkKinds)} need --network");
         if (arguments.GetValue(_network) && faults.Length < ChaosSchedule.Kinds.Count && faults.Contains(ChaosSchedule.Reconfigure))
-            throw ProblemException.Usage($"--faults is '{string.Join(',', faults)}'; {ChaosSchedule.Reconfigure} cannot be combined with --network");
+            throw ProblemException.Usage(
+                $"--faults is '{string.Join(',', faults)}'; {ChaosSchedule.Reconfigure} cannot be combined with --network");
         if (arguments.GetValue(_directory) is not { } directory)
             return;
         if (Directory.Exists(directory) && Directory.EnumerateFileSystemEntries(directory).Any())

@@ -6,7 +6,7 @@ using HotStuff.Simulation;
 namespace HotStuff.Laboratory;
 
 /// <summary>The options of commands that make a new cluster.</summary>
-/// <param name="snapshotBlocks">After how many blocks a snapshot is taken, if the option does not say; null: the usual number.</param>
+/// <param name="snapshotBlocks">Overrides the default snapshot interval.</param>
 internal sealed class ClusterOptions(int? snapshotBlocks = null)
 {
     private static readonly ProtocolLimits DefaultLimits = new();
@@ -26,7 +26,11 @@ internal sealed class ClusterOptions(int? snapshotBlocks = null)
         NewOption.Integer("--batch", "The most commands in a block", DefaultLimits.MaxBlockCommands, 1, 1_000_000);
 
     public Option<int> SnapshotBlocks { get; } = NewOption.Integer(
-        "--snapshot-blocks", "After how many blocks a snapshot is taken", snapshotBlocks ?? DefaultLimits.SnapshotBlocks, 16, 1_000_000_000);
+        "--snapshot-blocks",
+        "After how many blocks a snapshot is taken",
+        snapshotBlocks ?? DefaultLimits.SnapshotBlocks,
+        16,
+        1_000_000_000);
 
     public Option<int?> BasePort { get; } =
         NewOption.OptionalInteger("--base-port", "Moves all ports: the first of 500", 1024, PortPlan.MaxBasePort);
@@ -50,7 +54,6 @@ internal sealed class ClusterOptions(int? snapshotBlocks = null)
             command.Options.Add(option);
     }
 
-    /// <summary>The option that makes one of the replicas Byzantine.</summary>
     public static Option<string?> Misbehave() =>
         NewOption.OptionalChoice("--misbehave", "Makes the last replica Byzantine", "BEHAVIOUR", [.. Behaviours.WithoutDelays]);
 

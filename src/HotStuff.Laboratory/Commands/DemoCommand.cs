@@ -6,14 +6,14 @@ using HotStuff.Simulation.Model;
 
 namespace HotStuff.Laboratory;
 
-/// <summary><c>hotstuff demo</c>: the main job from end to end, with a leader that dies.</summary>
+/// <summary><c>hotstuff demo</c>: an end-to-end run with a leader crash.</summary>
 internal sealed class DemoCommand : HostCommand
 {
-    // Slow enough to see what happens, and short enough to wait for.
+    // Slow enough to watch, and short enough to wait for.
     private const int SlowestPerSecond = 800;
     private static readonly TimeSpan LongestPace = TimeSpan.FromSeconds(6);
 
-    // Enough to be under way that a cluster with slow views (one replica of four is dead) still gets on.
+    // Enough concurrency to make progress while a dead replica slows the views.
     private const int MostClerks = 1000;
     private const int RequestsPerClerk = 20;
 
@@ -23,7 +23,8 @@ internal sealed class DemoCommand : HostCommand
     private readonly ClusterOptions _cluster = new();
     private readonly Option<int> _requests = NewOption.Integer("--requests", "How many key-value commands", 20_000, 10, 10_000_000);
     private readonly Option<int> _clients = NewOption.Integer("--clients", "Client sessions", 4, 1, 1000);
-    private readonly Option<string> _kill = NewOption.Choice("--kill", "Which replica dies at one third", "leader", "leader", "random", "none");
+    private readonly Option<string> _kill = NewOption.Choice(
+        "--kill", "Which replica dies at one third", "leader", "leader", "random", "none");
     private readonly Option<string?> _misbehave = ClusterOptions.Misbehave();
 
     private readonly Option<bool> _check = NewOption.Flag(
@@ -71,7 +72,8 @@ internal sealed class DemoCommand : HostCommand
             spec, traitor: behaviour is null ? null : (new ReplicaId(spec.Replicas - 1), behaviour), steps: record);
         Terminal.Line($"keys for {spec.Replicas} replicas made in {cluster.Directory.Root}");
         await cluster.StartAsync(ReadyBound, cancellationToken);
-        Terminal.Line($"processes run: {string.Join(", ", cluster.Genesis.Committee.Members.Select(id => $"{id} pid {cluster.ProcessId(id)}"))}");
+        Terminal.Line(
+            $"processes run: {string.Join(", ", cluster.Genesis.Committee.Members.Select(id => $"{id} pid {cluster.ProcessId(id)}"))}");
 
         Terminal.Line($"watch it: {Pages.AddressOf(cluster.Genesis.Validators[0].Address)}");
 
@@ -96,7 +98,8 @@ internal sealed class DemoCommand : HostCommand
         var after = await observer.SettleAsync(SettleBound, cancellationToken);
         await workload.VerifyAsync(cancellationToken);
 
-        var consistent = observer.IsConsistent(after) && after.Index().All(answer => answer.Item is not null || answer.Index == cluster.Traitor?.Replica.Index);
+        var consistent = observer.IsConsistent(after)
+            && after.Index().All(answer => answer.Item is not null || answer.Index == cluster.Traitor?.Replica.Index);
         var report = Report(spec, workload, interruptions, elapsed, before, after, consistent, byzantine: behaviour is not null) with
         {
             Verdict = history is null ? null : HistoryVerdict.Of(history.Operations),
@@ -143,7 +146,7 @@ internal sealed class DemoCommand : HostCommand
             Submitted = workload.Submitted,
             Committed = workload.Committed,
             Rejected = 0,
-            // Two witnesses: what the replicas count, and what the clients find.
+            // Two independent sources: the replicas' counters and the clients' checks.
             Lost = Math.Max(accounting.Lost, workload.Lost),
             Duplicated = Math.Max(accounting.Duplicated, workload.Duplicated),
             ThroughputRps = Math.Round(workload.Committed / elapsed.TotalSeconds, 1),
@@ -161,23 +164,29 @@ internal sealed class DemoCommand : HostCommand
 
     private static double? Milliseconds(TimeSpan? time) => time is { } known ? Math.Round(known.TotalMilliseconds, 1) : null;
 
-    /// <summary>Who dies, unless it was said: the leader, but nobody where the Byzantine replica is all that the cluster bears.</summary>
+    /// <summary>Defaults to the leader, or to none if the Byzantine replica already exhausts f.</summary>
     private string Victim(ParseResult arguments, ClusterSpec spec, bool misbehaves) =>
-        misbehaves && spec.Replicas < 7 && arguments.GetResult(_kill) is null or { Implicit: true } ? "none" : arguments.GetRequiredValue(_kill);
+        misbehaves && spec.Replicas < 7 && arguments.GetResult(_kill) is null or { Implicit: true }
+            ? "none"
+            : arguments.GetRequiredValue(_kill);
 
     private static void Check(ClusterSpec spec, string victim, string? behaviour)
     {
         if (behaviour is not null && spec.Replicas < (victim == "none" ? 4 : 7))
         {
             throw ProblemException.Usage(
-                $"--replicas is '{spec.Replicas}'; one Byzantine replica takes 4 or more, and another one killed 7 or more (or --kill none)");
+                $"--replicas is '{spec.Replicas}'; "
+                + "one Byzantine replica takes 4 or more, and another one killed 7 or more (or --kill none)");
         }
 
         if (victim == "none")
             return;
         if (spec.Replicas < 4)
-            throw ProblemException.Usage($"--replicas is '{spec.Replicas}'; a cluster that survives a killed replica has 4 or more (or --kill none)");
+            throw ProblemException.Usage(
+                $"--replicas is '{spec.Replicas}'; a cluster that survives a killed replica has 4 or more (or --kill none)");
         if (spec.Durability == "memory")
-            throw ProblemException.Usage("--durability is 'memory'; allowed are fsync, os, because a replica that forgets its votes must not come back (or --kill none)");
+            throw ProblemException.Usage(
+                "--durability is 'memory'; allowed are fsync, os, "
+                + "because a replica that forgets its votes must not come back (or --kill none)");
     }
 }

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace HotStuff.Laboratory;
 
-/// <summary><c>hotstuff down</c>: stops what <c>up</c> started. The data stays.</summary>
+/// <summary><c>hotstuff down</c>: stops a local cluster and keeps its data.</summary>
 internal sealed class DownCommand : HostCommand
 {
     private readonly Option<string> _directory = CommonOptions.Directory();

@@ -3,23 +3,30 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Laboratory;
 
-/// <summary><c>hotstuff experiment</c>: many benches, and what they come to.</summary>
+/// <summary><c>hotstuff experiment</c>: runs and summarizes a matrix of benchmarks.</summary>
 internal sealed class ExperimentCommand : HostCommand
 {
     // Starting and stopping a cluster, and comparing its replicas.
     private static readonly TimeSpan AroundEachRun = TimeSpan.FromSeconds(10);
 
     private readonly Argument<string> _file = new("FILE") { Description = "The definition, for example benchmarks/experiments/quick.json" };
-    private readonly Option<string?> _out = NewOption.OptionalText("--out", "Where results go and those of earlier runs are; results/ and the experiment's name, if not given", "DIR");
-    private readonly Option<int?> _repeats = NewOption.OptionalInteger("--repeats", "How often each combination is run, in place of what the definition says", 1, 1000);
-    private readonly Option<string?> _only = NewOption.OptionalText("--only", "Runs only combinations with this text in their names, for example rate=100", "NAME");
+    private readonly Option<string?> _out = NewOption.OptionalText(
+        "--out", "Where results go and those of earlier runs are; results/ and the experiment's name, if not given", "DIR");
+    private readonly Option<int?> _repeats = NewOption.OptionalInteger(
+        "--repeats", "How often each combination is run, in place of what the definition says", 1, 1000);
+    private readonly Option<string?> _only = NewOption.OptionalText(
+        "--only", "Runs only combinations with this text in their names, for example rate=100", "NAME");
     private readonly Option<int> _seed = NewOption.Integer("--seed", "Decides the order of the runs", 1, 0, int.MaxValue);
     private readonly Option<bool> _dryRun = NewOption.Flag("--dry-run", "Says what would be run, and runs nothing");
-    private readonly Option<int?> _basePort = NewOption.OptionalInteger("--base-port", "Moves all ports of all runs: the first of 500", 1024, PortPlan.MaxBasePort);
+    private readonly Option<int?> _basePort = NewOption.OptionalInteger(
+        "--base-port", "Moves all ports of all runs: the first of 500", 1024, PortPlan.MaxBasePort);
     private readonly BenchCommand _bench = new();
 
     public ExperimentCommand()
-        : base("experiment", "Runs bench with all combinations of some options, and writes raw results, tables and charts. Goes on where it was interrupted.")
+        : base(
+            "experiment",
+            "Runs bench with all combinations of some options, and writes raw results, tables and charts. "
+            + "Goes on where it was interrupted.")
     {
         Arguments.Add(_file);
         foreach (var option in (Option[])[_out, _repeats, _only, _seed, _dryRun, _basePort])
@@ -37,14 +44,21 @@ internal sealed class ExperimentCommand : HostCommand
     {
         var file = arguments.GetRequiredValue(_file);
         var definition = ExperimentFile.Load(file);
-        var plan = ExperimentPlan.Of(definition, arguments.GetValue(_repeats) ?? definition.Repeats, arguments.GetValue(_seed), arguments.GetValue(_only));
+        var plan = ExperimentPlan.Of(
+            definition, arguments.GetValue(_repeats) ?? definition.Repeats, arguments.GetValue(_seed), arguments.GetValue(_only));
         if (plan.Count == 0)
-            throw ProblemException.Usage($"--only is '{arguments.GetValue(_only)}'; no combination of {file} has that in its name, such as {definition.Combinations()[0].Name}");
-        // All of them before the first is run, so that a mistake does not wait until the night is over.
+            throw ProblemException.Usage(
+                $"--only is '{arguments.GetValue(_only)}'; "
+                + $"no combination of {file} has that in its name, such as {definition.Combinations()[0].Name}");
+        // Validates all combinations first, so that a mistake does not surface hours later.
         var specs = plan.Select(run => run.Combination).DistinctBy(combination => combination.Name)
-            .ToDictionary(combination => combination.Name, combination => Read(combination, file, arguments.GetValue(_basePort)), StringComparer.Ordinal);
+            .ToDictionary(
+                combination => combination.Name,
+                combination => Read(combination, file, arguments.GetValue(_basePort)),
+                StringComparer.Ordinal);
 
-        var expected = TimeSpan.FromSeconds(plan.Sum(run => (specs[run.Combination.Name].Warmup + specs[run.Combination.Name].Duration + AroundEachRun).TotalSeconds));
+        var expected = TimeSpan.FromSeconds(
+            plan.Sum(run => (specs[run.Combination.Name].Warmup + specs[run.Combination.Name].Duration + AroundEachRun).TotalSeconds));
         Terminal.Line($"{definition.Name}: {definition.Description}");
         Terminal.Line($"{plan.Count} runs, about {expected:h\\:mm\\:ss}");
         if (arguments.GetValue(_dryRun))
@@ -58,7 +72,8 @@ internal sealed class ExperimentCommand : HostCommand
         CommonOptions.MakeDirectory(_out.Name, directory);
         var experiment = new ExperimentRun(definition, directory, combination => specs[combination.Name], BenchAsync, Terminal.Line);
         return await experiment.RunAsync(plan, cancellationToken) is > 0 and var failed
-            ? throw new ProblemException($"{failed} of {plan.Count} runs failed; results.csv in {directory} says why, and removing a file in raw/ runs it again")
+            ? throw new ProblemException(
+                $"{failed} of {plan.Count} runs failed; results.csv in {directory} says why, and removing a file in raw/ runs it again")
             : ExitCode.Ok;
     }
 

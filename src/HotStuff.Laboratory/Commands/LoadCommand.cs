@@ -3,7 +3,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Laboratory;
 
-/// <summary><c>hotstuff load</c>: a part of a bench's clients in a process of their own. For <c>bench</c>, not for people.</summary>
+/// <summary><c>hotstuff load</c>: the hidden command behind the client processes of <c>bench</c>.</summary>
 internal sealed class LoadCommand : HostCommand
 {
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(250);
@@ -27,14 +27,15 @@ internal sealed class LoadCommand : HostCommand
     {
         var spec = arguments.GetRequiredValue(_spec)!;
         var load = LoadLine.TryRead<LoadSpec>(spec) ?? throw ProblemException.Usage($"--spec is '{spec}'; allowed is what bench writes");
-        await using var run = await LoadRun.ConnectAsync(Genesis.Load(arguments.GetRequiredValue(_genesis)!), load, history: null, cancellationToken);
+        await using var run = await LoadRun.ConnectAsync(
+            Genesis.Load(arguments.GetRequiredValue(_genesis)!), load, history: null, cancellationToken);
         Say(new LoadLine(Ready: true));
 
         var told = await Console.In.ReadLineAsync(cancellationToken) ?? throw new ProblemException("the parent has gone");
         if (LoadLine.TryRead<LoadWindow?>(told) is not { } window)
             throw ProblemException.Usage($"standard input has '{told}'; allowed is what bench writes");
 
-        // Nothing more is said but that the parent has gone, and then nobody wants the result.
+        // No further input follows. End of input means that the parent no longer needs the result.
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         ParentPipe.Watch(stop);
         var running = run.RunAsync(window, stop.Token);

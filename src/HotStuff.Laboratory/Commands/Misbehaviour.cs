@@ -8,10 +8,7 @@ namespace HotStuff.Laboratory;
 /// <summary>Makes the replica of this process Byzantine, for demonstrations.</summary>
 internal static class Misbehaviour
 {
-    /// <summary>What the replica does instead of what the protocol says; null for an honest one.</summary>
-    /// <param name="name">One of <see cref="Behaviours.WithoutDelays"/>; null for an honest replica.</param>
-    /// <param name="settings">The node's settings.</param>
-    /// <param name="identity">Which replica it is.</param>
+    /// <summary>Creates the effect filter for one of <see cref="Behaviours.WithoutDelays"/>; null for an honest replica.</summary>
     public static Func<Replica, EffectFilter>? Named(string? name, NodeSettings settings, ReplicaIdentity identity) =>
         name is null ? null : replica => Filter(name, settings, identity, replica);
 

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace HotStuff.Laboratory;
 
-/// <summary><c>hotstuff replay</c>: whether what nodes recorded is what the proofs are about.</summary>
+/// <summary><c>hotstuff replay</c>: checks recorded steps against the proven model.</summary>
 internal sealed class ReplayCommand : HostCommand
 {
     private readonly Argument<string[]> _files = new("FILE")

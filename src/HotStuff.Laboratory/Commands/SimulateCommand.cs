@@ -3,15 +3,13 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>
-/// <c>hotstuff simulate</c>: runs clusters in virtual time through all troubles, checks every step, and replays what breaks.
-/// </summary>
+/// <summary><c>hotstuff simulate</c>: checks clusters under faults in virtual time, and replays violations.</summary>
 internal sealed class SimulateCommand : HostCommand
 {
     private readonly SimulateOptions _options = new();
     private readonly Func<IProtocolRules>? _rules;
 
-    /// <summary>The command; tests give rules with a mistake instead of the protocol's.</summary>
+    /// <summary>Tests pass deliberately broken rules.</summary>
     public SimulateCommand(Func<IProtocolRules>? rules = null)
         : base(
             "simulate",

@@ -5,7 +5,7 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>The options of <c>hotstuff simulate</c>, and which of them go together.</summary>
+/// <summary>Parses and validates the options of <c>hotstuff simulate</c>.</summary>
 internal sealed class SimulateOptions
 {
     private const string AnyLeaders = "any";
@@ -41,12 +41,11 @@ internal sealed class SimulateOptions
 
     private readonly Option<string?> _json = CommonOptions.Json();
 
-    /// <summary>All of them, in the order of the help.</summary>
+    /// <summary>In help order.</summary>
     public IReadOnlyList<Option> All =>
         [_protocol, _leaders, _replicas, _seeds, _faults, _seed, _trace, _twins, _scenario, _mermaid, _page, _json];
 
-    /// <summary>Refuses options that do not go together, and files that cannot be written.</summary>
-    /// <exception cref="ProblemException">It names the first one.</exception>
+    /// <exception cref="ProblemException">Options conflict, or an output file is not writable.</exception>
     public void Check(ParseResult arguments)
     {
         if (arguments.GetValue(_scenario) is { } scenario)
@@ -58,7 +57,6 @@ internal sealed class SimulateOptions
         CommonOptions.RequireWritable(arguments, _page);
     }
 
-    /// <summary>The options' values.</summary>
     public SimulationRequest Read(ParseResult arguments)
     {
         var (first, last) = arguments.GetValue(_seed) is { } seed ? (seed, seed) : arguments.GetValue(_seeds);

@@ -2,12 +2,12 @@ using System.CommandLine;
 
 namespace HotStuff.Laboratory;
 
-/// <summary><c>hotstuff up</c>: starts a cluster on this machine that stays.</summary>
+/// <summary><c>hotstuff up</c>: starts a local cluster that outlives the command.</summary>
 internal sealed class UpCommand : HostCommand
 {
     private static readonly TimeSpan ReadyBound = TimeSpan.FromSeconds(60);
 
-    // Few give a cluster for tries 10,000 blocks before they want a value proven.
+    // Value proofs need a checkpoint, and trial clusters rarely reach the default 10,000 blocks.
     private readonly ClusterOptions _cluster = new(snapshotBlocks: 1000);
     private readonly Option<string> _directory = CommonOptions.Directory();
     private readonly Option<string?> _authorities = NewOption.OptionalText(
@@ -23,7 +23,8 @@ internal sealed class UpCommand : HostCommand
         Options.Add(_authorities);
     }
 
-    public override IReadOnlyList<string> Examples => ["hotstuff up --replicas 4 --dir ./local", "hotstuff status --dir ./local", "hotstuff down --dir ./local"];
+    public override IReadOnlyList<string> Examples =>
+        ["hotstuff up --replicas 4 --dir ./local", "hotstuff status --dir ./local", "hotstuff down --dir ./local"];
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
@@ -55,7 +56,7 @@ internal sealed class UpCommand : HostCommand
         };
     }
 
-    /// <summary>What the directory holds decides; options that say otherwise are refused rather than ignored.</summary>
+    /// <summary>Rejects options that contradict the existing cluster rather than ignoring them.</summary>
     private LastingCluster Reopen(ClusterDirectory directory, ParseResult arguments)
     {
         var cluster = LastingCluster.Open(directory);

@@ -1,37 +1,31 @@
 namespace HotStuff.Laboratory;
 
-/// <summary>An experiment: runs of <c>bench</c> with all combinations of some options, each several times, and charts of what comes of it.</summary>
-/// <param name="Name">Names its results.</param>
-/// <param name="Description">What it is to show.</param>
-/// <param name="Options">Options that all runs have.</param>
-/// <param name="Axes">What varies.</param>
-/// <param name="Repeats">How often each combination is run, 1 and up.</param>
-/// <param name="Charts">What to draw.</param>
+/// <summary>A matrix of <c>bench</c> runs: shared options, varying axes, one or more repeats, and the charts to draw.</summary>
 internal sealed record ExperimentDefinition(
-    string Name, string Description, IReadOnlyList<BenchOption> Options, IReadOnlyList<Axis> Axes, int Repeats, IReadOnlyList<ChartDefinition> Charts)
+    string Name,
+    string Description,
+    IReadOnlyList<BenchOption> Options,
+    IReadOnlyList<Axis> Axes,
+    int Repeats,
+    IReadOnlyList<ChartDefinition> Charts)
 {
-    /// <summary>All combinations of one value of each axis, the last axis varying fastest.</summary>
+    /// <summary>The Cartesian product of the axes; the last varies fastest.</summary>
     public IReadOnlyList<Combination> Combinations() => Axes.Aggregate(
         (IReadOnlyList<Combination>)[new Combination([], Options)],
-        (combinations, axis) => [.. combinations.SelectMany(combination => axis.Values.Select(value => combination.With(axis.Name, value)))]);
+        (combinations, axis) =>
+            [.. combinations.SelectMany(combination => axis.Values.Select(value => combination.With(axis.Name, value)))]);
 }
 
-/// <summary>An option of <c>bench</c>.</summary>
-/// <param name="Name">Without its dashes.</param>
-/// <param name="Value">As it is written; null: a flag.</param>
+/// <summary>A <c>bench</c> option, named without dashes. A null value means a flag.</summary>
 internal sealed record BenchOption(string Name, string? Value)
 {
     public IEnumerable<string> Words => Value is null ? [$"--{Name}"] : [$"--{Name}", Value];
 }
 
-/// <summary>Something that varies.</summary>
-/// <param name="Name">An option, or a word for several that vary together.</param>
-/// <param name="Values">What it takes in turn.</param>
+/// <summary>A varying option, or a named group of options that vary together.</summary>
 internal sealed record Axis(string Name, IReadOnlyList<AxisValue> Values);
 
-/// <summary>One value of an axis.</summary>
-/// <param name="Label">What it is called in files and charts.</param>
-/// <param name="Options">The options that it sets.</param>
+/// <summary>One value of an axis: its label in files and charts, and the options that it sets.</summary>
 internal sealed record AxisValue(string Label, IReadOnlyList<BenchOption> Options);
 
 /// <summary>One value of each axis.</summary>
@@ -39,13 +33,12 @@ internal sealed record AxisValue(string Label, IReadOnlyList<BenchOption> Option
 /// <param name="Options">The options of a run; each name once.</param>
 internal sealed record Combination(IReadOnlyList<KeyValuePair<string, string>> Labels, IReadOnlyList<BenchOption> Options)
 {
-    /// <summary>For people and <c>--only</c>, such as <c>rate=100,batch=400</c>.</summary>
+    /// <summary>The name shown and matched by <c>--only</c>, such as <c>rate=100,batch=400</c>.</summary>
     public string Name => Labels.Count == 0 ? "all" : string.Join(',', Labels.Select(label => $"{label.Key}={label.Value}"));
 
-    /// <summary>The arguments of <c>bench</c>.</summary>
     public IReadOnlyList<string> Arguments => [.. Options.SelectMany(option => option.Words)];
 
-    /// <summary>With one more axis, whose options take the place of those with the same names.</summary>
+    /// <summary>Adds an axis value, overriding options of the same name.</summary>
     public Combination With(string axis, AxisValue value) => new(
         [.. Labels, new(axis, value.Label)],
         [.. Options.Where(option => value.Options.All(other => other.Name != option.Name)), .. value.Options]);
@@ -62,18 +55,18 @@ internal sealed record ChartDefinition
 
     public required string Title { get; init; }
 
-    /// <summary>Axes whose values are series, each with a colour of its own; none: one series.</summary>
+    /// <summary>The axes that split runs into series; empty for a single series.</summary>
     public IReadOnlyList<string> Series { get; init; } = [];
 
-    /// <summary>Where the kind leaves it open: an axis or a metric.</summary>
+    /// <summary>An axis or metric, unless the kind fixes it.</summary>
     public string? X { get; init; }
 
-    /// <summary>Where the kind leaves it open: a metric.</summary>
+    /// <summary>A metric, unless the kind fixes it.</summary>
     public string? Y { get; init; }
 
-    /// <summary>Values of axes, by label, to which the chart is limited.</summary>
+    /// <summary>Filters runs by axis labels.</summary>
     public IReadOnlyDictionary<string, string> Where { get; init; } = new Dictionary<string, string>(StringComparer.Ordinal);
 
-    /// <summary>The kinds of charts.</summary>
-    public static IReadOnlyList<string> Kinds { get; } = ["throughput-latency", "goodput", "latency-cdf", "timeline", "scaling", "lines", "bars", "cpu"];
+    public static IReadOnlyList<string> Kinds { get; } =
+        ["throughput-latency", "goodput", "latency-cdf", "timeline", "scaling", "lines", "bars", "cpu"];
 }

@@ -16,8 +16,7 @@ internal static class ExperimentFile
         AllowTrailingCommas = true,
     };
 
-    /// <summary>Reads a file.</summary>
-    /// <exception cref="ProblemException">It cannot be read, or is not a definition; one line says where.</exception>
+    /// <exception cref="ProblemException">The file is unreadable or invalid.</exception>
     public static ExperimentDefinition Load(string path)
     {
         try
@@ -30,10 +29,7 @@ internal static class ExperimentFile
         }
     }
 
-    /// <summary>Reads a text.</summary>
-    /// <param name="text">The definition.</param>
-    /// <param name="path">What to call it in errors.</param>
-    /// <exception cref="ProblemException">It is not a definition.</exception>
+    /// <exception cref="ProblemException">The definition is invalid; the message names <paramref name="path"/>.</exception>
     public static ExperimentDefinition Parse(string text, string path)
     {
         Document document;
@@ -50,7 +46,8 @@ internal static class ExperimentFile
             throw ProblemException.Usage($"{path}: name is '{document.Name}'; allowed are letters, digits, '-' and '_'");
         if (document.Repeats is < 1 or > MostRepeats)
             throw ProblemException.Usage($"{path}: repeats is {document.Repeats}; allowed are 1 to {MostRepeats}");
-        var axes = document.Axes.Select(axis => new Axis(axis.Key, [.. axis.Value.Select(value => ValueOf(axis.Key, value, path))])).ToArray();
+        var axes = document.Axes.Select(axis => new Axis(axis.Key, [.. axis.Value.Select(value => ValueOf(axis.Key, value, path))]))
+            .ToArray();
         if (axes.FirstOrDefault(axis => axis.Values.Count == 0) is { } empty)
             throw ProblemException.Usage($"{path}: axis {empty.Name} has no values");
         if (axes.FirstOrDefault(axis => axis.Values.DistinctBy(value => value.Label).Count() < axis.Values.Count) is { } ambiguous)
@@ -65,8 +62,9 @@ internal static class ExperimentFile
     private static void Check(ChartDefinition chart, ExperimentDefinition definition, string path)
     {
         var axes = definition.Axes.Select(axis => axis.Name).ToArray();
-        // Along an option that an axis sets together with others, too.
-        var numbers = axes.Concat(definition.Axes.SelectMany(axis => axis.Values).SelectMany(value => value.Options).Select(option => option.Name));
+        // x may also be one option of a grouped axis.
+        var numbers = axes.Concat(
+            definition.Axes.SelectMany(axis => axis.Values).SelectMany(value => value.Options).Select(option => option.Name));
         if (!ChartDefinition.Kinds.Contains(chart.Kind, StringComparer.Ordinal))
             throw Refused("kind", chart.Kind, string.Join(", ", ChartDefinition.Kinds));
         if (!IsFileName(chart.File))
@@ -91,12 +89,17 @@ internal static class ExperimentFile
         var options = value.EnumerateObject().Where(property => property.Name != "label")
             .Select(property => OptionOf(property.Name, property.Value, path)).ToArray();
         return new AxisValue(
-            value.TryGetProperty("label", out var label) ? TextOf(label, axis, path) : string.Join(' ', options.Select(option => $"{option.Name}={option.Value}")),
+            value.TryGetProperty("label", out var label)
+                ? TextOf(label, axis, path)
+                : string.Join(' ', options.Select(option => $"{option.Name}={option.Value}")),
             options);
     }
 
     private static IReadOnlyList<BenchOption> OptionsOf(Dictionary<string, JsonElement> options, string path) =>
-        [.. options.Where(option => option.Value.ValueKind != JsonValueKind.False).Select(option => OptionOf(option.Key, option.Value, path))];
+    [
+        .. options.Where(option => option.Value.ValueKind != JsonValueKind.False)
+            .Select(option => OptionOf(option.Key, option.Value, path))
+    ];
 
     private static BenchOption OptionOf(string name, JsonElement value, string path) =>
         new(name, value.ValueKind == JsonValueKind.True ? null : TextOf(value, name, path));

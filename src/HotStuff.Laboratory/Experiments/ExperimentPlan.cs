@@ -1,22 +1,21 @@
 namespace HotStuff.Laboratory;
 
-/// <summary>A run of an experiment.</summary>
-/// <param name="Combination">What it runs.</param>
-/// <param name="Repeat">Which time, 1 and up.</param>
+/// <summary>One run of an experiment. Repeats count from 1.</summary>
 internal sealed record PlannedRun(Combination Combination, int Repeat)
 {
     /// <summary>The name of its file in <c>raw/</c>.</summary>
-    public string FileName => $"{string.Concat(Combination.Name.Select(c => char.IsAsciiLetterOrDigit(c) || c is '=' or ',' or '.' or '-' or '_' ? c : '_'))}.{Repeat}.json";
+    public string FileName =>
+        $"{string.Concat(Combination.Name.Select(c => char.IsAsciiLetterOrDigit(c) || c is '=' or ',' or '.' or '-' or '_' ? c : '_'))}"
+        + $".{Repeat}.json";
 }
 
-/// <summary>Which runs an experiment has, and in which order.</summary>
+/// <summary>Selects and orders an experiment's runs.</summary>
 internal static class ExperimentPlan
 {
-    /// <summary>All combinations so many times, shuffled, so that what changes on the machine meanwhile does not fall on one end of an axis.</summary>
-    /// <param name="definition">The experiment.</param>
-    /// <param name="repeats">How often each combination is run.</param>
-    /// <param name="seed">Decides the order.</param>
-    /// <param name="only">A text that the names of the combinations must have; null: none.</param>
+    /// <summary>
+    /// Shuffles the runs, so that drift of the machine does not bias one end of an axis. <paramref name="only"/> optionally filters
+    /// combinations by a substring of their name.
+    /// </summary>
     public static IReadOnlyList<PlannedRun> Of(ExperimentDefinition definition, int repeats, int seed, string? only)
     {
         var runs = Enumerable.Range(1, repeats)

@@ -7,21 +7,15 @@ namespace HotStuff.Laboratory;
 internal delegate Task<BenchOutcome> Bench(BenchSpec spec, CancellationToken cancellationToken);
 
 /// <summary>
-/// Runs an experiment into a directory: <c>raw/</c> has a file for each run, which is not run again while its file is there; from all of them follow <c>results.csv</c>,
-/// <c>summary.csv</c> and the charts.
+/// Runs a resumable experiment. Each run writes a file in <c>raw/</c>, and is skipped if that exists. <c>results.csv</c>,
+/// <c>summary.csv</c> and the charts derive from these files.
 /// </summary>
-/// <param name="definition">The experiment.</param>
-/// <param name="directory">Where results go.</param>
-/// <param name="read">Makes a run's arguments what <c>bench</c> is to do.</param>
-/// <param name="bench">Does it.</param>
-/// <param name="tell">Takes lines about what happens.</param>
 internal sealed class ExperimentRun(
     ExperimentDefinition definition, string directory, Func<Combination, BenchSpec> read, Bench bench, Action<string> tell)
 {
     private string RawDirectory => Path.Combine(directory, "raw");
 
-    /// <summary>Runs what has not been run, and writes tables and charts of all that has.</summary>
-    /// <returns>How many of the planned runs failed, now or earlier.</returns>
+    /// <summary>Completes the plan and writes the results. Returns the number of failed runs, including earlier ones.</summary>
     public async Task<int> RunAsync(IReadOnlyList<PlannedRun> plan, CancellationToken cancellationToken)
     {
         Directory.CreateDirectory(RawDirectory);
@@ -34,17 +28,18 @@ internal sealed class ExperimentRun(
             if (!isDone)
                 run.Save(path);
             failed += run.Failure is null ? 0 : 1;
-            tell($"[{i + 1}/{plan.Count}] {plan[i].Combination.Name} ({plan[i].Repeat}){(isDone ? ", done earlier" : "")}: {Describe(run)}");
+            tell(
+                $"[{i + 1}/{plan.Count}] {plan[i].Combination.Name} ({plan[i].Repeat}){(isDone ? ", done earlier" : "")}: {Describe(run)}");
         }
 
         WriteResults();
         return failed;
     }
 
-    /// <summary>Writes tables and charts of all runs whose files are there.</summary>
     public void WriteResults()
     {
-        var runs = Directory.GetFiles(RawDirectory, "*.json").Order(StringComparer.Ordinal).Select(RawRun.Load).Where(run => run.Experiment == definition.Name).ToArray();
+        var runs = Directory.GetFiles(RawDirectory, "*.json").Order(StringComparer.Ordinal).Select(RawRun.Load)
+            .Where(run => run.Experiment == definition.Name).ToArray();
         File.WriteAllText(Path.Combine(directory, "results.csv"), Tables.Results(definition, runs));
         File.WriteAllText(Path.Combine(directory, "summary.csv"), Tables.Summary(definition, runs));
         var good = runs.Where(run => run.Failure is null).ToArray();
@@ -64,7 +59,8 @@ internal sealed class ExperimentRun(
             Repeat = planned.Repeat,
             Arguments = planned.Combination.Arguments,
             MeasuredAt = TimeProvider.System.GetUtcNow(),
-            Machine = $"{Environment.ProcessorCount} processors, {RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}",
+            Machine = $"{Environment.ProcessorCount} processors, {RuntimeInformation.OSDescription}, "
+                + $"{RuntimeInformation.FrameworkDescription}",
         };
         try
         {
@@ -80,7 +76,7 @@ internal sealed class ExperimentRun(
         }
         catch (ProblemException problem) when (problem.ExitCode == ExitCode.BadUsage)
         {
-            // All other runs would meet it, too: a port in use, for example.
+            // A usage error, such as a busy port, would fail all other runs too.
             throw;
         }
         catch (Exception problem) when (!cancellationToken.IsCancellationRequested)
@@ -91,5 +87,7 @@ internal sealed class ExperimentRun(
 
     private static string Describe(RawRun run) => run.Failure is { } failure
         ? $"failed: {failure}"
-        : string.Create(CultureInfo.InvariantCulture, $"{run.Report!.ThroughputRps:N0} commands/s, p50 {run.Report.LatencyMs.P50:0.0} ms, p99 {run.Report.LatencyMs.P99:0.0} ms");
+        : string.Create(
+            CultureInfo.InvariantCulture,
+            $"{run.Report!.ThroughputRps:N0} commands/s, p50 {run.Report.LatencyMs.P50:0.0} ms, p99 {run.Report.LatencyMs.P99:0.0} ms");
 }

@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>What came of one run of an experiment, as its file in <c>raw/</c> has it.</summary>
+/// <summary>One run's result, as stored in <c>raw/</c>.</summary>
 internal sealed record RawRun
 {
     private static readonly JsonSerializerOptions Format = new()
@@ -16,10 +16,10 @@ internal sealed record RawRun
 
     public required string Experiment { get; init; }
 
-    /// <summary>The axes with the labels of their values.</summary>
+    /// <summary>Value labels by axis.</summary>
     public required IReadOnlyDictionary<string, string> Labels { get; init; }
 
-    /// <summary>1 and up.</summary>
+    /// <summary>Counted from 1.</summary>
     public required int Repeat { get; init; }
 
     /// <summary>The arguments of <c>bench</c>.</summary>
@@ -27,26 +27,23 @@ internal sealed record RawRun
 
     public required DateTimeOffset MeasuredAt { get; init; }
 
-    /// <summary>Where it ran.</summary>
     public required string Machine { get; init; }
 
-    /// <summary>Why it does not count; null when it does.</summary>
+    /// <summary>Null if the run succeeded.</summary>
     public string? Failure { get; init; }
 
-    /// <summary>Its figures; null when it did not get that far.</summary>
+    /// <summary>Null if the run aborted.</summary>
     public BenchReport? Report { get; init; }
 
-    /// <summary>All latencies; null when it did not get that far.</summary>
+    /// <summary>Null if the run aborted.</summary>
     public LatencyRecorder? Latencies { get; init; }
 
-    /// <summary>The measured time in small pieces.</summary>
+    /// <summary>The measurement window in equal time slots.</summary>
     public IReadOnlyList<TimelineRow> Slots { get; init; } = [];
 
-    /// <summary>The length of a piece in seconds.</summary>
     public double SlotSeconds { get; init; }
 
-    /// <summary>Reads a file.</summary>
-    /// <exception cref="ProblemException">It cannot be read, or is not such a file.</exception>
+    /// <exception cref="ProblemException">The file is unreadable or malformed.</exception>
     public static RawRun Load(string path)
     {
         try
@@ -59,7 +56,7 @@ internal sealed record RawRun
         }
     }
 
-    /// <summary>Writes the file, whole or not at all.</summary>
+    /// <summary>Writes the file atomically.</summary>
     public void Save(string path)
     {
         var unfinished = path + ".tmp";
@@ -67,16 +64,18 @@ internal sealed record RawRun
         File.Move(unfinished, path, overwrite: true);
     }
 
-    /// <summary>What an axis, or an option of <c>bench</c>, was as a number; null when it is none.</summary>
+    /// <summary>The numeric value of an option or axis, or null.</summary>
     public double? Number(string name)
     {
         var option = Arguments.SkipWhile(word => word != $"--{name}").Skip(1).FirstOrDefault();
-        return double.TryParse(option ?? Labels.GetValueOrDefault(name), NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : null;
+        return double.TryParse(option ?? Labels.GetValueOrDefault(name), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : null;
     }
 
-    /// <summary>The labels of some axes in one text; empty for none.</summary>
-    public string Series(IReadOnlyList<string> axes) => string.Join(", ", axes.Select(axis => Label(axis, Labels.GetValueOrDefault(axis, "?"))));
+    public string Series(IReadOnlyList<string> axes) =>
+        string.Join(", ", axes.Select(axis => Label(axis, Labels.GetValueOrDefault(axis, "?"))));
 
-    // A number alone says too little.
+    // A bare number would be ambiguous.
     private static string Label(string axis, string value) => value.Length > 0 && char.IsAsciiDigit(value[0]) ? $"{axis} {value}" : value;
 }

@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>The results of an experiment as files for spreadsheets.</summary>
+/// <summary>Experiment results as CSV.</summary>
 internal static class Tables
 {
-    /// <summary>A line for each run, also for those that failed.</summary>
+    /// <summary>One row per run, including failed runs.</summary>
     public static string Results(ExperimentDefinition definition, IEnumerable<RawRun> runs) => Csv(
         [.. definition.Axes.Select(axis => axis.Name), "repeat", "measured_at", "failure", .. Metric.All.Select(metric => metric.Name)],
         runs.Select(run => (IEnumerable<string>)
@@ -17,13 +17,14 @@ internal static class Tables
             .. Metric.All.Select(metric => Text(metric.Of(run))),
         ]));
 
-    /// <summary>A line for each combination: how many runs count, and the median, the least and the most of each figure.</summary>
+    /// <summary>One row per combination: run counts, and each metric's median, minimum and maximum.</summary>
     public static string Summary(ExperimentDefinition definition, IReadOnlyList<RawRun> runs) => Csv(
         [
             .. definition.Axes.Select(axis => axis.Name), "runs", "failed",
             .. Metric.All.SelectMany(metric => (string[])[$"{metric.Name}_median", $"{metric.Name}_min", $"{metric.Name}_max"]),
         ],
-        definition.Combinations().Select(combination => Row(combination, [.. runs.Where(run => combination.Labels.All(label => run.Labels.GetValueOrDefault(label.Key) == label.Value))])));
+        definition.Combinations().Select(combination => Row(
+            combination, [.. runs.Where(run => combination.Labels.All(label => run.Labels.GetValueOrDefault(label.Key) == label.Value))])));
 
     private static IEnumerable<string> Row(Combination combination, IReadOnlyList<RawRun> runs)
     {

@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>What a new cluster on this machine should be like.</summary>
+/// <summary>The parameters of a new local cluster.</summary>
 internal sealed record ClusterSpec
 {
     public string Chain { get; init; } = "local";
@@ -19,32 +19,29 @@ internal sealed record ClusterSpec
 
     public ProtocolLimits Limits { get; init; } = new();
 
-    /// <summary>Where the ports begin; null: the ports that everybody knows.</summary>
+    /// <summary>Null for the default ports.</summary>
     public int? BasePort { get; init; }
 
-    /// <summary>The address of each replica; null: this machine's own.</summary>
+    /// <summary>Each replica's address; null for loopback.</summary>
     public Func<int, string>? Hosts { get; init; }
 
     public required string Durability { get; init; }
 
-    /// <summary>How long a view may last, in milliseconds; null: the node's default.</summary>
+    /// <summary>The base view timeout; null for the node's default.</summary>
     public int? TimeoutMs { get; init; }
 
-    /// <summary>By how much everything between replicas is held back, in milliseconds, as if the network were slower.</summary>
+    /// <summary>Artificial network delay between replicas.</summary>
     public int DelayMs { get; init; }
 
-    /// <summary>Whether all connections are encrypted, though they do not leave this machine.</summary>
+    /// <summary>Whether even local connections are encrypted.</summary>
     public bool Tls { get; init; }
 
-    /// <summary>
-    /// Whether no replica is ever started again. Then none has anything to remember, and none waits long for those that never start.
-    /// </summary>
+    /// <summary>Whether replicas never restart. They have nothing to recover then, and need not wait long for absent peers.</summary>
     public bool StartsOnce { get; init; }
 
-    /// <summary>Whether the replicas form a cluster for operators, too.</summary>
+    /// <summary>Whether the management cluster runs.</summary>
     public bool Ops { get; init; } = true;
 
-    /// <summary>Whether the replicas serve browsers and dashboards, too.</summary>
     public bool Http { get; init; } = true;
 
     /// <summary>Whether the replicas listen for operator commands.</summary>
@@ -62,7 +59,7 @@ internal sealed record ClusterSpec
         "hotstuff {",
         $"  durability = {Durability}",
         .. TimeoutMs is { } timeout ? (string[])[string.Create(CultureInfo.InvariantCulture, $"  view-timeout.base = {timeout} ms")] : [],
-        // What waits for messages that are under way waits longer, too.
+        // Timers that wait for messages in flight must grow with the delay.
         .. DelayMs == 0
             ? (string[])[]
             : [
@@ -83,13 +80,14 @@ internal sealed record ClusterSpec
     public Genesis CreateFiles(ClusterDirectory directory)
     {
         var (genesis, keys) = KeyGenerator.Generate(
-            Chain, Replicas, index => Hosts is null ? Ports.Local(index) : new ReplicaAddress(Hosts(index), Ports.Of(index)), Limits, protocol: Protocol, leaders: Leaders, signatures: Signatures);
+            Chain, Replicas, index => Hosts is null ? Ports.Local(index) : new ReplicaAddress(Hosts(index), Ports.Of(index)), Limits,
+            protocol: Protocol, leaders: Leaders, signatures: Signatures);
         Directory.CreateDirectory(directory.Root);
         Directory.CreateDirectory(Path.Combine(directory.Root, "log"));
         foreach (var key in keys)
             ReplicaKeyFile.Save(directory.KeyFile(key.Replica), key);
         File.WriteAllText(directory.ConfigFile, NodeConfiguration());
-        // Last: where there is a genesis file, there is all the rest.
+        // Written last, so that it marks a complete directory.
         genesis.Save(directory.GenesisFile);
         return genesis;
     }

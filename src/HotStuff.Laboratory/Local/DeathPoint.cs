@@ -12,20 +12,18 @@ internal enum PersistencePoint
     BeforePut,
 }
 
-/// <summary>When a replica is to die.</summary>
-/// <param name="Point">At which of its writes.</param>
-/// <param name="Number">At the how many-th of them, counted from its start, 1 and up.</param>
+/// <summary>A crash point: the n-th time since its start, counted from 1, that a replica reaches a persistence point.</summary>
 internal sealed record DeathPoint(PersistencePoint Point, int Number)
 {
-    /// <summary>The names of the points, as they are written.</summary>
     public static IReadOnlyList<string> Names { get; } = [.. Enum.GetValues<PersistencePoint>().Select(NameOf)];
 
-    /// <summary>Reads what <see cref="ToString"/> writes; null when it is something else.</summary>
+    /// <summary>Parses the format of <see cref="ToString"/>; null if invalid.</summary>
     public static DeathPoint? TryParse(string text)
     {
         var parts = text.Split(':');
         var point = Names.ToList().IndexOf(parts[0]);
-        return parts.Length == 2 && point >= 0 && int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 0
+        return parts.Length == 2 && point >= 0
+            && int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 0
             ? new DeathPoint((PersistencePoint)point, number)
             : null;
     }

@@ -2,12 +2,10 @@ using System.Diagnostics;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>How this program starts itself again, whether it runs from its own executable or as <c>dotnet hotstuff.dll</c>.</summary>
+/// <summary>Launches this program again, as a native executable or through <c>dotnet hotstuff.dll</c>.</summary>
 internal static class Executable
 {
-    /// <summary>A process to be started with these arguments, its standard streams connected to pipes.</summary>
-    /// <param name="arguments">The program's arguments.</param>
-    /// <param name="launcher">A program with arguments that becomes this one; null: none.</param>
+    /// <summary>Redirects all standard streams. The optional launcher is a command prefix that execs the program.</summary>
     public static ProcessStartInfo StartInfo(IEnumerable<string> arguments, IReadOnlyList<string>? launcher = null)
     {
         var path = Environment.ProcessPath

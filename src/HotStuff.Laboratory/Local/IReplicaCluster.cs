@@ -13,10 +13,9 @@ internal interface IReplicaCluster : IAsyncDisposable
     /// <summary>Starts some of the replicas, a quorum at least, and waits until each of them answers clients.</summary>
     Task StartAsync(IReadOnlyList<ReplicaId> members, TimeSpan bound, CancellationToken cancellationToken);
 
-    /// <summary>Whether the replica runs.</summary>
     bool IsRunning(ReplicaId id);
 
-    /// <summary>Why the replica is not running although it was started, in one line; null when it runs.</summary>
+    /// <summary>The exit reason of a replica that stopped by itself, otherwise null.</summary>
     string? Problem(ReplicaId id);
 
     /// <summary>SIGKILL.</summary>

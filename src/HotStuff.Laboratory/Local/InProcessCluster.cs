@@ -7,7 +7,7 @@ using Serilog.Core;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Replicas inside this process, in a temporary directory: one heap, one thread pool, one garbage collector for all of them and for the clients.</summary>
+/// <summary>Replicas inside this process. They share heap, thread pool and garbage collector with the clients.</summary>
 internal sealed class InProcessCluster : IReplicaCluster
 {
     private readonly Dictionary<ReplicaId, ReplicaNode> _nodes = [];
@@ -31,8 +31,9 @@ internal sealed class InProcessCluster : IReplicaCluster
         for (var i = 0; i < spec.Replicas; i++)
             PortProbe.RequireFree(spec.Ports.Of(i), new ReplicaId(i).ToString());
         var directory = new ClusterDirectory(System.IO.Directory.CreateTempSubdirectory("hotstuff-").FullName);
-        // Akka's loggers write to the process's one.
-        return new InProcessCluster(directory, spec.CreateFiles(directory), NodeLog.ToFile(Path.Combine(directory.Root, "log", "replicas.log")));
+        // Akka logs through the process-wide logger.
+        return new InProcessCluster(
+            directory, spec.CreateFiles(directory), NodeLog.ToFile(Path.Combine(directory.Root, "log", "replicas.log")));
     }
 
     public async Task StartAsync(IReadOnlyList<ReplicaId> members, TimeSpan bound, CancellationToken cancellationToken)
@@ -64,12 +65,15 @@ internal sealed class InProcessCluster : IReplicaCluster
 
     private Task<ReplicaNode> StartAsync(ReplicaId id, CancellationToken cancellationToken)
     {
-        var settings = NodeSettings.From(NodeConfiguration.Load(Directory.ConfigFile, new Dictionary<string, string>(StringComparer.Ordinal), new Dictionary<string, string>(StringComparer.Ordinal)
-        {
-            ["hotstuff.genesis-file"] = Directory.GenesisFile,
-            ["hotstuff.key-file"] = Directory.KeyFile(id),
-            ["hotstuff.data-directory"] = Directory.DataDirectory(id),
-        }));
+        var settings = NodeSettings.From(NodeConfiguration.Load(
+            Directory.ConfigFile,
+            new Dictionary<string, string>(StringComparer.Ordinal),
+            new Dictionary<string, string>(StringComparer.Ordinal)
+            {
+                ["hotstuff.genesis-file"] = Directory.GenesisFile,
+                ["hotstuff.key-file"] = Directory.KeyFile(id),
+                ["hotstuff.data-directory"] = Directory.DataDirectory(id),
+            }));
         var signer = ReplicaKeyFile.Load(settings.KeyFile, Genesis);
         _signers.Add(signer);
         return ReplicaNode.StartAsync(NodeLog.WithActors(settings), Genesis, signer, new KeyValueStore(), cancellation: cancellationToken);

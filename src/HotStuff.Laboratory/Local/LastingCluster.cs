@@ -4,9 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>
-/// A cluster that outlives this process: its replicas are found again by their pid files.
-/// </summary>
+/// <summary>A cluster that outlives this process, tracked by pid files.</summary>
 internal sealed class LastingCluster
 {
     private static readonly TimeSpan StopBound = TimeSpan.FromSeconds(15);
@@ -26,10 +24,10 @@ internal sealed class LastingCluster
     public static LastingCluster Open(ClusterDirectory directory) => new(directory, directory.LoadGenesis());
 
     /// <summary>
-    /// Starts the replicas that do not run, also those that are just being stopped, and waits until all answer clients, and those take
-    /// operator commands. When more than f cannot start, none of them stays.
+    /// Starts stopped and stopping replicas, and waits for their client and operator ports. If more than f fail, it stops all replicas that
+    /// it started.
     /// </summary>
-    /// <returns>The replicas that were started, and why others do not run.</returns>
+    /// <returns>The started replicas, and the exit reasons of failed ones.</returns>
     public async Task<(IReadOnlyCollection<ReplicaId> Started, IReadOnlyDictionary<ReplicaId, string> Broken)> StartAsync(
         TimeSpan bound, CancellationToken cancellationToken)
     {
@@ -60,7 +58,8 @@ internal sealed class LastingCluster
             if (Pages.AreServed(Directory))
                 await Pages.WaitAsync(Directory, running, Problem, bound, cancellationToken);
             foreach (var id in started.Keys)
-                await Readiness.WaitForCommandsAsync(Directory.NodeSettings(id).Commands, Genesis.Validators[id.Index].Address.Ports, bound, cancellationToken);
+                await Readiness.WaitForCommandsAsync(
+                    Directory.NodeSettings(id).Commands, Genesis.Validators[id.Index].Address.Ports, bound, cancellationToken);
         }
         catch
         {
@@ -85,7 +84,7 @@ internal sealed class LastingCluster
         }
     }
 
-    /// <summary>The id of a replica's process; null when it does not run.</summary>
+    /// <summary>Null if the replica is not running.</summary>
     public int? ProcessId(ReplicaId id)
     {
         using var process = PidFile.FindRunning(Directory.PidFile(id));
@@ -102,7 +101,7 @@ internal sealed class LastingCluster
     private Process Start(ReplicaId id)
     {
         var info = Executable.StartInfo([.. Directory.NodeArguments(id), "--own-session"]);
-        // The same for Windows, where closing a console ends what runs in it.
+        // The Windows counterpart of --own-session: closing a console ends its processes.
         info.CreateNoWindow = true;
         var process = ProcessorShare.Start(info, id.Index, Genesis.Committee.Size)
             ?? throw new ProblemException($"replica {id} could not be started");

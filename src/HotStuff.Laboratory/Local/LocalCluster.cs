@@ -4,8 +4,8 @@ using HotStuff.Crypto;
 namespace HotStuff.Laboratory;
 
 /// <summary>
-/// Replicas as child processes in a temporary directory. None outlives this object, nor this process. They are asked for by the number that
-/// the genesis file gives them: who replaced a replica has its <em>seat</em> (<see cref="ReplaceAsync"/>).
+/// Replicas as child processes that outlive neither this object nor this process. They are addressed by <em>seat</em>, their id in the
+/// genesis file. A replacement inherits the seat (<see cref="ReplaceAsync"/>).
 /// </summary>
 internal sealed class LocalCluster : IReplicaCluster
 {
@@ -30,16 +30,16 @@ internal sealed class LocalCluster : IReplicaCluster
 
     public Genesis Genesis { get; }
 
-    /// <summary>The replica that is Byzantine, and how; none where null.</summary>
+    /// <summary>The Byzantine replica, if any.</summary>
     public (ReplicaId Replica, string Behaviour)? Traitor { get; init; }
 
-    /// <summary>What to start each replica with, in place of by itself; null: by itself.</summary>
+    /// <summary>An optional command prefix for each replica.</summary>
     public Func<ReplicaId, IReadOnlyList<string>>? Launcher { get; init; }
 
-    /// <summary>Where each replica writes its steps; null: none does.</summary>
+    /// <summary>The folder for recorded steps; null disables recording.</summary>
     public StepFolder? Steps { get; init; }
 
-    /// <summary>The file of the latest epoch; null while that is the genesis file's.</summary>
+    /// <summary>The latest epoch's file; null in the genesis epoch.</summary>
     public string? EpochFile { get; private set; }
 
     /// <summary>Whether the directory stays when the cluster is disposed.</summary>
@@ -53,7 +53,7 @@ internal sealed class LocalCluster : IReplicaCluster
         Func<ReplicaId, IReadOnlyList<string>>? launcher = null,
         StepFolder? steps = null)
     {
-        // Elsewhere than on this machine nobody can look.
+        // Only loopback ports can be probed.
         for (var i = 0; i < spec.Replicas && spec.Hosts is null; i++)
             PortProbe.RequireFree(spec.Ports.Of(i), new ReplicaId(i).ToString());
         var directory = new ClusterDirectory(path ?? System.IO.Directory.CreateTempSubdirectory("hotstuff-").FullName);
@@ -61,7 +61,8 @@ internal sealed class LocalCluster : IReplicaCluster
     }
 
     /// <summary>Starts all replicas and waits until each answers clients.</summary>
-    public Task StartAsync(TimeSpan bound, CancellationToken cancellationToken) => StartAsync([.. Genesis.Committee.Members], bound, cancellationToken);
+    public Task StartAsync(TimeSpan bound, CancellationToken cancellationToken) =>
+        StartAsync([.. Genesis.Committee.Members], bound, cancellationToken);
 
     /// <inheritdoc/>
     public async Task StartAsync(IReadOnlyList<ReplicaId> members, TimeSpan bound, CancellationToken cancellationToken)
@@ -71,9 +72,7 @@ internal sealed class LocalCluster : IReplicaCluster
         await Readiness.WaitAsync(Genesis, members, Problem, bound, cancellationToken);
     }
 
-    /// <summary>Starts a replica that does not run, without waiting for it.</summary>
-    /// <param name="id">Which one.</param>
-    /// <param name="further">Further arguments of <c>node</c>.</param>
+    /// <summary>Starts a stopped replica with extra <c>node</c> arguments, without waiting.</summary>
     public void Start(ReplicaId id, params IEnumerable<string> further)
     {
         if (_spec.Signers && _signers[id.Index] is null)
@@ -87,10 +86,9 @@ internal sealed class LocalCluster : IReplicaCluster
             Launcher?.Invoke(id));
     }
 
-    /// <summary>Starts a replica's signer process, without waiting for it: its node does.</summary>
+    /// <summary>Returns immediately, because the node waits for its signer.</summary>
     public void StartSigner(ReplicaId id) => _signers[id.Index] = ReplicaProcess.Start(id, _replicas.Length, Directory.SignerArguments(id));
 
-    /// <summary>SIGKILL for a replica's signer process.</summary>
     public async Task KillSignerAsync(ReplicaId id)
     {
         await using var process = _signers[id.Index]!;
@@ -98,34 +96,30 @@ internal sealed class LocalCluster : IReplicaCluster
         _signers[id.Index] = null;
     }
 
-    /// <summary>The replica that has a seat now.</summary>
     public ReplicaId HolderOf(ReplicaId seat) => _holders[seat.Index];
 
-    /// <summary>Where a replica that joins is reached.</summary>
     public ReplicaAddress AddressOf(ReplicaId joining) => _spec.Ports.Local(joining.Index);
 
-    /// <summary>Starts a replica that is to have a seat, beside the one that has it.</summary>
+    /// <summary>Starts a replica that has no seat yet.</summary>
     public ReplicaProcess Join(ReplicaId joining) => ReplicaProcess.Start(joining, _replicas.Length, Directory.NodeArguments(joining));
 
-    /// <summary>Gives a seat to a replica that has joined; who had it is ended.</summary>
+    /// <summary>Kills the seat's holder and gives the seat to the joined replica.</summary>
     public async Task ReplaceAsync(ReplicaId seat, ReplicaProcess joined)
     {
         await KillAsync(seat);
         _replicas[seat.Index] = joined;
         _holders[seat.Index] = joined.Id;
         EpochFile = Directory.EpochFile(joined.Id);
-        // With an empty disk each of them must find the others, of whom the genesis file may know none any more.
+        // A replica with an empty disk must find its peers, and the genesis file may list none of them.
         foreach (var holder in _holders.Where(holder => holder != joined.Id))
             File.Copy(EpochFile, Directory.EpochFile(holder), overwrite: true);
     }
 
-    /// <summary>Whether the replica's process runs.</summary>
     public bool IsRunning(ReplicaId id) => _replicas[id.Index] is { HasExited: false };
 
-    /// <summary>The replica's process id; null before its first start.</summary>
+    /// <summary>Null before a start and after a kill.</summary>
     public int? ProcessId(ReplicaId id) => _replicas[id.Index]?.ProcessId;
 
-    /// <summary>SIGKILL.</summary>
     public async Task KillAsync(ReplicaId id)
     {
         if (_replicas[id.Index] is not { } process)
@@ -135,20 +129,18 @@ internal sealed class LocalCluster : IReplicaCluster
         _replicas[id.Index] = null;
     }
 
-    /// <summary>Waits until a replica that was started has ended by itself, at most so long.</summary>
-    /// <returns>Its exit code and its last words; null when it still runs.</returns>
+    /// <summary>Waits for a replica to exit by itself; null on timeout.</summary>
     public Task<ReplicaExit?> ExitAsync(ReplicaId id, TimeSpan bound, CancellationToken cancellationToken) =>
         _replicas[id.Index] is { } process ? process.ExitAsync(bound, cancellationToken) : Task.FromResult<ReplicaExit?>(null);
 
-    /// <summary>Why the replica is not running although it was started, in one line; null when it runs.</summary>
     public string? Problem(ReplicaId id) => _replicas[id.Index] is { HasExited: true } process
         ? $"replica {HolderOf(id)} stopped: {process.ExitReason}"
         : null;
 
-    /// <summary>Stops all replicas: SIGTERM, and SIGKILL for those that take too long.</summary>
+    /// <summary>Sends SIGTERM, then SIGKILL after a timeout.</summary>
     public async Task StopAsync()
     {
-        // A node says good-bye with signatures.
+        // Signers stop last, because nodes sign during shutdown.
         await Task.WhenAll(_replicas.OfType<ReplicaProcess>().Select(process => process.StopAsync(StopBound)));
         await Task.WhenAll(_signers.OfType<ReplicaProcess>().Select(process => process.StopAsync(StopBound)));
     }

@@ -4,12 +4,9 @@ using HotStuff.Storage;
 namespace HotStuff.Laboratory;
 
 /// <summary>
-/// A store whose process dies at one of its writes, by SIGKILL, between what was written before and what would have been said after: the moments that a kill from outside
-/// hardly ever meets.
+/// A store that kills its process at a chosen write. An external kill rarely lands between a write and the following message.
+/// <paramref name="die"/> must not return.
 /// </summary>
-/// <param name="store">Does the work.</param>
-/// <param name="death">When.</param>
-/// <param name="die">Ends the process; does not return.</param>
 internal sealed class MortalStore(IReplicaStore store, DeathPoint death, Action die) : IReplicaStore
 {
     private int _left = death.Number;

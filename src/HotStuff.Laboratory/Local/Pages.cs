@@ -10,27 +10,26 @@ internal static class Pages
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Whether the replicas of a directory serve them at the genesis file's ports of this machine, by their settings.</summary>
+    /// <summary>Whether the settings serve pages on loopback at the genesis file's ports.</summary>
     public static bool AreServed(ClusterDirectory directory) =>
         SettingsOf(directory) is { Enabled: true, Port: 0, Host: "127.0.0.1" or "localhost" or "0.0.0.0" or "::1" or "::" };
 
-    /// <summary>Where a replica's is.</summary>
-    /// <param name="replica">The replica.</param>
-    /// <param name="directory">Whose settings say on which of this machine's addresses; null: the usual one.</param>
+    /// <summary>The page's URL. Uses IPv4 unless the directory's settings select IPv6.</summary>
     public static Uri AddressOf(ReplicaAddress replica, ClusterDirectory? directory = null)
     {
         var isIPv6 = directory is not null && SettingsOf(directory).Host is "::1" or "::";
         return new Uri($"http://{(isIPv6 ? "[::1]" : "127.0.0.1")}:{replica.Ports.Http}/");
     }
 
-    /// <summary>Waits until all can be asked for: a replica serves its clients first.</summary>
-    /// <param name="directory">The cluster's directory.</param>
-    /// <param name="replicas">The replicas and where they listen.</param>
-    /// <param name="problem">Says in one line why waiting for a replica is pointless; null when it is not.</param>
-    /// <param name="bound">How long to wait at most.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <summary>
+    /// Waits for the HTTP ports, which open after the client ports. Fails if <paramref name="problem"/> returns a reason.
+    /// </summary>
     public static async Task WaitAsync(
-        ClusterDirectory directory, IEnumerable<Validator> replicas, Func<ReplicaId, string?> problem, TimeSpan bound, CancellationToken cancellationToken)
+        ClusterDirectory directory,
+        IEnumerable<Validator> replicas,
+        Func<ReplicaId, string?> problem,
+        TimeSpan bound,
+        CancellationToken cancellationToken)
     {
         var start = TimeProvider.System.GetTimestamp();
         foreach (var validator in replicas)

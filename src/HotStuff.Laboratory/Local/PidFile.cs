@@ -4,16 +4,13 @@ using System.Globalization;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>
-/// Remembers a replica's process across runs of this program: its id and when it started, so that another process that got the same id
-/// later is not taken for it.
-/// </summary>
+/// <summary>Stores a replica's process id, with its start time to detect pid reuse.</summary>
 internal static class PidFile
 {
     // Start times are computed from the boot time and can differ a little from reading to reading.
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(2);
 
-    /// <summary>Writes the process's id and the time of its start. The first release accepts nothing more.</summary>
+    /// <summary>Writes exactly two fields, because the first release accepts no more.</summary>
     public static void Write(string path, Process process) => File.WriteAllText(
         path, string.Create(CultureInfo.InvariantCulture, $"{process.Id} {process.StartTime.ToUniversalTime():O}\n"));
 
@@ -41,14 +38,14 @@ internal static class PidFile
         }
         catch (Exception e) when (e is ArgumentException or InvalidOperationException or Win32Exception)
         {
-            // No such process, or it ended while we looked, or it is somebody else's.
+            // The process is gone or belongs to another user.
         }
 
         process?.Dispose();
         return null;
     }
 
-    // Linux computes the start from the time of day: when the clock was set since, the command line helps, which names the replica's key.
+    // Setting the clock shifts start times on Linux. The key file in the command line then identifies the replica.
     private static bool IsSame(Process process, DateTimeOffset started, string path) =>
         (process.StartTime.ToUniversalTime() - started.UtcDateTime).Duration() < Tolerance
         || IsReplica(process, Path.ChangeExtension(Path.GetFullPath(path), "key"));
@@ -56,6 +53,6 @@ internal static class PidFile
     private static bool IsReplica(Process process, string keyFile) =>
         ProcessFiles.Arguments(process.Id)?.Contains(keyFile, StringComparer.Ordinal) == true;
 
-    // A killed process that nobody has waited for yet still has its id.
+    // A zombie keeps its pid.
     private static bool IsDead(int id) => ProcessFiles.Status(id) is ["Z" or "X", ..];
 }

@@ -2,16 +2,15 @@ using System.Globalization;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>What Linux tells of processes in <c>/proc</c>. Elsewhere, and of processes that are gone, nothing.</summary>
+/// <summary>Reads Linux's <c>/proc</c>. Returns null on other systems and for exited processes.</summary>
 internal static class ProcessFiles
 {
     /// <summary>The fields of <c>stat</c> behind the name, the state first (proc_pid_stat(5)).</summary>
     public static string[]? Status(int id) => Read(id, "stat") is { } status
-        // The name stands in parentheses and may hold some itself.
+        // The parenthesized name may itself contain parentheses.
         ? status[(status.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
         : null;
 
-    /// <summary>The words of its command line.</summary>
     public static string[]? Arguments(int id) => Read(id, "cmdline")?.Split('\0');
 
     private static string? Read(int id, string file)

@@ -4,28 +4,24 @@ using System.Runtime.InteropServices;
 namespace HotStuff.Laboratory;
 
 /// <summary>
-/// Starts the replicas of a local cluster on processors of their own, as if each had its machine, or as few as possible on one. Linux wakes
-/// whoever waits for a message on the sender's processor, although another is idle, where it does not know which processors share a cache:
-/// on many virtual machines.
+/// Pins local replicas to separate processors as far as possible, to mimic separate machines. Many virtual machines hide the cache
+/// topology. Linux then wakes a message's receiver on the sender's processor, even if another is idle.
 /// </summary>
 internal static partial class ProcessorShare
 {
-    // As many as a cpu_set_t has.
+    // The capacity of cpu_set_t.
     private const int MostProcessors = 1024;
 
-    /// <summary>Starts a process that keeps to a replica's processors; on any where the system does not let us choose.</summary>
-    /// <param name="process">What to start.</param>
-    /// <param name="index">The replica's index.</param>
-    /// <param name="replicas">How many there are.</param>
+    /// <summary>Starts a process pinned to the replica's share, or unpinned where affinity is unavailable.</summary>
     public static Process? Start(ProcessStartInfo process, int index, int replicas)
     {
         var all = new byte[MostProcessors / 8];
         if (!OperatingSystem.IsLinux() || GetAffinity(0, (nuint)all.Length, all) < 0)
             return Process.Start(process);
 
-        // Where .NET sees one processor only, it does many things differently.
+        // .NET behaves differently if it sees only one processor.
         process.Environment.TryAdd("DOTNET_PROCESSOR_COUNT", $"{Environment.ProcessorCount}");
-        // A process begins with the processors of the thread that starts it.
+        // A child inherits the affinity of the starting thread.
         SetAffinity(0, (nuint)all.Length, ShareOf(all, index, replicas));
         try
         {
@@ -37,7 +33,7 @@ internal static partial class ProcessorShare
         }
     }
 
-    /// <summary>The processors of one replica, as a mask: an equal part of all, or one that it shares with others.</summary>
+    /// <summary>A replica's affinity mask: an equal share, or one shared processor if there are too few.</summary>
     public static byte[] ShareOf(byte[] all, int index, int replicas)
     {
         var processors = Enumerable.Range(0, 8 * all.Length).Where(i => (all[i / 8] & (1 << (i % 8))) != 0).ToList();

@@ -5,26 +5,17 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Waits for replicas to answer clients and to know each other.</summary>
+/// <summary>Waits for replicas to serve clients and connect to each other.</summary>
 internal static class Readiness
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(1);
 
-    /// <summary>
-    /// How long the replicas of a cluster on this machine may take to start at most. Each needs some seconds of a processor, and all of them start at the same time on the few
-    /// that there are.
-    /// </summary>
+    /// <summary>The startup timeout. Each replica needs seconds of CPU time, and all compete for few processors.</summary>
     public static TimeSpan BoundFor(int replicas) => TimeSpan.FromSeconds(60 + (5 * replicas));
 
-    /// <summary>Waits until every replica answers and is linked with a quorum, but for those that cannot.</summary>
-    /// <param name="genesis">The replicas and where they listen.</param>
-    /// <param name="members">The replicas to wait for.</param>
-    /// <param name="problem">Says in one line why waiting for a replica is pointless; null when it is not.</param>
-    /// <param name="bound">How long to wait at most.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <param name="mayMiss">For how many it may be pointless.</param>
-    /// <exception cref="ProblemException">It is pointless for more, or took too long.</exception>
+    /// <summary>Waits until each member is ready or has failed, as reported by <paramref name="problem"/>.</summary>
+    /// <exception cref="ProblemException">More than <paramref name="mayMiss"/> failed, or the wait timed out.</exception>
     public static async Task WaitAsync(
         Genesis genesis,
         IReadOnlyList<ReplicaId> members,
@@ -49,8 +40,9 @@ internal static class Readiness
         }
     }
 
-    /// <summary>Waits until a node listens for operator commands, which it does a moment after it answers clients; does not wait when its settings do not want that.</summary>
-    public static async Task WaitForCommandsAsync(CommandSettings settings, ReplicaPorts ports, TimeSpan bound, CancellationToken cancellationToken)
+    /// <summary>Waits for the operator port, if enabled. It opens shortly after the client port.</summary>
+    public static async Task WaitForCommandsAsync(
+        CommandSettings settings, ReplicaPorts ports, TimeSpan bound, CancellationToken cancellationToken)
     {
         var port = settings.Port == 0 ? ports.Command : settings.Port;
         var start = TimeProvider.System.GetTimestamp();
@@ -62,7 +54,7 @@ internal static class Readiness
         }
     }
 
-    /// <summary>Whether a replica answers, stays, and is linked with a quorum: it counts itself in that, but not among its proven peers.</summary>
+    /// <summary>Whether a replica responds, is not stopping, and forms a quorum with its authenticated peers.</summary>
     public static bool IsReady(NodeStatus? status, Committee committee) =>
         status is { IsStopping: false } && status.PeersProven >= committee.Quorum - 1;
 }

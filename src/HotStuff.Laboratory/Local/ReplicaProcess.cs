@@ -3,9 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>How a replica's process ended.</summary>
-/// <param name="Code">Its exit code; 128 + the number of a signal that ended it.</param>
-/// <param name="Reason">Why, in one line.</param>
+/// <summary>A process's exit code (128 + n after signal n) and one-line reason.</summary>
 internal sealed record ReplicaExit(int Code, string Reason)
 {
     /// <summary>The exit code after SIGKILL.</summary>
@@ -24,7 +22,7 @@ internal sealed class ReplicaProcess : IAsyncDisposable
         Id = id;
         _process = process;
         ProcessId = process.Id;
-        // A pipe that nobody reads would block the child.
+        // An unread pipe would block the child.
         _reading = Task.WhenAll(
             ReadAsync(process.StandardOutput, static _ => { }),
             ReadAsync(process.StandardError, line => _lastErrorLine = string.IsNullOrWhiteSpace(line) ? _lastErrorLine : line));
@@ -36,18 +34,13 @@ internal sealed class ReplicaProcess : IAsyncDisposable
 
     public bool HasExited => _process.HasExited;
 
-    /// <summary>Why it ended, in one line.</summary>
     public string ExitReason => _lastErrorLine is { } line ? WithoutProgram(line) : $"it ended with exit code {_process.ExitCode}";
 
-    /// <summary>An error line without the name of the program, for a message that begins with it.</summary>
+    /// <summary>Strips the program's name, which the enclosing message already has.</summary>
     internal static string WithoutProgram(string line) =>
         line.StartsWith("hotstuff: ", StringComparison.Ordinal) ? line["hotstuff: ".Length..] : line;
 
-    /// <summary>Starts a replica that lives no longer than this process.</summary>
-    /// <param name="id">Which one.</param>
-    /// <param name="replicas">How many share the machine.</param>
-    /// <param name="arguments">Its command line.</param>
-    /// <param name="launcher">A program with arguments that becomes the replica's; null: none.</param>
+    /// <summary>Starts a replica that cannot outlive this process. The optional launcher is a command prefix that execs it.</summary>
     public static ReplicaProcess Start(ReplicaId id, int replicas, IEnumerable<string> arguments, IReadOnlyList<string>? launcher = null)
     {
         var process = ProcessorShare.Start(Executable.StartInfo([.. arguments, "--parent-pipe"], launcher), id.Index, replicas)
@@ -55,7 +48,7 @@ internal sealed class ReplicaProcess : IAsyncDisposable
         return new ReplicaProcess(id, process);
     }
 
-    /// <summary>Waits until it has ended by itself and all that it wrote is read, at most so long; null when it still runs.</summary>
+    /// <summary>Waits for the exit and the end of all output; null on timeout.</summary>
     public async Task<ReplicaExit?> ExitAsync(TimeSpan bound, CancellationToken cancellationToken)
     {
         try
@@ -69,14 +62,13 @@ internal sealed class ReplicaProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>SIGKILL: the process gets no chance to do anything more.</summary>
     public async Task KillAsync()
     {
         _process.Kill();
         await _process.WaitForExitAsync(CancellationToken.None);
     }
 
-    /// <summary>Asks it to stop, and ends it with SIGKILL when that takes longer than <paramref name="bound"/>.</summary>
+    /// <summary>Sends SIGTERM, then SIGKILL after <paramref name="bound"/>.</summary>
     public async Task StopAsync(TimeSpan bound)
     {
         if (_process.HasExited)
@@ -93,8 +85,8 @@ internal sealed class ReplicaProcess : IAsyncDisposable
     }
 
     /// <summary>
-    /// Reads lines on a thread of its own. The runtime would take one of its pool, where it waits as long as the replica lives; with a few
-    /// replicas none is left for all the rest, and a busy machine gets no further ones.
+    /// Reads on a dedicated thread. An asynchronous read would block a pool thread for the replica's lifetime. A few replicas would starve
+    /// the pool, which does not grow on a busy machine.
     /// </summary>
     private static Task ReadAsync(StreamReader output, Action<string> take) => Task.Factory.StartNew(
         () =>

@@ -10,7 +10,6 @@ internal sealed class StepFolder
 
     private StepFolder(string path) => _path = path;
 
-    /// <summary>Where a replica writes its steps.</summary>
     public string FileOf(ReplicaId id) => Path.Combine(_path, $"replica-{id.Index}.steps");
 
     /// <summary>Makes a directory, which must not have steps of another run.</summary>
@@ -29,15 +28,15 @@ internal sealed class StepFolder
         }
     }
 
-    /// <summary>Replays the steps of all replicas, or of all but a Byzantine one, and says what came of it.</summary>
+    /// <summary>Replays all replicas except an optional Byzantine one.</summary>
     public void Replay(ReplicaId? without)
     {
         var left = without is { } replica ? FileOf(replica) : null;
         Replay([.. FilesIn(_path).Where(file => file != left)]);
     }
 
-    /// <summary>Replays the steps of these files, or of those in these directories, and says what came of it.</summary>
-    /// <exception cref="ProblemException">The model does not have one of them, or a file is none.</exception>
+    /// <summary>Replays files or directories and prints the result.</summary>
+    /// <exception cref="ProblemException">The model rejects a step, or a file is invalid.</exception>
     public static void Replay(IReadOnlyList<string> paths)
     {
         RecordedRun run;

@@ -2,9 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>
-/// What <c>bench --json</c> writes. The JSON keys are the properties in snake case; they stay as they are once a release has them.
-/// </summary>
+/// <summary>The output of <c>bench --json</c>. Keys are the property names in snake case; released keys must not change.</summary>
 internal record BenchReport
 {
     public required string Protocol { get; init; }
@@ -13,18 +11,18 @@ internal record BenchReport
 
     public required int Replicas { get; init; }
 
-    /// <summary>The most commands in a block.</summary>
+    /// <summary>Maximum commands per block.</summary>
     public required int Batch { get; init; }
 
-    /// <summary>Bytes of a command; 0: empty commands, or with a verdict key-value commands of some.</summary>
+    /// <summary>Bytes per command; 0 for empty commands and for the key-value workload.</summary>
     public required int Payload { get; init; }
 
     public required string Durability { get; init; }
 
-    /// <summary>Commands per second that were to be sent; null in closed loop.</summary>
+    /// <summary>Offered commands per second; null in closed loop.</summary>
     public double? OfferedRps { get; init; }
 
-    /// <summary>Commands kept under way in closed loop.</summary>
+    /// <summary>Commands in flight in closed loop.</summary>
     public int? Outstanding { get; init; }
 
     /// <summary>The measured time, without warm-up.</summary>
@@ -33,7 +31,7 @@ internal record BenchReport
     /// <summary>Commands submitted in the whole run, warm-up included; the same holds for the counts below.</summary>
     public required long Submitted { get; init; }
 
-    /// <summary>Commands that f+1 replicas answered alike.</summary>
+    /// <summary>Commands with f+1 matching replies.</summary>
     public required long Committed { get; init; }
 
     /// <summary>Commands that the replicas refused.</summary>
@@ -53,7 +51,7 @@ internal record BenchReport
     /// <summary>Views that passed in the whole run.</summary>
     public required long Views { get; init; }
 
-    /// <summary>The most views that one replica gave up.</summary>
+    /// <summary>The highest view timeout count of any replica.</summary>
     public required long Timeouts { get; init; }
 
     /// <summary>Blocks committed in the whole run.</summary>
@@ -65,25 +63,25 @@ internal record BenchReport
     /// <summary>Whether all reachable replicas have the same state.</summary>
     public required bool Consistent { get; init; }
 
-    /// <summary>Whether the answers to clients are those of one server that runs one command after the other; null when that was not asked for.</summary>
+    /// <summary>Null unless the history was checked.</summary>
     public bool? Linearizable => Verdict?.IsLinearizable;
 
-    /// <summary>How leaders are chosen.</summary>
+    /// <summary>The leader election.</summary>
     public string? Leaders { get; init; }
 
-    /// <summary>How long a view may last at first; null: the node's default.</summary>
+    /// <summary>The base view timeout; null for the node's default.</summary>
     public int? TimeoutMs { get; init; }
 
-    /// <summary>By how much everything between replicas was held back.</summary>
+    /// <summary>Artificial delay between replicas.</summary>
     public int? DelayMs { get; init; }
 
-    /// <summary>Whether all connections were encrypted; null where the cluster was not the bench's own.</summary>
+    /// <summary>Whether TLS was enforced; null for an external cluster.</summary>
     public bool? Tls { get; init; }
 
     /// <summary>Replicas that were never started.</summary>
     public int Crashed { get; init; }
 
-    /// <summary>When the leader was killed, from the begin of the measured time; null: never.</summary>
+    /// <summary>Time of the leader's kill, if any, from the start of measurement.</summary>
     public double? KilledAtS { get; init; }
 
     /// <summary>Whether replicas and clients shared one process.</summary>
@@ -92,50 +90,49 @@ internal record BenchReport
     /// <summary>Client sessions.</summary>
     public int? Clients { get; init; }
 
-    /// <summary>Processes of clients; 0: the clients were in the process of the bench.</summary>
+    /// <summary>0 if the clients ran inside the bench process.</summary>
     public int? ClientProcesses { get; init; }
 
-    /// <summary>How the commands of an open loop were spread: steady or poisson; null in closed loop.</summary>
+    /// <summary>"steady" or "poisson"; null in closed loop.</summary>
     public string? Arrivals { get; init; }
 
-    /// <summary>The most commands of one client under way in open loop; null in closed loop.</summary>
+    /// <summary>The per-client limit of commands in flight; null in closed loop.</summary>
     public int? MaxOutstanding { get; init; }
 
-    /// <summary>Commands acknowledged per second of the measured time: <see cref="ThroughputRps"/> under the name that goes with an offered rate.</summary>
+    /// <summary><see cref="ThroughputRps"/> under its open-loop name.</summary>
     public double? GoodputRps { get; init; }
 
-    /// <summary>Open loop: commands that were due while a client had as many under way as it may; never sent.</summary>
+    /// <summary>Open-loop commands never sent because of the per-client limit.</summary>
     public long? ClientLimitRejected { get; init; }
 
-    /// <summary>Commands of which nobody knows what became of them.</summary>
+    /// <summary>Commands with an unknown outcome.</summary>
     public long? Unanswered { get; init; }
 
-    /// <summary>Messages with commands that a replica did not take for the moment; the clients sent them again later.</summary>
+    /// <summary>Client batches refused temporarily and retried later.</summary>
     public long? SegmentsRefused { get; init; }
 
-    /// <summary>Messages with commands that clients sent again.</summary>
+    /// <summary>Client batches resent.</summary>
     public long? SegmentsResent { get; init; }
 
-    /// <summary>Open loop: by how much the clients themselves were late; a part of the latency. Null in closed loop.</summary>
+    /// <summary>The clients' lag behind their schedule, included in the latency; null in closed loop.</summary>
     public LatencySummary? SendDelayMs { get; init; }
 
     public required IReadOnlyList<NodeReport> Nodes { get; init; }
 
-    /// <summary>What the processes of the clients used in the measured time.</summary>
+    /// <summary>Resource usage of the client processes during measurement.</summary>
     public IReadOnlyList<ProcessUse> ClientUse { get; init; } = [];
 
-    /// <summary>The measured time by seconds.</summary>
+    /// <summary>Per-second results.</summary>
     public IReadOnlyList<TimelineRow> Timeline { get; init; } = [];
 
-    /// <summary>The verdict on the history of all commands; null when none was asked for.</summary>
     [JsonIgnore]
     public HistoryVerdict? Verdict { get; init; }
 
-    /// <summary>What else went wrong, a line each.</summary>
+    /// <summary>Further failures, one line each.</summary>
     [JsonIgnore]
     public IReadOnlyList<string> Problems { get; init; } = [];
 
-    /// <summary>Which checks failed, in one line; null when everything that a run promises held.</summary>
+    /// <summary>The failed checks in one line, or null.</summary>
     public string? Failure()
     {
         var failures = new List<string>(Problems);
@@ -148,7 +145,7 @@ internal record BenchReport
             failures.Add($"{Lost} acknowledged commands are lost");
         if (Duplicated > 0)
             failures.Add($"{Duplicated} commands ran twice");
-        // In open loop more may be offered than can be done, and to say so is right.
+        // An open loop may overload the cluster, so rejections are legitimate.
         if (Rejected > 0 && OfferedRps is null)
             failures.Add($"{Rejected} commands were rejected");
         if (unanswered > 0)
@@ -157,14 +154,14 @@ internal record BenchReport
     }
 }
 
-/// <summary>What <c>demo --json</c> writes: a <see cref="BenchReport"/> and how long the interruptions lasted.</summary>
+/// <summary>The output of <c>demo --json</c>: a <see cref="BenchReport"/> with recovery times.</summary>
 internal sealed record DemoReport : BenchReport
 {
-    /// <summary>From the kill to the answer of a command that was submitted at that moment; null when nothing was killed.</summary>
+    /// <summary>Latency of a command submitted right after the kill; null without a kill.</summary>
     [JsonPropertyOrder(1)]
     public required double? RecoveryMs { get; init; }
 
-    /// <summary>From starting the killed replica again to its having executed what the others have; null when nothing was killed.</summary>
+    /// <summary>Time from the restart until the replica caught up; null without a kill.</summary>
     [JsonPropertyOrder(1)]
     public required double? CatchUpMs { get; init; }
 }
@@ -177,25 +174,27 @@ internal sealed record DemoReport : BenchReport
 /// <param name="StateDigest">The digest of its state, hexadecimal; null when it does not answer.</param>
 internal sealed record NodeReport(int Id, double? CpuS, double? RssMb, long? Height, string? StateDigest)
 {
-    /// <summary>The most memory that its process ever occupied, in MiB.</summary>
+    /// <summary>Peak resident memory in MiB.</summary>
     public double? RssPeakMb { get; init; }
 
-    /// <summary>Processor seconds outside the kernel in the measured time; this and what follows is null when unknown, or where replicas and clients share a process.</summary>
+    /// <summary>
+    /// User CPU seconds during measurement. The following figures are null when unknown. CPU and allocation figures are also null for
+    /// in-process replicas.
+    /// </summary>
     public double? CpuUserS { get; init; }
 
-    /// <summary>Processor seconds in the kernel in the measured time.</summary>
+    /// <summary>Kernel CPU seconds during measurement.</summary>
     public double? CpuSystemS { get; init; }
 
-    /// <summary>How long its threads stood still for the garbage collector in the measured time.</summary>
+    /// <summary>Total GC pause during measurement.</summary>
     public double? GcPauseMs { get; init; }
 
     /// <summary>Garbage collections in the measured time.</summary>
     public long? GcCount { get; init; }
 
-    /// <summary>Bytes allocated on the managed heap for each command that it executed.</summary>
+    /// <summary>Managed allocations per executed command.</summary>
     public double? AllocatedBytesPerCommand { get; init; }
 
-    /// <summary>Bytes on its ports for each command that it executed.</summary>
     public WireBytes? WireBytesPerCommand { get; init; }
 
     /// <summary>Flushes of the disk per second of the measured time.</summary>
@@ -205,5 +204,5 @@ internal sealed record NodeReport(int Id, double? CpuS, double? RssMb, long? Hei
     public double? ViewsPerS { get; init; }
 }
 
-/// <summary>Bytes for each command on the ports of a replica; null when it executed none.</summary>
+/// <summary>A replica's network bytes per executed command; null if it executed none.</summary>
 internal sealed record WireBytes(double? PeersSent, double? PeersReceived, double? ClientsSent, double? ClientsReceived);

@@ -6,18 +6,13 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>What came of a bench.</summary>
-/// <param name="Report">Its figures.</param>
-/// <param name="Load">What the clients collected.</param>
+/// <summary>A benchmark's report and raw client measurements.</summary>
 internal sealed record BenchOutcome(BenchReport Report, LoadResult Load);
 
-/// <summary>Shows that something long is going on until it has ended: what, how long it should take, and what to say about it now.</summary>
+/// <summary>Displays progress until the work ends.</summary>
 internal delegate Task ShowProgress(Task work, TimeSpan expected, Func<string> detail);
 
-/// <summary>One bench: a cluster is started, or joined, loaded and measured, and at the end all replicas are compared.</summary>
-/// <param name="spec">What to measure.</param>
-/// <param name="tell">Takes lines about what happens.</param>
-/// <param name="show">Shows progress.</param>
+/// <summary>One benchmark: starts or joins a cluster, measures it under load, and compares the replicas' states.</summary>
 internal sealed class BenchRun(BenchSpec spec, Action<string> tell, ShowProgress show)
 {
     private static readonly TimeSpan StatusBound = TimeSpan.FromSeconds(5);
@@ -37,13 +32,16 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> tell, ShowProgress
         {
             var start = Stopwatch.GetTimestamp();
             await cluster.StartAsync(members, Readiness.BoundFor(members.Length), cancellationToken);
-            tell($"{members.Length} replicas run after {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s; files in {cluster.Directory.Root}");
+            tell(
+                $"{members.Length} replicas run after {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s; "
+                + $"files in {cluster.Directory.Root}");
         }
 
         var history = spec.Check ? new CommandHistory() : null;
         await using var load = spec.ClientProcesses == 0
             ? (ILoad)await LoadRun.ConnectAsync(genesis, spec.Load, history, cancellationToken)
-            : await LoadProcesses.StartAsync(spec.GenesisFile ?? cluster!.Directory.GenesisFile, spec.Load, spec.ClientProcesses, cancellationToken);
+            : await LoadProcesses.StartAsync(
+                spec.GenesisFile ?? cluster!.Directory.GenesisFile, spec.Load, spec.ClientProcesses, cancellationToken);
         return await MeasureAsync(cluster, genesis, members, load, history, cancellationToken);
     }
 
@@ -63,13 +61,20 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> tell, ShowProgress
         : LocalCluster.Create(spec.Cluster, spec.Traitor is { } traitor ? (traitor, spec.Misbehaviour!) : null);
 
     private async Task<BenchOutcome> MeasureAsync(
-        IReplicaCluster? cluster, Genesis genesis, IReadOnlyList<ReplicaId> members, ILoad load, CommandHistory? history, CancellationToken cancellationToken)
+        IReplicaCluster? cluster,
+        Genesis genesis,
+        IReadOnlyList<ReplicaId> members,
+        ILoad load,
+        CommandHistory? history,
+        CancellationToken cancellationToken)
     {
         var observer = new ClusterObserver(genesis, spec.Traitor) { HasOthers = cluster is null };
-        await using var watcher = await HotStuffClient.ConnectAsync(new ClientOptions { Genesis = genesis, ConnectTimeout = SettleBound }, cancellationToken);
+        await using var watcher = await HotStuffClient.ConnectAsync(
+            new ClientOptions { Genesis = genesis, ConnectTimeout = SettleBound }, cancellationToken);
         var before = await observer.SettleAsync(SettleBound, cancellationToken, cluster is null ? [] : members);
 
-        var window = LoadWindow.Begin(Stopwatch.GetTimestamp() + (long)(load.Notice.TotalSeconds * Stopwatch.Frequency), spec.Warmup, spec.Duration);
+        var window = LoadWindow.Begin(
+            Stopwatch.GetTimestamp() + (long)(load.Notice.TotalSeconds * Stopwatch.Frequency), spec.Warmup, spec.Duration);
         var running = load.RunAsync(window, cancellationToken);
         var atFrom = StatusAtAsync(watcher, window.From, cancellationToken);
         var atTo = StatusAtAsync(watcher, window.To, cancellationToken);
@@ -94,19 +99,21 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> tell, ShowProgress
         return new BenchOutcome(report, result);
     }
 
-    private static async Task<IReadOnlyList<NodeStatus?>> StatusAtAsync(HotStuffClient watcher, long timestamp, CancellationToken cancellationToken)
+    private static async Task<IReadOnlyList<NodeStatus?>> StatusAtAsync(
+        HotStuffClient watcher, long timestamp, CancellationToken cancellationToken)
     {
         await LoadWindow.WaitForAsync(timestamp, cancellationToken);
         return await watcher.StatusAsync(includeDigest: false, StatusBound, cancellationToken);
     }
 
-    private async Task KillLeaderAsync(IReplicaCluster cluster, ClusterObserver observer, LoadWindow window, TimeSpan at, CancellationToken cancellationToken)
+    private async Task KillLeaderAsync(
+        IReplicaCluster cluster, ClusterObserver observer, LoadWindow window, TimeSpan at, CancellationToken cancellationToken)
     {
         await LoadWindow.WaitForAsync(window.From + (long)(at.TotalSeconds * Stopwatch.Frequency), cancellationToken);
         for (var attempt = 0; attempt < LeaderAttempts; attempt++)
         {
             var (leader, view) = await observer.LeaderAsync(cancellationToken);
-            // One that never ran cannot be killed; the next view has another leader.
+            // If this leader was never started, wait for the next one.
             if (cluster.IsRunning(leader))
             {
                 _killedAt = Math.Round(Stopwatch.GetElapsedTime(window.From).TotalSeconds, 3);

@@ -2,39 +2,37 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>What <c>bench</c> should measure.</summary>
+/// <summary>The parameters of a benchmark.</summary>
 internal sealed record BenchSpec
 {
-    /// <summary>The cluster to start; not looked at when <see cref="GenesisFile"/> names one that runs.</summary>
+    /// <summary>The cluster to start, unless <see cref="GenesisFile"/> is set.</summary>
     public required ClusterSpec Cluster { get; init; }
 
-    /// <summary>The running cluster to load; null: one of its own.</summary>
+    /// <summary>Selects an already running cluster.</summary>
     public string? GenesisFile { get; init; }
 
     public required LoadSpec Load { get; init; }
 
-    /// <summary>Whether the load is key-value commands of all kinds, whose history is judged.</summary>
+    /// <summary>Whether to send mixed key-value commands and check linearizability.</summary>
     public bool Check { get; init; }
 
-    /// <summary>How many processes the clients are in; 0: this one.</summary>
+    /// <summary>0 runs the clients in this process.</summary>
     public int ClientProcesses { get; init; }
 
     public required TimeSpan Warmup { get; init; }
 
     public required TimeSpan Duration { get; init; }
 
-    /// <summary>When the leader is killed, from the begin of the measured time; null: never.</summary>
+    /// <summary>Relative to the start of measurement; null for no kill.</summary>
     public TimeSpan? KillLeaderAt { get; init; }
 
     /// <summary>How many replicas, the last ones, are never started.</summary>
     public int Crashed { get; init; }
 
-    /// <summary>What the last replica does that is Byzantine; null: all are honest.</summary>
+    /// <summary>The last replica's Byzantine behaviour; null if honest.</summary>
     public string? Misbehaviour { get; init; }
 
-    /// <summary>The replica that is Byzantine, if one is.</summary>
     public ReplicaId? Traitor => Misbehaviour is null ? null : new ReplicaId(Cluster.Replicas - 1);
 
-    /// <summary>Whether the replicas are inside this process.</summary>
     public bool InProcess { get; init; }
 }

@@ -4,15 +4,14 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Asks all replicas how they are.</summary>
+/// <summary>Polls and compares the replicas' status.</summary>
 /// <param name="genesis">The chain.</param>
-/// <param name="traitor">A Byzantine replica, which is asked like all others but need not be in their state.</param>
-/// <param name="epochFile">Tells the file of the latest epoch; null: replicas are never replaced.</param>
+/// <param name="traitor">A Byzantine replica, excluded from state comparisons.</param>
+/// <param name="epochFile">Supplies the latest epoch's file; null if replicas are never replaced.</param>
 internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null, Func<string?>? epochFile = null)
 {
     /// <summary>
-    /// How many blocks a resting cluster's replicas may differ by: who leads next has the last certificate, and so has committed a block more, until there is
-    /// something to propose.
+    /// The height spread of an idle cluster. Only the next leader has the last QC, so it is one block ahead until it proposes.
     /// </summary>
     public const int RestingSpread = 1;
 
@@ -25,28 +24,25 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null
 
     public Genesis Genesis { get; } = genesis;
 
-    /// <summary>Whether others use the chain, too. Then its replicas need not come to rest.</summary>
+    /// <summary>Whether other clients use the chain, so that it may never become idle.</summary>
     public bool HasOthers { get; init; }
 
     /// <summary>One entry for each replica; null for one that does not answer.</summary>
     public async Task<IReadOnlyList<NodeStatus?>> AskAsync(bool includeDigest, CancellationToken cancellationToken) =>
         (await AskChainAsync(includeDigest, cancellationToken)).Replicas;
 
-    /// <summary>The same, with the epoch in which they are.</summary>
     public Task<ChainStatus> AskChainAsync(bool includeDigest, CancellationToken cancellationToken) =>
         HotStuffClient.AskStatusAsync(Options, includeDigest, AnswerBound, cancellation: cancellationToken);
 
-    /// <summary>How to find the replicas.</summary>
     public ClientOptions Options => new() { Genesis = Genesis, EpochFile = epochFile?.Invoke() };
 
-    /// <summary>The replicas that answer.</summary>
     public async Task<IReadOnlyList<NodeStatus>> AskReachableAsync(CancellationToken cancellationToken) =>
         [.. (await AskAsync(includeDigest: false, cancellationToken)).OfType<NodeStatus>()];
 
     /// <summary>The leader of the latest view that any replica is in.</summary>
     public async Task<(ReplicaId Leader, View View)> LeaderAsync(CancellationToken cancellationToken)
     {
-        // A machine that stands still under its load may do so for longer than one answer is waited for.
+        // An overloaded machine may stall for longer than one response timeout.
         for (var asked = 1; asked <= MaxAsked; asked++)
         {
             if ((await AskReachableAsync(cancellationToken)).MaxBy(status => status.View) is { } latest)
@@ -57,12 +53,9 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null
     }
 
     /// <summary>
-    /// Waits until all reachable replicas have the same state and nothing left to do, and returns what they say then, with digests. After
-    /// <paramref name="bound"/> it returns what they say, whatever it is.
+    /// Waits until the reachable replicas are idle, agree, and include <paramref name="members"/>. Returns their statuses with digests,
+    /// even on timeout.
     /// </summary>
-    /// <param name="bound">How long to wait.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <param name="members">Replicas that must be reachable, too; null: none.</param>
     public async Task<IReadOnlyList<NodeStatus?>> SettleAsync(
         TimeSpan bound, CancellationToken cancellationToken, IReadOnlyCollection<ReplicaId>? members = null)
     {
@@ -70,17 +63,17 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null
         while (true)
         {
             var answers = await AskAsync(includeDigest: true, cancellationToken);
-            if ((IsSettled(answers) && (members ?? []).All(id => answers.Any(answer => answer?.Replica == id))) || TimeProvider.System.GetElapsedTime(start) > bound)
+            if ((IsSettled(answers) && (members ?? []).All(id => answers.Any(answer => answer?.Replica == id)))
+                || TimeProvider.System.GetElapsedTime(start) > bound)
                 return answers;
             await Task.Delay(Interval, cancellationToken);
         }
     }
 
-    /// <summary>The replicas that answer, are linked with a quorum, and have executed what others have; none while fewer than a quorum answer.</summary>
+    /// <summary>The replicas that are ready and caught up; empty unless a quorum responds.</summary>
     public async Task<IReadOnlyList<ReplicaId>> UpToDateAsync(CancellationToken cancellationToken)
     {
-        // First what has been executed by now, then who has: all of it but the block that only the next leader knows to be committed, because when the load is over meanwhile
-        // nobody else learns of it.
+        // The first poll fixes the target height. One block of lag is allowed: if the load ends, only the next leader commits the last.
         var before = await AskReachableAsync(cancellationToken);
         if (before.Count < Genesis.Committee.Quorum)
             return [];
@@ -93,9 +86,7 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null
         ];
     }
 
-    /// <summary>
-    /// Whether all honest replicas that answered are in one state. While others use the chain, those at the same height are compared.
-    /// </summary>
+    /// <summary>Whether all responding honest replicas agree. With other clients, only equal heights are compared.</summary>
     public bool IsConsistent(IReadOnlyList<NodeStatus?> answers)
     {
         var reachable = Reachable(answers);

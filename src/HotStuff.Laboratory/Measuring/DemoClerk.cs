@@ -5,12 +5,9 @@ using HotStuff.StateMachine;
 namespace HotStuff.Laboratory;
 
 /// <summary>
-/// One worker of the demo: sends one command at a time and keeps books, so that every acknowledged command that was lost, and every one that ran twice,
-/// shows. Its keys are its own: a counter that it increments, a token that it swaps for the next one, and a note that it overwrites.
+/// A sequential demo worker that detects lost and duplicated commands on its private keys. It increments a counter, swaps a token and
+/// overwrites a note. Optionally it also works on a shared key.
 /// </summary>
-/// <param name="client">Sends its commands.</param>
-/// <param name="number">Names its keys.</param>
-/// <param name="shared">In between it works on a key that others use too; null: it does not.</param>
 internal sealed class DemoClerk(KeyValueClient client, int number, SharedKeyWorker? shared = null)
 {
     private const int OwnSteps = 5;
@@ -30,7 +27,7 @@ internal sealed class DemoClerk(KeyValueClient client, int number, SharedKeyWork
     /// <summary>Effects beyond those of the acknowledged writes.</summary>
     public long Duplicated { get; private set; }
 
-    /// <summary>Sends the next command of the mix: three increments, a swap and a put, then those on the shared key, over and over.</summary>
+    /// <summary>Cycles through three increments, a swap, a put and the shared-key commands.</summary>
     public Task StepAsync(CancellationToken cancellationToken) => (_steps++ % (shared is null ? OwnSteps : OwnSteps + SharedSteps)) switch
     {
         >= OwnSteps => shared!.StepAsync(cancellationToken),
@@ -39,7 +36,7 @@ internal sealed class DemoClerk(KeyValueClient client, int number, SharedKeyWork
         _ => IncrementAsync(cancellationToken),
     };
 
-    /// <summary>Reads everything back through the log and compares it with the books.</summary>
+    /// <summary>Reads all keys through consensus and checks their values.</summary>
     public async Task VerifyAsync(CancellationToken cancellationToken)
     {
         CompareCounter(await ReadAsync(_counterKey, cancellationToken));
@@ -65,7 +62,7 @@ internal sealed class DemoClerk(KeyValueClient client, int number, SharedKeyWork
                 ? KeyValueCommand.PutIfAbsent(_tokenKey, Digits(next))
                 : KeyValueCommand.CompareAndSwap(_tokenKey, Digits(_token), Digits(next)),
             cancellationToken);
-        // A swap that ran twice finds its own token the second time; after one that was lost the next finds a token that is too old.
+        // A duplicated swap finds its own token. After a lost swap, the next one finds a stale token.
         if (result.Status != KeyValueStatus.Ok && NumberIn(result) == next)
             Duplicated++;
         else if (result.Status != KeyValueStatus.Ok)
@@ -94,7 +91,6 @@ internal sealed class DemoClerk(KeyValueClient client, int number, SharedKeyWork
 
     private static byte[] Digits(long number) => Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>The number in a result; 0 when there is none.</summary>
     private static long NumberIn(KeyValueResult result) =>
         long.TryParse(result.Value.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) ? number : 0;
 }

@@ -5,28 +5,24 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>How long the interruptions of a demo lasted.</summary>
-/// <param name="Recovery">From the kill to the answer of a command that was sent at that moment.</param>
-/// <param name="CatchUp">From the restart to having executed what the others have.</param>
-/// <param name="Killed">Whose process is another one since then.</param>
+/// <summary>The demo's recovery times.</summary>
+/// <param name="Recovery">Latency of a command sent right after the kill.</param>
+/// <param name="CatchUp">Time from the restart until the replica caught up.</param>
+/// <param name="Killed">The restarted replica.</param>
 internal sealed record DemoInterruptions(TimeSpan? Recovery, TimeSpan? CatchUp, ReplicaId? Killed)
 {
-    /// <summary>What was said before by processes that still run: with what another process says nothing can be subtracted.</summary>
-    public IReadOnlyList<NodeStatus?> Surviving(IReadOnlyList<NodeStatus?> before) => [.. before.Select(status => status?.Replica == Killed ? null : status)];
+    /// <summary>Drops the killed replica's baseline, because a restart resets its counters.</summary>
+    public IReadOnlyList<NodeStatus?> Surviving(IReadOnlyList<NodeStatus?> before) =>
+        [.. before.Select(status => status?.Replica == Killed ? null : status)];
 }
 
-/// <summary>
-/// The plot of the demo: a third of the commands, a replica is killed, another third, it is started again and catches up during the last one.
-/// </summary>
+/// <summary>Kills a replica after one third of the commands, and restarts it after two thirds.</summary>
 internal sealed class DemoRun(LocalCluster cluster, DemoWorkload workload, ClusterObserver observer, Action<string> tell)
 {
     private static readonly TimeSpan CatchUpBound = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Runs the plot to its end.</summary>
-    /// <param name="requests">How many commands the workload has.</param>
-    /// <param name="victim">leader, random or none.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary><paramref name="victim"/> is "leader", "random" or "none".</summary>
     public async Task<DemoInterruptions> RunAsync(int requests, string victim, CancellationToken cancellationToken)
     {
         var work = workload.RunAsync(cancellationToken);

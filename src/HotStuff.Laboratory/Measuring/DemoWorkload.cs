@@ -5,14 +5,12 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>
-/// The commands of the demo: many clerks over a few client sessions, paced so that a person can watch.
-/// </summary>
+/// <summary>The demo's load: many workers on few sessions, paced for watching.</summary>
 internal sealed class DemoWorkload : IAsyncDisposable
 {
     private static readonly TimeSpan OverallTimeout = TimeSpan.FromSeconds(60);
 
-    // Of that many sessions each, where there are as many.
+    // They use different sessions where possible.
     private const int ClerksPerSharedKey = 4;
 
     private readonly HotStuffClient[] _clients;
@@ -49,42 +47,37 @@ internal sealed class DemoWorkload : IAsyncDisposable
     /// <summary>Latencies of all commands; to be read when the work is done.</summary>
     public LatencySummary Latencies => _all.Summarize();
 
-    /// <summary>Connects the clients.</summary>
-    /// <param name="genesis">Whose clients they are.</param>
-    /// <param name="clients">How many sessions.</param>
-    /// <param name="clerks">How many commands may be under way.</param>
-    /// <param name="requests">How many commands in all.</param>
-    /// <param name="pace">How long that should take at least.</param>
-    /// <param name="history">Where to note every command and answer; the clerks share keys then. Null: nowhere.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>
+    /// Connects the sessions. <paramref name="clerks"/> is the concurrency and <paramref name="pace"/> the minimum total duration. With a
+    /// history, operations are recorded and workers share keys.
+    /// </summary>
     public static async Task<DemoWorkload> ConnectAsync(
         Genesis genesis, int clients, int clerks, int requests, TimeSpan pace, CommandHistory? history, CancellationToken cancellationToken)
     {
         var sessions = new HotStuffClient[clients];
         for (var i = 0; i < clients; i++)
-            sessions[i] = await HotStuffClient.ConnectAsync(new ClientOptions { Genesis = genesis, OverallTimeout = OverallTimeout }, cancellationToken);
+            sessions[i] = await HotStuffClient.ConnectAsync(
+                new ClientOptions { Genesis = genesis, OverallTimeout = OverallTimeout }, cancellationToken);
         return new DemoWorkload(sessions, requests, pace, clerks, history);
     }
 
-    /// <summary>Sends all commands.</summary>
     public Task RunAsync(CancellationToken cancellationToken) =>
         Task.WhenAll(_clerks.Select(clerk => WorkAsync(clerk, cancellationToken)));
 
-    /// <summary>Waits until so many commands are acknowledged.</summary>
     public async Task WaitForAsync(int committed, CancellationToken cancellationToken)
     {
         while (Committed < committed)
             await Task.Delay(TimeSpan.FromMilliseconds(10), cancellationToken);
     }
 
-    /// <summary>Sends one of the commands at once and returns how long its answer took.</summary>
+    /// <summary>Sends one command immediately and returns its latency.</summary>
     public async Task<TimeSpan> ProbeAsync(CancellationToken cancellationToken)
     {
         Interlocked.Increment(ref _tickets);
         return await StepAsync(new DemoClerk(new KeyValueClient(_clients[0], _history), _clerks.Length), cancellationToken);
     }
 
-    /// <summary>Compares what the cluster holds with what was acknowledged.</summary>
+    /// <summary>Checks the stored values against the acknowledged writes.</summary>
     public Task VerifyAsync(CancellationToken cancellationToken) =>
         Task.WhenAll(_clerks.Select(clerk => clerk.VerifyAsync(cancellationToken)));
 
@@ -109,7 +102,9 @@ internal sealed class DemoWorkload : IAsyncDisposable
     {
         var client = new KeyValueClient(_clients[number % _clients.Length], _history);
         return new DemoClerk(
-            client, number, _history is null ? null : new SharedKeyWorker(client, $"demo/shared/{number / ClerksPerSharedKey}", (ulong)number));
+            client,
+            number,
+            _history is null ? null : new SharedKeyWorker(client, $"demo/shared/{number / ClerksPerSharedKey}", (ulong)number));
     }
 
     private async Task WorkAsync(DemoClerk clerk, CancellationToken cancellationToken)
@@ -121,7 +116,7 @@ internal sealed class DemoWorkload : IAsyncDisposable
         }
     }
 
-    /// <summary>Turns are an interval apart. Those that passed while the cluster stood still are not made up for: a rush would show nothing.</summary>
+    /// <summary>Skips turns missed during an outage, because a catch-up burst would be too fast to watch.</summary>
     private TimeSpan UntilNextTurn()
     {
         lock (_paceLock)

@@ -7,8 +7,8 @@ using HdrHistogram.Utilities;
 namespace HotStuff.Laboratory;
 
 /// <summary>
-/// Collects latencies from a microsecond to ten minutes. Used by one thread at a time. As JSON it is the base64 of HdrHistogram's compressed encoding, so that what several
-/// processes collected can be added up without loss.
+/// A latency histogram from one microsecond to ten minutes. Not thread-safe. Its JSON form is HdrHistogram's compressed encoding in base64,
+/// so histograms of several processes merge without loss.
 /// </summary>
 [JsonConverter(typeof(LatencyRecorderConverter))]
 internal sealed class LatencyRecorder
@@ -30,22 +30,19 @@ internal sealed class LatencyRecorder
 
     private LatencyRecorder(HistogramBase microseconds) => _microseconds = microseconds;
 
-    /// <summary>With two significant digits, in 13 KB, for those of which there are many.</summary>
+    /// <summary>Two significant digits in 13 KB, for use in large numbers.</summary>
     public static LatencyRecorder Coarse() => new(new IntHistogram(HighestMicroseconds, SignificantDigits - 1));
 
     public long Count => _microseconds.TotalCount;
 
-    /// <summary>Records that <paramref name="count"/> commands took as long as the stopwatch ticks say.</summary>
     public void Record(long stopwatchTicks, long count)
     {
         var microseconds = stopwatchTicks * 1_000_000.0 / Stopwatch.Frequency;
         _microseconds.RecordValueWithCount((long)Math.Clamp(microseconds, 1, HighestMicroseconds), count);
     }
 
-    /// <summary>Adds what another recorder collected.</summary>
     public void Add(LatencyRecorder other) => _microseconds.Add(other._microseconds);
 
-    /// <summary>Forgets everything.</summary>
     public void Reset() => _microseconds.Reset();
 
     public LatencySummary Summarize() => Count == 0
@@ -58,10 +55,10 @@ internal sealed class LatencyRecorder
             Percentile(99),
             Milliseconds(_microseconds.GetMaxValue()));
 
-    /// <summary>The latency in milliseconds that so many percent of all do not exceed; 0 when there are none.</summary>
+    /// <summary>In milliseconds; 0 if empty.</summary>
     public double Percentile(double percentile) => Count == 0 ? 0 : Milliseconds(_microseconds.GetValueAtPercentile(percentile));
 
-    /// <summary>Latencies in milliseconds, ascending, each with the part of all (above 0 up to 1) that does not exceed it.</summary>
+    /// <summary>The cumulative distribution in ascending order, with fractions in (0, 1].</summary>
     public IEnumerable<(double Ms, double Fraction)> Distribution()
     {
         long seen = 0;
@@ -88,20 +85,22 @@ internal sealed class LatencyRecorder
     }
 
     /// <summary>
-    /// Reads what <see cref="Encode"/> wrote; null when it is something else. Decompressed here: the library takes what the decompressor gives at its first turn for
-    /// all there is, and refuses long histograms for that.
+    /// Reverses <see cref="Encode"/>; null if malformed. Decompresses here, because the library reads the stream only once and so rejects
+    /// long histograms.
     /// </summary>
     public static LatencyRecorder? TryDecode(byte[] encoded)
     {
         try
         {
-            // Two words, what this is and how long, and a zlib stream.
-            using var zlib = new ZLibStream(new MemoryStream(encoded, CompressedHeaderSize, encoded.Length - CompressedHeaderSize), CompressionMode.Decompress);
+            // Two 32-bit words, cookie and length, precede the zlib stream.
+            using var zlib = new ZLibStream(
+                new MemoryStream(encoded, CompressedHeaderSize, encoded.Length - CompressedHeaderSize), CompressionMode.Decompress);
             var plain = new byte[LongestEncoding];
             var length = zlib.ReadAtLeast(plain, plain.Length, throwOnEndOfStream: false);
             return new LatencyRecorder(HistogramEncoding.DecodeFromByteBuffer(ByteBuffer.Allocate(plain[..length]), 0, null));
         }
-        catch (Exception e) when (e is ArgumentException or IndexOutOfRangeException or InvalidDataException or NotSupportedException or OverflowException)
+        catch (Exception e)
+            when (e is ArgumentException or IndexOutOfRangeException or InvalidDataException or NotSupportedException or OverflowException)
         {
             return null;
         }
@@ -110,9 +109,8 @@ internal sealed class LatencyRecorder
     private static double Milliseconds(double microseconds) => Math.Round(microseconds / PerMillisecond, 3);
 }
 
-/// <summary>What the latencies of a run come to, in milliseconds.</summary>
+/// <summary>Latency statistics in milliseconds.</summary>
 internal sealed record LatencySummary(double Mean, double Stddev, double P50, double P95, double P99, double Max)
 {
-    /// <summary>The summary of no latencies.</summary>
     public static LatencySummary None { get; } = new(0, 0, 0, 0, 0, 0);
 }

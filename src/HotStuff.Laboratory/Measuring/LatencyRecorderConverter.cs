@@ -7,9 +7,11 @@ namespace HotStuff.Laboratory;
 internal sealed class LatencyRecorderConverter : JsonConverter<LatencyRecorder>
 {
     public override LatencyRecorder Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        reader.TokenType == JsonTokenType.String && reader.TryGetBytesFromBase64(out var encoded) && LatencyRecorder.TryDecode(encoded) is { } recorder
+        reader.TokenType == JsonTokenType.String && reader.TryGetBytesFromBase64(out var encoded)
+        && LatencyRecorder.TryDecode(encoded) is { } recorder
             ? recorder
             : throw new JsonException("not an encoded histogram");
 
-    public override void Write(Utf8JsonWriter writer, LatencyRecorder value, JsonSerializerOptions options) => writer.WriteBase64StringValue(value.Encode());
+    public override void Write(Utf8JsonWriter writer, LatencyRecorder value, JsonSerializerOptions options) =>
+        writer.WriteBase64StringValue(value.Encode());
 }

@@ -2,21 +2,17 @@ using HotStuff.Client;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>What all replicas said around a run; null for one that did not answer.</summary>
-/// <param name="Before">Before the load, at rest.</param>
-/// <param name="From">At the begin of the measured time.</param>
+/// <summary>Replica statuses at four points of a run; null for no response.</summary>
+/// <param name="Before">Idle, before the load.</param>
+/// <param name="From">At the start of measurement.</param>
 /// <param name="To">At its end.</param>
-/// <param name="After">After the load, at rest.</param>
+/// <param name="After">Idle, after the load.</param>
 internal sealed record RunStatuses(
     IReadOnlyList<NodeStatus?> Before, IReadOnlyList<NodeStatus?> From, IReadOnlyList<NodeStatus?> To, IReadOnlyList<NodeStatus?> After)
 {
-    /// <summary>How long the measured time was.</summary>
     public TimeSpan Measured { get; init; }
 
-    /// <summary>
-    /// Whether one process said both. One that was started again meanwhile has grown older by less than the measured time, of which a tenth
-    /// is for answers that came late.
-    /// </summary>
+    /// <summary>Rules out a restart: uptime must grow by the measured duration, less 10 % for late responses.</summary>
     public bool IsOneProcess(NodeStatus from, NodeStatus to) => to.Uptime >= from.Uptime && to.Uptime - from.Uptime >= Measured * 0.9;
 }
 
@@ -25,9 +21,7 @@ internal static class NodeFigures
 {
     private const double Mebibyte = 1024 * 1024;
 
-    /// <summary>One entry for each replica.</summary>
-    /// <param name="statuses">What they said.</param>
-    /// <param name="sharesProcess">Whether they share one process with each other and the clients, so that what a process uses is nobody's alone.</param>
+    /// <summary>Omits measured CPU time and allocations for a shared process, where they cannot be attributed to one replica.</summary>
     public static IReadOnlyList<NodeReport> Of(RunStatuses statuses, bool sharesProcess = false) =>
         [.. Enumerable.Range(0, statuses.After.Count).Select(i => Of(i, statuses, sharesProcess))];
 
@@ -45,7 +39,7 @@ internal static class NodeFigures
         {
             RssPeakMb = Math.Round(after.Resources.RssPeakBytes / Mebibyte, 1),
         };
-        // A replica that was too busy to answer at a bound of the measured time, or soon after it, is looked at over the whole run.
+        // Falls back to the whole run if a replica was too busy to respond at the window's bounds.
         var (from, to) = (statuses.From.ElementAtOrDefault(index) ?? before, statuses.To.ElementAtOrDefault(index) ?? after);
         if (IsMeasurable(from, to))
             return Measured(report, from!, to, sharesProcess);

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Turns a growing count into a rate since the last look.</summary>
+/// <summary>Turns a growing count into a rate.</summary>
 internal sealed class RateMeter(Func<long> count)
 {
     private long _lastCount;
@@ -18,6 +18,5 @@ internal sealed class RateMeter(Func<long> count)
         return rate;
     }
 
-    /// <summary>The rate and the count in words.</summary>
     public string Describe() => $"{Next(),9:N0} commands/s, {_lastCount:N0} in all";
 }

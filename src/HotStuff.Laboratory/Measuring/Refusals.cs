@@ -2,7 +2,7 @@ using HotStuff.Client;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Which failures are the replicas' word that they do not take a command.</summary>
+/// <summary>Identifies failures in which a command was explicitly refused.</summary>
 internal static class Refusals
 {
     public static bool IsRefusal(this ClientFailure failure) =>

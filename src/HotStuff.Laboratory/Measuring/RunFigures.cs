@@ -2,11 +2,7 @@ using HotStuff.Client;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>What the replicas did between two looks at them.</summary>
-/// <param name="Views">Views that passed.</param>
-/// <param name="Blocks">Blocks that were executed, by height.</param>
-/// <param name="Timeouts">The most views that one replica gave up.</param>
-/// <param name="Executed">Commands that were executed.</param>
+/// <summary>The views, blocks and commands between two status polls, and the highest timeout count of any replica.</summary>
 internal sealed record RunFigures(long Views, long Blocks, long Timeouts, long Executed)
 {
     public static RunFigures Between(IReadOnlyList<NodeStatus?> before, IReadOnlyList<NodeStatus?> after)
@@ -16,12 +12,13 @@ internal sealed record RunFigures(long Views, long Blocks, long Timeouts, long E
             Highest(after, status => status.View.Number) - Highest(before, status => status.View.Number),
             Highest(after, status => status.Executed.Number) - Highest(before, status => status.Executed.Number),
             pairs.Select(pair => pair.After.Timeouts - (pair.Before?.Timeouts ?? 0)).DefaultIfEmpty().Max(),
-            // Replicas count from their start, so only those count that were there all the time; and the most, because a replica that fetched a
-            // snapshot did not execute what lies below it.
-            pairs.Where(pair => pair.Before is not null).Select(pair => pair.After.CommandsExecuted - pair.Before!.CommandsExecuted).DefaultIfEmpty().Max());
+            // Counters reset at a restart, so only replicas that ran throughout qualify. The maximum is used because a replica that
+            // installs a snapshot skips commands.
+            pairs.Where(pair => pair.Before is not null)
+                .Select(pair => pair.After.CommandsExecuted - pair.Before!.CommandsExecuted).DefaultIfEmpty().Max());
     }
 
-    /// <summary>What each replica says after the run, with what the same process said before; null when it was started in between.</summary>
+    /// <summary>Pairs each final status with its baseline; null if the replica started in between.</summary>
     private static IEnumerable<(NodeStatus? Before, NodeStatus After)> Pairs(
         IReadOnlyList<NodeStatus?> before, IReadOnlyList<NodeStatus?> after) =>
         after.OfType<NodeStatus>().Select(status =>

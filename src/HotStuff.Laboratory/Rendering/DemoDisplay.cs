@@ -6,9 +6,7 @@ using Spectre.Console.Rendering;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>
-/// Shows the demo while it runs, redrawn in place on a terminal and as lines elsewhere, and what happened in it.
-/// </summary>
+/// <summary>Shows the demo's status and events: live on a terminal, otherwise as lines.</summary>
 internal sealed class DemoDisplay(Genesis genesis, DemoWorkload workload)
 {
     private static readonly TimeSpan AnswerBound = TimeSpan.FromMilliseconds(500);
@@ -20,7 +18,7 @@ internal sealed class DemoDisplay(Genesis genesis, DemoWorkload workload)
     private readonly List<string> _story = [];
     private readonly Lock _lock = new();
 
-    /// <summary>Notes what happened, with the time.</summary>
+    /// <summary>Logs a timestamped event.</summary>
     public void Tell(string what)
     {
         var line = $"{Stopwatch.GetElapsedTime(_start).TotalSeconds,5:0.0} s  {what}";
@@ -30,7 +28,7 @@ internal sealed class DemoDisplay(Genesis genesis, DemoWorkload workload)
             Terminal.Line(line);
     }
 
-    /// <summary>Shows the cluster until <paramref name="work"/> has ended, and lets its exception through.</summary>
+    /// <summary>Shows the cluster until the work ends, and propagates its exception.</summary>
     public async Task ShowAsync(Task work, CancellationToken cancellationToken)
     {
         if (Terminal.IsLive)
@@ -51,16 +49,18 @@ internal sealed class DemoDisplay(Genesis genesis, DemoWorkload workload)
         await work;
     }
 
-    private async Task<IReadOnlyList<NodeStatus?>> AskAsync(CancellationToken cancellationToken) => cancellationToken.IsCancellationRequested
-        ? new NodeStatus?[genesis.Validators.Length]
-        : await HotStuffClient.AskStatusAsync(genesis, includeDigest: false, AnswerBound, cancellation: cancellationToken);
+    private async Task<IReadOnlyList<NodeStatus?>> AskAsync(CancellationToken cancellationToken) =>
+        cancellationToken.IsCancellationRequested
+            ? new NodeStatus?[genesis.Validators.Length]
+            : await HotStuffClient.AskStatusAsync(genesis, includeDigest: false, AnswerBound, cancellation: cancellationToken);
 
     private string Summary(IReadOnlyList<NodeStatus?> answers)
     {
         var reachable = answers.OfType<NodeStatus>().ToArray();
         var latest = reachable.MaxBy(status => status.View);
         var latency = workload.RecentLatencies();
-        return $"view {latest?.View.Number}, leader {latest?.Leader}, {reachable.Length} of {answers.Count} up, {workload.Committed,6:N0} done, "
+        return $"view {latest?.View.Number}, leader {latest?.Leader}, {reachable.Length} of {answers.Count} up, "
+            + $"{workload.Committed,6:N0} done, "
             + $"{_rate.Next(),6:N0}/s, latency p50 {latency.P50:0.0} ms, p99 {latency.P99:0.0} ms";
     }
 

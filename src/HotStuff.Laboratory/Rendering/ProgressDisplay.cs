@@ -3,26 +3,20 @@ using Spectre.Console;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Shows that something long is going on: a bar on a terminal, a line a second elsewhere.</summary>
+/// <summary>Shows progress as a bar on terminals, otherwise as one line per second. Propagates the work's exception.</summary>
 internal static class ProgressDisplay
 {
     private static readonly TimeSpan BarInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan LineInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Shows the time that has passed until <paramref name="work"/> has ended, and lets its exception through.</summary>
-    /// <param name="work">What is going on.</param>
-    /// <param name="expected">How long it should take.</param>
-    /// <param name="detail">What to say about it now, in a few words.</param>
+    /// <summary>Estimates progress from elapsed time.</summary>
     public static Task ShowAsync(Task work, TimeSpan expected, Func<string> detail)
     {
         var start = Stopwatch.GetTimestamp();
         return ShowAsync(work, () => Stopwatch.GetElapsedTime(start) / expected, detail);
     }
 
-    /// <summary>Shows how much is done until <paramref name="work"/> has ended, and lets its exception through.</summary>
-    /// <param name="work">What is going on.</param>
-    /// <param name="share">How much of it is done, 0 to 1.</param>
-    /// <param name="detail">What to say about it now, in a few words.</param>
+    /// <summary><paramref name="share"/> reports progress from 0 to 1.</summary>
     public static async Task ShowAsync(Task work, Func<double> share, Func<string> detail)
     {
         if (Terminal.IsLive)
@@ -38,7 +32,7 @@ internal static class ProgressDisplay
         .Columns(new SpinnerColumn(), new ProgressBarColumn(), new TaskDescriptionColumn())
         .StartAsync(async context =>
         {
-            // A task must have a description from its beginning.
+            // Spectre.Console requires an initial description.
             var bar = context.AddTask(Markup.Escape(detail()), maxValue: 1);
             while (await Task.WhenAny(work, Task.Delay(BarInterval, CancellationToken.None)) != work)
             {

@@ -2,7 +2,7 @@ using Spectre.Console;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>A report for people.</summary>
+/// <summary>Prints a benchmark report.</summary>
 internal static class ReportTable
 {
     public static void Write(BenchReport report)
@@ -11,18 +11,29 @@ internal static class ReportTable
             Terminal.Line(line);
         var latency = report.LatencyMs;
         var figures = FigureTable.Create();
-        figures.AddRow("cluster", $"{report.Replicas} replicas, {report.Protocol}, {report.Signatures}, {report.Durability}, batch {report.Batch}, payload {report.Payload}");
+        figures.AddRow(
+            "cluster",
+            $"{report.Replicas} replicas, {report.Protocol}, {report.Signatures}, {report.Durability}, "
+            + $"batch {report.Batch}, payload {report.Payload}");
         if (report.InProcess)
             figures.AddRow("", "[yellow]replicas and clients share one process: for a quick look, not for figures[/]");
         if (report.OfferedRps is { } offered)
-            figures.AddRow("offered", $"{offered:N0} commands/s, {report.Arrivals}; {report.ClientLimitRejected:N0} refused by the clients' own limit of {report.MaxOutstanding:N0} under way each");
+            figures.AddRow(
+                "offered",
+                $"{offered:N0} commands/s, {report.Arrivals}; "
+                + $"{report.ClientLimitRejected:N0} refused by the clients' own limit of {report.MaxOutstanding:N0} under way each");
         figures.AddRow("throughput", $"[bold]{report.ThroughputRps:N0}[/] commands/s over {report.DurationS:0.0} s");
-        figures.AddRow("latency (ms)", $"mean {latency.Mean:0.0}, sd {latency.Stddev:0.0}, p50 {latency.P50:0.0}, p95 {latency.P95:0.0}, p99 {latency.P99:0.0}, max {latency.Max:0.0}");
+        figures.AddRow(
+            "latency (ms)",
+            $"mean {latency.Mean:0.0}, sd {latency.Stddev:0.0}, "
+            + $"p50 {latency.P50:0.0}, p95 {latency.P95:0.0}, p99 {latency.P99:0.0}, max {latency.Max:0.0}");
         figures.AddRow("commands", $"{report.Submitted:N0} submitted, {report.Committed:N0} committed, {report.Rejected:N0} rejected, "
             + $"{report.Lost:N0} lost, {report.Duplicated:N0} duplicated");
         if (report.SendDelayMs is { } late)
             figures.AddRow("of that late (ms)", $"the clients themselves: mean {late.Mean:0.0}, p99 {late.P99:0.0}, max {late.Max:0.0}");
-        figures.AddRow("blocks", $"{report.Blocks:N0} in {report.Views:N0} views, {report.MeanBatch:0.0} commands each, {report.Timeouts:N0} timeouts");
+        figures.AddRow(
+            "blocks",
+            $"{report.Blocks:N0} in {report.Views:N0} views, {report.MeanBatch:0.0} commands each, {report.Timeouts:N0} timeouts");
         figures.AddRow("consistent", report.Consistent ? "[green]yes[/]" : "[red]no[/]");
         if (report.Verdict is { } verdict)
             figures.AddRow("linearizable", $"{(verdict.IsLinearizable ? "[green]yes[/]" : "[red]no[/]")}, {verdict.Summary}");

@@ -3,10 +3,9 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Shows how far a range of simulations is.</summary>
+/// <summary>Shows the progress of a range of simulations.</summary>
 internal static class SeedProgress
 {
-    /// <summary>Shows it until <paramref name="work"/> has ended, and answers what came of it.</summary>
     public static async Task<T> ShowAsync<T>(ISimulatedRange range, Task<T> work, string unit = "seeds")
     {
         var start = Stopwatch.GetTimestamp();
@@ -14,6 +13,7 @@ internal static class SeedProgress
         return await work;
 
         string Describe() =>
-            $"{range.Done:N0} of {range.Count:N0} {unit}, {range.Done / Stopwatch.GetElapsedTime(start).TotalSeconds:N0}/s, {range.Violated:N0} violations";
+            $"{range.Done:N0} of {range.Count:N0} {unit}, {range.Done / Stopwatch.GetElapsedTime(start).TotalSeconds:N0}/s, "
+            + $"{range.Violated:N0} violations";
     }
 }

@@ -4,21 +4,33 @@ using Spectre.Console;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>What came of simulated worlds, for people.</summary>
+/// <summary>Prints simulation results.</summary>
 internal static class SimulationSummary
 {
     private const int ViolationsShown = 20;
 
-    /// <summary>What happened, per seed on average, so that nobody takes worlds in which nothing happens for safe ones.</summary>
+    /// <summary>Includes mean event counts, so that uneventful runs do not pass as evidence of safety.</summary>
     public static void Write(WorldSpec spec, SeedRangeResult result)
     {
         var (counters, seconds, core) = (result.Counters, result.Duration.TotalSeconds, result.ProcessorTime.TotalSeconds);
         var figures = FigureTable.Create();
-        figures.AddRow("worlds", $"{result.Seeds:N0} {(result.Seeds == 1 ? "seed" : "seeds")}, {spec.Protocol}, {spec.Leaders ?? "any leaders"}, {spec.Replicas} replicas");
-        figures.AddRow("speed", $"{seconds:0.0} s: {result.Seeds / seconds:N0} seeds/s, {counters.Steps / seconds:N0} steps/s, {counters.Commits / seconds:N0} commits/s");
-        figures.AddRow("of one core", $"{result.Seeds / core:N0} seeds/s, {counters.Steps / core:N0} steps/s, {counters.Commits / core:N0} commits/s");
-        figures.AddRow("mean of a seed", string.Join(", ", counters.Figures().Select(figure => $"{(double)figure.Value / result.Seeds:0.##} {figure.Name}")));
-        figures.AddRow("after GST", $"views met within {counters.LongestSync.TotalMilliseconds:0} ms, commands ran everywhere within {counters.MostViewsToExecute} views");
+        figures.AddRow(
+            "worlds",
+            $"{result.Seeds:N0} {(result.Seeds == 1 ? "seed" : "seeds")}, {spec.Protocol}, {spec.Leaders ?? "any leaders"}, "
+            + $"{spec.Replicas} replicas");
+        figures.AddRow(
+            "speed",
+            $"{seconds:0.0} s: {result.Seeds / seconds:N0} seeds/s, {counters.Steps / seconds:N0} steps/s, "
+            + $"{counters.Commits / seconds:N0} commits/s");
+        figures.AddRow(
+            "of one core", $"{result.Seeds / core:N0} seeds/s, {counters.Steps / core:N0} steps/s, {counters.Commits / core:N0} commits/s");
+        figures.AddRow(
+            "mean of a seed",
+            string.Join(", ", counters.Figures().Select(figure => $"{(double)figure.Value / result.Seeds:0.##} {figure.Name}")));
+        figures.AddRow(
+            "after GST",
+            $"views met within {counters.LongestSync.TotalMilliseconds:0} ms, "
+            + $"commands ran everywhere within {counters.MostViewsToExecute} views");
         figures.AddRow("proven model", $"{counters.ModelSteps:N0} steps replayed, {counters.BeyondModel:N0} worlds left it");
         figures.AddRow("violations", result.Violations.Count == 0 ? "[green]none[/]" : $"[red]{result.Violations.Count:N0}[/]");
         Terminal.Output.Write(figures);
@@ -26,13 +38,13 @@ internal static class SimulationSummary
             Terminal.Line($"seed {seed}: {violation}");
     }
 
-    /// <summary>What came of scenarios of the Twins method.</summary>
     public static void Write(string protocol, int replicas, TwinsRangeResult result)
     {
         var seconds = result.Duration.TotalSeconds;
         var figures = FigureTable.Create();
         figures.AddRow(
-            "twins", $"{result.Scenarios:N0} scenarios, {protocol}, {replicas} replicas, {Committee.Of(protocol, replicas).MaxFaulty} with a twin");
+            "twins",
+            $"{result.Scenarios:N0} scenarios, {protocol}, {replicas} replicas, {Committee.Of(protocol, replicas).MaxFaulty} with a twin");
         figures.AddRow("speed", $"{seconds:0.0} s: {result.Scenarios / seconds:N0} scenarios/s, {result.Steps / seconds:N0} steps/s");
         figures.AddRow("all rounds passed in", $"{result.ReachedEnd:N0}; in the others one lasted until the network healed");
         figures.AddRow("violations", result.Violations.Count == 0 ? "[green]none[/]" : $"[red]{result.Violations.Count:N0}[/]");
@@ -40,10 +52,11 @@ internal static class SimulationSummary
         foreach (var (number, violation) in result.Violations.OrderBy(found => found.Key).Take(ViolationsShown))
             Terminal.Line($"scenario {number}: {violation}");
         if (result.Violations.Count > 0)
-            Terminal.Line($"Replay one: hotstuff simulate --protocol {protocol} --replicas {replicas} --twins --seed {result.Violations.Keys.Min()} --trace");
+            Terminal.Line(
+                $"Replay one: hotstuff simulate --protocol {protocol} --replicas {replicas} "
+                + $"--twins --seed {result.Violations.Keys.Min()} --trace");
     }
 
-    /// <summary>A scenario of the Twins method, and which node of its trace is whose twin.</summary>
     public static void Write(TwinsScenario scenario)
     {
         Terminal.Line(scenario.ToString());
@@ -51,7 +64,7 @@ internal static class SimulationSummary
             Terminal.Line($"  r{scenario.Size + i} is the twin of {scenario.Twins[i]}");
     }
 
-    /// <summary>What is left of a seed's schedule when all is left out that its violation does not need.</summary>
+    /// <summary>Prints a failing seed's minimized plan.</summary>
     public static void WriteShortest(WorldSpec spec, long seed)
     {
         var shortest = Shrinking.Shrink(World.Run(Planner.Draw((ulong)seed, spec)));
@@ -59,11 +72,13 @@ internal static class SimulationSummary
         Write(shortest.Plan);
         Terminal.Line($"  {shortest.Violation}");
         var leaders = spec.Leaders is null ? "" : $" --leaders {spec.Leaders}";
-        var faults = spec.Faults.Count == FaultKinds.Names.Count ? "" : spec.Faults.Count == 0 ? " --faults none" : $" --faults {string.Join(',', spec.Faults)}";
-        Terminal.Line($"Replay it: hotstuff simulate --protocol {spec.Protocol}{leaders} --replicas {spec.Replicas}{faults} --seed {seed} --trace");
+        var faults = spec.Faults.Count == FaultKinds.Names.Count ? ""
+            : spec.Faults.Count == 0 ? " --faults none"
+            : $" --faults {string.Join(',', spec.Faults)}";
+        Terminal.Line(
+            $"Replay it: hotstuff simulate --protocol {spec.Protocol}{leaders} --replicas {spec.Replicas}{faults} --seed {seed} --trace");
     }
 
-    /// <summary>A plan: what is run, and what goes wrong in it.</summary>
     public static void Write(WorldPlan plan)
     {
         Terminal.Line(plan.ToString());

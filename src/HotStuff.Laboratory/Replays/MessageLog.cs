@@ -4,7 +4,7 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Writes down which messages are sent in a simulated cluster, and when each arrives, if it does.</summary>
+/// <summary>Records the send and arrival times of simulated messages.</summary>
 internal sealed class MessageLog
 {
     private readonly SimulatedCluster _cluster;
@@ -12,7 +12,6 @@ internal sealed class MessageLog
     private readonly List<ReplayMessage> _messages = [];
     private readonly Dictionary<object, List<int>> _byMessage = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>Logs the messages of <paramref name="cluster"/> from now on.</summary>
     public MessageLog(SimulatedCluster cluster)
     {
         _cluster = cluster;
@@ -21,7 +20,7 @@ internal sealed class MessageLog
         cluster.Arrived += Hear;
     }
 
-    /// <summary>All messages, in the order in which they were sent.</summary>
+    /// <summary>All messages in send order.</summary>
     public IReadOnlyList<ReplayMessage> All => [.. _messages.OrderBy(message => message.At)];
 
     private void Send(Envelope envelope)
@@ -39,14 +38,15 @@ internal sealed class MessageLog
             return;
         foreach (var place in places)
         {
-            if (_messages[place] is { Heard: null } message && message.From == envelope.FromNode && message.To == envelope.ToNode && message.At == sent.TotalMilliseconds)
+            if (_messages[place] is { Heard: null } message && message.From == envelope.FromNode && message.To == envelope.ToNode
+                && message.At == sent.TotalMilliseconds)
             {
                 _messages[place] = message with { Heard = now };
                 return;
             }
         }
 
-        // It arrives a second time.
+        // A duplicate delivery.
         _messages.Add(Describe(envelope, sent.TotalMilliseconds, now));
     }
 

@@ -5,14 +5,14 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Writes down what the replicas of a simulated cluster do, in the frames that the page draws.</summary>
+/// <summary>Records a simulated cluster as frames for the replay page.</summary>
 internal sealed class ReplayRecorder
 {
     private readonly SimulatedCluster _cluster;
     private readonly Diary[] _diaries;
     private readonly MessageLog _messages;
 
-    /// <summary>Records <paramref name="cluster"/> from now on; it has not started.</summary>
+    /// <summary>Attaches to a cluster before it starts.</summary>
     public ReplayRecorder(SimulatedCluster cluster)
     {
         _cluster = cluster;
@@ -22,11 +22,7 @@ internal sealed class ReplayRecorder
         cluster.Doing += (replica, effect) => _diaries[replica.Node].Add(effect);
     }
 
-    /// <summary>The run so far.</summary>
-    /// <param name="title">What is to be seen.</param>
-    /// <param name="command">The command line that makes it.</param>
-    /// <param name="events">What the <see cref="Tracer"/> wrote of the same run: what happened to replicas, rather than what they did.</param>
-    /// <param name="violation">Which invariant broke at the end, and how; null when all held.</param>
+    /// <summary>Builds the trace. The run's <see cref="Tracer"/> events and its violation, if any, become notes.</summary>
     public ReplayTrace Finish(string title, string command, IEnumerable<TraceEvent> events, string? violation = null)
     {
         foreach (var diary in _diaries)
@@ -44,12 +40,17 @@ internal sealed class ReplayRecorder
                 committee.Size,
                 committee.MaxFaulty,
                 committee.Quorum,
-                [.. _cluster.Replicas.Select(replica => new ReplayMember(replica.Node, $"{replica.Id}{(replica.Node == replica.Id.Index ? "" : "′")}"))]),
+                [
+                    .. _cluster.Replicas.Select(replica =>
+                        new ReplayMember(replica.Node, $"{replica.Id}{(replica.Node == replica.Id.Index ? "" : "′")}"))
+                ]),
             [.. _diaries.SelectMany(diary => diary.Frames).OrderBy(frame => frame.At)],
             _messages.All,
             [
                 .. events.Where(one => one.Text != violation).Select(Note).OfType<ReplayNote>(),
-                .. violation is null ? [] : new[] { new ReplayNote(_cluster.Now.TotalMilliseconds, null, "violation", violation.Split('\n')[0]) },
+                .. violation is null
+                    ? []
+                    : new[] { new ReplayNote(_cluster.Now.TotalMilliseconds, null, "violation", violation.Split('\n')[0]) },
             ]);
     }
 
@@ -64,10 +65,12 @@ internal sealed class ReplayRecorder
             { Kind: TraceKind.Note } => "fault",
             _ => null,
         };
-        return kind is null ? null : new ReplayNote(one.At.TotalMilliseconds, one.From < 0 ? null : one.From, kind, one.Text.Split('\n')[0]);
+        return kind is null
+            ? null
+            : new ReplayNote(one.At.TotalMilliseconds, one.From < 0 ? null : one.From, kind, one.Text.Split('\n')[0]);
     }
 
-    /// <summary>What one replica does, in all its lives: a frame for each moment in which it does something.</summary>
+    /// <summary>One replica's frames across restarts, one per active instant.</summary>
     private sealed class Diary(SimulatedCluster cluster, SimulatedReplica replica)
     {
         private readonly List<FeedFrame> _frames = [];
@@ -84,7 +87,7 @@ internal sealed class ReplayRecorder
 
         private int Refused => replica.Refusals.Values.Sum();
 
-        /// <summary>Something happened; its effects follow one by one, those that a Byzantine replica has instead, and only as far as a crash lets them be done.</summary>
+        /// <summary>Begins an event. Effects are added as they run, since a Byzantine behaviour or a crash may change them.</summary>
         public void Open(ReplicaEvent happened)
         {
             Note();
@@ -102,12 +105,16 @@ internal sealed class ReplayRecorder
         {
             _effects.Add(effect);
             if (effect is Effect.Commit { Blocks: var blocks })
-                _count = _count with { Blocks = _count.Blocks + blocks.Length, Commands = _count.Commands + blocks.Sum(block => block.CommandCount) };
+                _count = _count with
+                {
+                    Blocks = _count.Blocks + blocks.Length,
+                    Commands = _count.Commands + blocks.Sum(block => block.CommandCount)
+                };
             if (effect is Effect.Report)
                 _count.Evidence++;
         }
 
-        /// <summary>Makes a frame of the moment.</summary>
+        /// <summary>Completes the current frame.</summary>
         public void Close()
         {
             Note();

@@ -5,7 +5,7 @@ namespace HotStuff.Laboratory;
 /// <summary>Shows a small fixed scenario.</summary>
 internal static class ScenarioSimulation
 {
-    /// <summary>Runs the scenario, at length for a page; prints it when nothing else is asked for.</summary>
+    /// <summary>Prints a trace by default. A page uses the scenario's longer version.</summary>
     public static async Task RunAsync(SimulationRequest request, CancellationToken cancellationToken)
     {
         var (protocol, scenario) = (request.Protocol, request.Scenario!);

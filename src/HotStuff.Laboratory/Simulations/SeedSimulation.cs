@@ -2,10 +2,9 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Runs the worlds of seeds, and shows a single one.</summary>
+/// <summary>Runs seeded simulations and reports their results.</summary>
 internal static class SeedSimulation
 {
-    /// <summary>Runs the seeds and writes what came of them.</summary>
     /// <exception cref="ProblemException">An invariant broke.</exception>
     public static async Task RunAsync(SimulationRequest request, CancellationToken cancellationToken)
     {

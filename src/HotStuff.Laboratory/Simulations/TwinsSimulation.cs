@@ -3,7 +3,7 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Runs scenarios of the Twins method, and shows a single one.</summary>
+/// <summary>Runs Twins scenarios and reports their results.</summary>
 internal static class TwinsSimulation
 {
     /// <summary>The number of replicas for which there is an exhaustive set of scenarios.</summary>
@@ -11,7 +11,6 @@ internal static class TwinsSimulation
 
     private const int SampledRounds = 6;
 
-    /// <summary>Runs the scenarios and writes what came of them.</summary>
     /// <exception cref="ProblemException">An invariant broke, or there is no such scenario.</exception>
     public static async Task RunAsync(SimulationRequest request, CancellationToken cancellationToken)
     {
@@ -27,7 +26,6 @@ internal static class TwinsSimulation
             throw new ProblemException($"{result.Violations.Count} of {result.Scenarios} scenarios break an invariant");
     }
 
-    /// <summary>The scenarios that are asked for, and the number of the first one.</summary>
     private static (IReadOnlyList<TwinsScenario> Scenarios, long First) Choose(SimulationRequest request)
     {
         var (first, last, replicas) = (request.First, request.Last, request.Replicas);

@@ -7,8 +7,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Laboratory;
 
 /// <summary>
-/// A network namespace for each replica, joined by a <see cref="VirtualSwitch"/>, which this process is on, too: the last port. All of it goes with this object; what an earlier
-/// process left that was killed, goes with the next. Names carry the process id.
+/// One network namespace per replica, joined by a <see cref="VirtualSwitch"/> with this process on the last port. Disposal removes them.
+/// Names carry the process id, so that the next run can remove a killed run's leftovers.
 /// </summary>
 internal sealed class NetworkLab : IAsyncDisposable
 {
@@ -23,11 +23,9 @@ internal sealed class NetworkLab : IAsyncDisposable
 
     private NetworkLab(int replicas) => _replicas = replicas;
 
-    /// <summary>Joins them.</summary>
     public VirtualSwitch Switch => _switch!;
 
-    /// <summary>Makes it.</summary>
-    /// <exception cref="ProblemException">This machine or this user does not allow it; one line says what is missing.</exception>
+    /// <exception cref="ProblemException">A prerequisite or permission is missing.</exception>
     public static async Task<NetworkLab> CreateAsync(int replicas)
     {
         if (Missing() is { } missing)
@@ -45,7 +43,7 @@ internal sealed class NetworkLab : IAsyncDisposable
         }
     }
 
-    /// <summary>What it takes and is not here, in a few words; null when everything is.</summary>
+    /// <summary>The first missing prerequisite, or null.</summary>
     public static string? Missing()
     {
         if (!OperatingSystem.IsLinux())
@@ -55,22 +53,24 @@ internal sealed class NetworkLab : IAsyncDisposable
         if (!File.Exists(TunDevice.Path))
             return TunDevice.Path;
         var path = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':');
-        if (((string[])["ip", "nsenter", "unshare"]).FirstOrDefault(program => !path.Any(directory => File.Exists(Path.Combine(directory, program)))) is { } absent)
+        if (((string[])["ip", "nsenter", "unshare"])
+            .FirstOrDefault(program => !path.Any(directory => File.Exists(Path.Combine(directory, program)))) is { } absent)
             return $"the program {absent}";
-        using var attempt = Process.Start(new ProcessStartInfo("unshare", ["--net", "true"]) { UseShellExecute = false, RedirectStandardError = true })!;
+        using var attempt = Process.Start(
+            new ProcessStartInfo("unshare", ["--net", "true"]) { UseShellExecute = false, RedirectStandardError = true })!;
         attempt.WaitForExit();
         return attempt.ExitCode == 0 ? null : "the right to make network namespaces";
     }
 
-    /// <summary>The address of a replica.</summary>
     public string AddressOf(int replica) => Address(replica + 1);
 
-    /// <summary>What to put before a program and its arguments to run it where a replica is.</summary>
-    public static IReadOnlyList<string> LauncherOf(ReplicaId replica) => ["nsenter", $"--net={NamespaceDirectory}/{NamespaceOf(replica.Index)}"];
+    /// <summary>The command prefix that runs a program in a replica's namespace.</summary>
+    public static IReadOnlyList<string> LauncherOf(ReplicaId replica) =>
+        ["nsenter", $"--net={NamespaceDirectory}/{NamespaceOf(replica.Index)}"];
 
     public async ValueTask DisposeAsync()
     {
-        // An interface goes with its namespace, and whoever reads from it learns of that.
+        // Deleting a namespace deletes its interface, which unblocks the reader thread.
         _switch?.End();
         for (var i = 0; i < _replicas; i++)
             await TryIpAsync("netns", "del", NamespaceOf(i));
@@ -112,9 +112,10 @@ internal sealed class NetworkLab : IAsyncDisposable
 
     private string Address(int lastByte) => string.Create(CultureInfo.InvariantCulture, $"10.77.{_subnet}.{lastByte}");
 
-    private static string NamespaceOf(int replica) => string.Create(CultureInfo.InvariantCulture, $"{Prefix}{Environment.ProcessId}-{replica}");
+    private static string NamespaceOf(int replica) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Prefix}{Environment.ProcessId}-{replica}");
 
-    /// <summary>A number that no interface of this machine has for the third byte of its address.</summary>
+    /// <summary>The x of a subnet 10.77.x.0/24 that no local interface uses.</summary>
     private static int FreeSubnet()
     {
         var taken = NetworkInterface.GetAllNetworkInterfaces()
@@ -132,7 +133,8 @@ internal sealed class NetworkLab : IAsyncDisposable
             return;
         foreach (var name in Directory.GetFiles(NamespaceDirectory, $"{Prefix}*").Select(Path.GetFileName))
         {
-            if (name!.Split('-') is [_, var owner, _] && int.TryParse(owner, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && !Directory.Exists($"/proc/{id}"))
+            if (name!.Split('-') is [_, var owner, _] && int.TryParse(owner, NumberStyles.None, CultureInfo.InvariantCulture, out var id)
+                && !Directory.Exists($"/proc/{id}"))
                 await TryIpAsync("netns", "del", name);
         }
     }
@@ -143,12 +145,13 @@ internal sealed class NetworkLab : IAsyncDisposable
             throw new ProblemException($"ip {string.Join(' ', arguments)}: {problem}");
     }
 
-    /// <summary>Runs ip; what it complains about when it fails, and null when it does not.</summary>
+    /// <summary>Returns the error message, or null on success.</summary>
     private static async Task<string?> TryIpAsync(params string[] arguments)
     {
         try
         {
-            using var process = Process.Start(new ProcessStartInfo("ip", arguments) { UseShellExecute = false, RedirectStandardError = true })!;
+            using var process = Process.Start(
+                new ProcessStartInfo("ip", arguments) { UseShellExecute = false, RedirectStandardError = true })!;
             var error = await process.StandardError.ReadToEndAsync();
             await process.WaitForExitAsync();
             return process.ExitCode == 0 ? null : error.Trim();

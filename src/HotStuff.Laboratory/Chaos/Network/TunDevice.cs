@@ -5,14 +5,14 @@ using Microsoft.Win32.SafeHandles;
 namespace HotStuff.Laboratory;
 
 /// <summary>
-/// A network interface whose packets this process reads and writes (Linux, Documentation/networking/tuntap.rst). It is in this process's network namespace first, and stays
-/// connected when it is moved to another. It goes when it is deleted, its namespace is, or this process ends.
+/// A Linux TUN interface (Documentation/networking/tuntap.rst). It starts in this process's network namespace and stays attached when
+/// moved. It lasts until it or its namespace is deleted, or this process ends.
 /// </summary>
 internal sealed unsafe partial class TunDevice : IDisposable
 {
     public const string Path = "/dev/net/tun";
 
-    /// <summary>The most bytes of a packet.</summary>
+    /// <summary>In bytes.</summary>
     public const int MaxPacket = 65536;
 
     private const uint SetInterface = 0x400454ca; // TUNSETIFF
@@ -31,9 +31,8 @@ internal sealed unsafe partial class TunDevice : IDisposable
 
     public string Name { get; }
 
-    /// <summary>Makes an interface, which is down and has no address yet.</summary>
-    /// <param name="name">At most 15 characters of ASCII.</param>
-    /// <exception cref="IOException">This process may not.</exception>
+    /// <summary>Creates an interface that is down and has no address. The name has at most 15 ASCII characters.</summary>
+    /// <exception cref="IOException">The kernel refused.</exception>
     public static TunDevice Create(string name)
     {
         var handle = File.OpenHandle(Path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
@@ -52,8 +51,7 @@ internal sealed unsafe partial class TunDevice : IDisposable
         throw new IOException($"the interface {name} cannot be made: {error}");
     }
 
-    /// <summary>Waits for a packet that the interface's side sends.</summary>
-    /// <returns>Its length; 0 when the interface is gone.</returns>
+    /// <summary>Blocks for an outgoing packet and returns its length; 0 when the interface is gone.</summary>
     public int Read(Span<byte> packet)
     {
         fixed (byte* pointer = packet)
@@ -66,7 +64,7 @@ internal sealed unsafe partial class TunDevice : IDisposable
         }
     }
 
-    /// <summary>Gives the interface's side a packet. One that it does not take, because it is down or gone, is lost, as packets are.</summary>
+    /// <summary>Injects a packet. It is silently lost if the interface is down or gone.</summary>
     public void Write(ReadOnlySpan<byte> packet)
     {
         fixed (byte* pointer = packet)

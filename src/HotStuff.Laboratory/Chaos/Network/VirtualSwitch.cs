@@ -2,11 +2,8 @@ using System.Diagnostics;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>
-/// Carries packets of IPv4 between interfaces, late, or not at all, as its conditions say: what the kernel's netem does, where the kernel has it. Which packets are lost is chance,
-/// not the seed's.
-/// </summary>
-/// <param name="ports">The interface of port i has an address whose last byte is i + 1.</param>
+/// <summary>Forwards, delays or drops IPv4 packets like netem, which some kernels lack. Packet loss is not seeded.</summary>
+/// <param name="ports">The address of port i ends in i + 1.</param>
 internal sealed class VirtualSwitch(IReadOnlyList<TunDevice> ports)
 {
     private const int Version4 = 4;
@@ -17,17 +14,17 @@ internal sealed class VirtualSwitch(IReadOnlyList<TunDevice> ports)
     private volatile NetworkConditions _conditions = NetworkConditions.Fine;
     private bool _ended;
 
-    /// <summary>What happens to packets from now on; those that are on their way arrive.</summary>
+    /// <summary>Changes do not affect packets in flight.</summary>
     public NetworkConditions Conditions
     {
         get => _conditions;
         set => _conditions = value;
     }
 
-    /// <summary>Begins to carry packets, each port's until its interface is gone.</summary>
+    /// <summary>Forwards each port's packets until its interface is gone.</summary>
     public void Start()
     {
-        // Threads of their own: reads block.
+        // Reads block, so each port has a thread.
         for (var i = 0; i < ports.Count; i++)
         {
             var port = i;
@@ -37,7 +34,7 @@ internal sealed class VirtualSwitch(IReadOnlyList<TunDevice> ports)
         new Thread(DeliverLate) { IsBackground = true, Name = "switch delay" }.Start();
     }
 
-    /// <summary>Ends the thread that waits for what is late.</summary>
+    /// <summary>Stops the thread that delivers delayed packets.</summary>
     public void End()
     {
         lock (_late)
@@ -83,7 +80,7 @@ internal sealed class VirtualSwitch(IReadOnlyList<TunDevice> ports)
             ports[late.To].Write(late.Packet);
     }
 
-    /// <summary>Waits for the next packet that is due; null when there will be none.</summary>
+    /// <summary>Blocks until a packet is due; null after shutdown.</summary>
     private (byte[] Packet, int To)? NextDue()
     {
         lock (_late)

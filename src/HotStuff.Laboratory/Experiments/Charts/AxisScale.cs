@@ -4,10 +4,10 @@ using ScottPlot.TickGenerators;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Where values lie on an axis: as they are, or by their logarithms.</summary>
+/// <summary>A linear or logarithmic axis.</summary>
 internal sealed class AxisScale
 {
-    // From here on small values would stick together.
+    // Above this ratio of maximum to minimum, small values would crowd together.
     private const double LogarithmicFrom = 30;
     private const double Margin = 0.06;
 
@@ -25,43 +25,46 @@ internal sealed class AxisScale
 
     public bool IsLogarithmic { get; }
 
-    /// <summary>The begin of the axis, in places.</summary>
+    /// <summary>The lower limit, in plot coordinates.</summary>
     public double From { get; }
 
-    /// <summary>The end of the axis, in places.</summary>
+    /// <summary>The upper limit, in plot coordinates.</summary>
     public double To { get; }
 
-    /// <summary>For some values: by logarithms where they are far apart, else from 0 on.</summary>
+    /// <summary>Logarithmic for a wide range, otherwise linear from 0.</summary>
     public static AxisScale For(IEnumerable<double> values)
     {
         var known = values.Where(value => value > 0).DefaultIfEmpty(1).ToArray();
         return new AxisScale(known.Max() / known.Min() >= LogarithmicFrom, known.Min(), known.Max(), []);
     }
 
-    /// <summary>By logarithms, with ticks at these marks; none: at round numbers.</summary>
+    /// <summary>Ticks are at the marks, or at round numbers if none are given.</summary>
     public static AxisScale Logarithmic(IEnumerable<double> values, params double[] marks)
     {
         var known = values.Where(value => value > 0).DefaultIfEmpty(1).ToArray();
         return new AxisScale(true, known.Min(), known.Max(), marks);
     }
 
-    /// <summary>Whether a value has a place.</summary>
+    /// <summary>Whether the value can be plotted.</summary>
     public bool Has(double value) => double.IsFinite(value) && (!IsLogarithmic || value > 0);
 
-    /// <summary>The place of a value on the axis.</summary>
     public double PlaceOf(double value) => IsLogarithmic ? Math.Log10(value) : value;
 
-    /// <summary>Ticks with short labels.</summary>
     public ITickGenerator Ticks()
     {
         if (!IsLogarithmic)
-            return new NumericAutomatic { LabelFormatter = Short, TargetTickCount = 8, MinorTickGenerator = new EvenlySpacedMinorTickGenerator(1) };
+            return new NumericAutomatic
+            {
+                LabelFormatter = Short,
+                TargetTickCount = 8,
+                MinorTickGenerator = new EvenlySpacedMinorTickGenerator(1)
+            };
         var ticks = new NumericManual();
         foreach (var mark in _marks)
             ticks.AddMajor(Math.Log10(mark), Short(mark));
         if (_marks.Length > 0)
             return ticks;
-        // On a short axis also between the powers of ten.
+        // Short axes also get labels between powers of ten.
         int[] labelled = To - From < 2.5 ? [1, 2, 5] : [1];
         for (var power = Math.Floor(From); power <= To; power++)
         {

@@ -3,7 +3,7 @@ using ScottPlot.TickGenerators;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>A figure as bars with their spread over the repeats: a group for each value of an axis, a bar in it for each series.</summary>
+/// <summary>A metric as bars with error bars: one group per axis value, one bar per series.</summary>
 internal static class BarChart
 {
     private const double GroupWidth = 0.8;
@@ -38,7 +38,8 @@ internal static class BarChart
             var medians = own.Select(bar => bar.Spread.Median).ToArray();
             var none = new double[own.Length];
             plot.PlottableList.Add(new ScottPlot.Plottables.ErrorBar(
-                places, medians, none, none, [.. own.Select(bar => bar.Spread.Median - bar.Spread.Min)], [.. own.Select(bar => bar.Spread.Max - bar.Spread.Median)])
+                places, medians, none, none,
+                [.. own.Select(bar => bar.Spread.Median - bar.Spread.Min)], [.. own.Select(bar => bar.Spread.Max - bar.Spread.Median)])
             {
                 Color = Color.FromHex("#30343A"),
                 LineWidth = 1.5f,
@@ -53,7 +54,7 @@ internal static class BarChart
         return true;
     }
 
-    /// <summary>Names groups of bars at the places 0, 1, and so on, slanted where they are long.</summary>
+    /// <summary>Labels the groups at 0, 1, ..., slanting long labels.</summary>
     public static void LabelGroups(Plot plot, IReadOnlyList<string> groups)
     {
         var ticks = new NumericManual();

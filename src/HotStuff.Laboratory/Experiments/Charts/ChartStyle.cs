@@ -2,7 +2,7 @@ using ScottPlot;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>What all charts have in common.</summary>
+/// <summary>The style shared by all charts.</summary>
 internal static class ChartStyle
 {
     public const int Width = 1200;
@@ -10,19 +10,20 @@ internal static class ChartStyle
     public const float LineWidth = 2.2f;
     public const float MarkerSize = 8;
 
-    // Told apart by most people who do not see all colours, and on grey paper by their lightness (Okabe and Ito, then Tol's bright ones).
+    // Distinguishable with most colour blindness and in greyscale (Okabe and Ito, then Tol).
     private static readonly string[] Colors =
-        ["#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#332288", "#882255", "#44AA99", "#999933", "#666666", "#AA4499"];
+    [
+        "#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#332288", "#882255", "#44AA99", "#999933", "#666666", "#AA4499"
+    ];
 
     // Sans serif fonts of the usual systems; ScottPlot's own choice on Linux may have serifs.
     private static readonly string[] FontNames = ["DejaVu Sans", "Liberation Sans", "Noto Sans", "Segoe UI", "Helvetica Neue", "Arial"];
 
-    private static readonly string Font = FontNames.FirstOrDefault(name => Fonts.GetTypeface(name, bold: false, italic: false)?.FamilyName == name) ?? Fonts.Default;
+    private static readonly string Font =
+        FontNames.FirstOrDefault(name => Fonts.GetTypeface(name, bold: false, italic: false)?.FamilyName == name) ?? Fonts.Default;
 
-    /// <summary>The colour of the how many-th series, 0 and up.</summary>
     public static Color ColorOf(int series) => Color.FromHex(Colors[series % Colors.Length]);
 
-    /// <summary>An empty chart.</summary>
     public static Plot NewPlot(string title, string subtitle, string xLabel, string yLabel)
     {
         var plot = new Plot();
@@ -50,7 +51,6 @@ internal static class ChartStyle
         return plot;
     }
 
-    /// <summary>Puts scales on the axes and makes room around the data.</summary>
     public static void SetScales(Plot plot, AxisScale x, AxisScale y)
     {
         plot.Axes.Bottom.TickGenerator = x.Ticks();
@@ -58,14 +58,13 @@ internal static class ChartStyle
         plot.Axes.SetLimits(x.From, x.To, y.From, y.To);
     }
 
-    /// <summary>Writes the chart as a PNG.</summary>
     public static void Save(Plot plot, string file, bool withLegend)
     {
         Finish(plot, withLegend);
         plot.SavePng(file, Width, Height);
     }
 
-    /// <summary>Sets fonts and legend, when everything is in the chart.</summary>
+    /// <summary>Sets fonts and legend. Call it after adding all content.</summary>
     public static void Finish(Plot plot, bool withLegend)
     {
         plot.Font.Set(Font);

@@ -3,11 +3,7 @@ namespace HotStuff.Laboratory;
 /// <summary>Draws the charts of experiments.</summary>
 internal static class ChartWriter
 {
-    /// <summary>Draws one chart into a PNG file. False, and no file, when no run has what it shows.</summary>
-    /// <param name="definition">The experiment.</param>
-    /// <param name="chart">The chart.</param>
-    /// <param name="runs">Runs that count.</param>
-    /// <param name="file">Where to.</param>
+    /// <summary>Draws successful runs as a PNG. Returns false and writes nothing if they have no data for the chart.</summary>
     public static bool Write(ExperimentDefinition definition, ChartDefinition chart, IReadOnlyList<RawRun> runs, string file)
     {
         var series = ChartSeries.Of(definition, chart, runs);
@@ -24,7 +20,7 @@ internal static class ChartWriter
         };
     }
 
-    /// <summary>What stands below the title: what all runs of a chart have in common and the axes do not say.</summary>
+    /// <summary>Lists the parameters that all runs share.</summary>
     public static string Subtitle(IReadOnlyList<ChartSeries> series)
     {
         var runs = series.SelectMany(one => one.Runs).ToArray();

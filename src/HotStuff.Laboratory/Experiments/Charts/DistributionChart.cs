@@ -3,7 +3,7 @@ using ScottPlot.TickGenerators;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>How many of all commands were answered within a time. The upper end is stretched: from 90 to 99 % is as far as from 99 to 99.9 %.</summary>
+/// <summary>The latency CDF with a stretched tail: 90, 99 and 99.9 % are evenly spaced.</summary>
 internal static class DistributionChart
 {
     private static readonly double[] Marks = [0, 0.5, 0.9, 0.99, 0.999, 0.9999, 0.99999, 0.999999];
@@ -18,7 +18,8 @@ internal static class DistributionChart
         var plot = ChartStyle.NewPlot(chart.Title, ChartWriter.Subtitle(series), "latency (ms)", "of all commands, at most so long");
         foreach (var (one, points) in lines)
         {
-            var line = plot.Add.ScatterLine(points.Select(point => x.PlaceOf(point.Ms)).ToArray(), points.Select(point => Nines(point.Fraction)).ToArray());
+            var line = plot.Add.ScatterLine(
+                points.Select(point => x.PlaceOf(point.Ms)).ToArray(), points.Select(point => Nines(point.Fraction)).ToArray());
             line.Color = ChartStyle.ColorOf(one.Number);
             line.LineWidth = ChartStyle.LineWidth;
             line.ConnectStyle = ConnectStyle.StepHorizontal;
@@ -43,7 +44,7 @@ internal static class DistributionChart
         var all = new LatencyRecorder();
         foreach (var run in series.Runs)
             all.Add(run.Latencies ?? new LatencyRecorder());
-        // The very last one is at infinity.
+        // 100 % lies at infinity on this scale.
         return [.. all.Distribution().Where(point => point.Fraction < 1)];
     }
 }

@@ -2,29 +2,37 @@ using ScottPlot;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>What a chart of lines has beside them.</summary>
+/// <summary>Optional features of a line chart.</summary>
 internal enum LineChartExtras
 {
     None,
 
-    /// <summary>The line on which as much comes out as is put in.</summary>
+    /// <summary>The line where goodput equals offered load.</summary>
     Diagonal,
 
-    /// <summary>Both axes by logarithms, ticks where there are values.</summary>
+    /// <summary>Log-log axes, with x ticks at the data points.</summary>
     Logarithmic,
 }
 
-/// <summary>One figure against another: a point for each combination with its spread over the repeats, and a line through the points of a series.</summary>
+/// <summary>One line per series, with a point and error bars for each combination.</summary>
 internal static class LineChart
 {
-    public static bool Write(ChartDefinition chart, IReadOnlyList<ChartSeries> series, string x, string y, string file, LineChartExtras extras = LineChartExtras.None)
+    public static bool Write(
+        ChartDefinition chart,
+        IReadOnlyList<ChartSeries> series,
+        string x,
+        string y,
+        string file,
+        LineChartExtras extras = LineChartExtras.None)
     {
         var lines = series.Select(one => (Series: one, Points: PointsOf(one, x, y))).Where(line => line.Points.Count > 0).ToArray();
         if (lines.Length == 0)
             return false;
 
         var points = lines.SelectMany(line => line.Points).ToArray();
-        var (xs, ys) = (points.SelectMany(point => (double[])[point.X.Min, point.X.Max]), points.SelectMany(point => (double[])[point.Y.Min, point.Y.Max]));
+        var (xs, ys) = (
+            points.SelectMany(point => (double[])[point.X.Min, point.X.Max]),
+            points.SelectMany(point => (double[])[point.Y.Min, point.Y.Max]));
         var (xScale, yScale) = extras == LineChartExtras.Logarithmic
             ? (AxisScale.Logarithmic(xs, [.. points.Select(point => point.X.Median).Distinct().Order()]), AxisScale.Logarithmic(ys))
             : (AxisScale.For(xs), AxisScale.For(ys));
@@ -42,16 +50,19 @@ internal static class LineChart
     {
         var metric = Metric.Find(y)!;
         var points = series.Combinations
-            .Select(runs => (X: Spread.Of(runs.Select(run => Metric.Find(x) is { } other ? other.Of(run) : run.Number(x))), Y: Spread.Of(runs.Select(metric.Of))))
+            .Select(runs => (
+                X: Spread.Of(runs.Select(run => Metric.Find(x) is { } other ? other.Of(run) : run.Number(x))),
+                Y: Spread.Of(runs.Select(metric.Of))))
             .Where(point => point is { X: not null, Y: not null })
             .Select(point => (point.X!.Value, point.Y!.Value));
-        // Along an axis by its values; along a figure in the order of the axis that varies, so that a curve that turns back shows.
+        // Inputs are sorted by value. Measured x values keep the experiment's order, so that a curve can bend back.
         return Metric.Find(x) is null || x == "offered_rps" ? [.. points.OrderBy(point => point.Item1.Median)] : [.. points];
     }
 
     private static void Add(Plot plot, ChartSeries series, IReadOnlyList<(Spread X, Spread Y)> points, AxisScale x, AxisScale y)
     {
-        var (xs, ys) = (points.Select(point => x.PlaceOf(point.X.Median)).ToArray(), points.Select(point => y.PlaceOf(point.Y.Median)).ToArray());
+        var (xs, ys) = (
+            points.Select(point => x.PlaceOf(point.X.Median)).ToArray(), points.Select(point => y.PlaceOf(point.Y.Median)).ToArray());
         var color = ChartStyle.ColorOf(series.Number);
         var spread = new ScottPlot.Plottables.ErrorBar(
             xs,

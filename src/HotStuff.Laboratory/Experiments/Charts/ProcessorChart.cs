@@ -2,19 +2,21 @@ using ScottPlot;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Processor time for each command, by who used it and whether in the kernel; a bar for each combination.</summary>
+/// <summary>Stacked bars of CPU time per command: user and kernel time of replicas and clients.</summary>
 internal static class ProcessorChart
 {
     private static readonly (string Metric, string Label, int Color)[] Parts =
     [
-        ("replica_user_us", "replicas", 0), ("replica_system_us", "replicas, kernel", 5), ("client_user_us", "clients", 1), ("client_system_us", "clients, kernel", 4),
+        ("replica_user_us", "replicas", 0), ("replica_system_us", "replicas, kernel", 5),
+        ("client_user_us", "clients", 1), ("client_system_us", "clients, kernel", 4),
     ];
 
     public static bool Write(ChartDefinition chart, IReadOnlyList<ChartSeries> series, string file)
     {
         var bars = series
             .SelectMany(one => one.Combinations.Select(runs => (
-                Label: string.Join(", ", ((string[])[one.Label, chart.X is null ? "" : runs[0].Series([chart.X])]).Where(text => text.Length > 0)),
+                Label: string.Join(
+                    ", ", ((string[])[one.Label, chart.X is null ? "" : runs[0].Series([chart.X])]).Where(text => text.Length > 0)),
                 Medians: Parts.Select(part => Spread.Of(runs.Select(Metric.Find(part.Metric)!.Of))?.Median).ToArray())))
             .Where(bar => bar.Medians.Any(median => median > 0))
             .ToArray();

@@ -2,14 +2,15 @@ using ScottPlot;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Throughput and latency over the measured time, one above the other, of the repeat whose longest outage is the median: several at once would hide each other.</summary>
+/// <summary>Throughput and latency over time. Repeats would overlap, so only the one with the median outage is drawn.</summary>
 internal static class TimelineChart
 {
     private const float LeftSize = 75;
 
     public static bool Write(ChartDefinition chart, IReadOnlyList<ChartSeries> series, string file)
     {
-        var runs = series.Select(one => (Series: one, Run: Typical(one.Runs))).Where(entry => entry.Run is not null).Select(entry => (entry.Series, Run: entry.Run!)).ToArray();
+        var runs = series.Select(one => (Series: one, Run: Typical(one.Runs))).Where(entry => entry.Run is not null)
+            .Select(entry => (entry.Series, Run: entry.Run!)).ToArray();
         if (runs.Length == 0)
             return false;
 
@@ -18,8 +19,13 @@ internal static class TimelineChart
         var seconds = runs.Max(entry => entry.Run.Slots.Count * entry.Run.SlotSeconds);
         var throughput = AxisScale.For([0, runs.Max(entry => entry.Run.Slots.Max(slot => slot.Committed / entry.Run.SlotSeconds))]);
         var latency = AxisScale.For(slots.SelectMany(slot => (double[])[slot.P50, slot.P99]));
-        var upper = ChartStyle.NewPlot(chart.Title, ChartWriter.Subtitle([.. runs.Select(entry => entry.Series with { Combinations = [[entry.Run]] })]), "", "commands/s");
-        var lower = ChartStyle.NewPlot("", "", killed is null ? "time (s)" : "time (s); dashed: the leader is killed", "latency (ms), dotted: 99 %");
+        var upper = ChartStyle.NewPlot(
+            chart.Title,
+            ChartWriter.Subtitle([.. runs.Select(entry => entry.Series with { Combinations = [[entry.Run]] })]),
+            "",
+            "commands/s");
+        var lower = ChartStyle.NewPlot(
+            "", "", killed is null ? "time (s)" : "time (s); dashed: the leader is killed", "latency (ms), dotted: 99 %");
         foreach (var (one, run) in runs)
         {
             Add(upper, one, run, throughput, slot => slot.Committed / run.SlotSeconds, isDotted: false);
@@ -31,7 +37,7 @@ internal static class TimelineChart
         {
             plot.Axes.Left.TickGenerator = scale.Ticks();
             plot.Axes.SetLimits(0, seconds, scale.From, scale.To);
-            // Labels of different lengths would move the two apart.
+            // Labels of different lengths would misalign the plots.
             plot.Axes.Left.MinimumSize = LeftSize;
             if (killed is { } moment)
                 AddMark(plot, moment.Median);
@@ -49,8 +55,10 @@ internal static class TimelineChart
 
     private static void Add(Plot plot, ChartSeries series, RawRun run, AxisScale scale, Func<TimelineRow, double> of, bool isDotted)
     {
-        // In the middle of its slot; where there was no command, the line has a gap.
-        var points = run.Slots.Select(slot => (X: slot.Second + (run.SlotSeconds / 2), Y: scale.Has(of(slot)) ? scale.PlaceOf(of(slot)) : double.NaN)).ToArray();
+        // Points are centred in their slots. On a logarithmic scale, empty slots leave gaps.
+        var points = run.Slots
+            .Select(slot => (X: slot.Second + (run.SlotSeconds / 2), Y: scale.Has(of(slot)) ? scale.PlaceOf(of(slot)) : double.NaN))
+            .ToArray();
         var line = plot.Add.ScatterLine(points.Select(point => point.X).ToArray(), points.Select(point => point.Y).ToArray());
         line.Color = ChartStyle.ColorOf(series.Number).WithAlpha(isDotted ? 0.6 : 0.85);
         line.LineWidth = 1.5f;

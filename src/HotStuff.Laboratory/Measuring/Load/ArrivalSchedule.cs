@@ -1,11 +1,9 @@
 namespace HotStuff.Laboratory;
 
-/// <summary>
-/// When the commands of one client of an open loop are due, one after the other, whatever happens to them. Timestamps are rounded down, and their errors do not add up.
-/// </summary>
+/// <summary>One open-loop client's due times, independent of responses. They are rounded down without accumulating error.</summary>
 internal sealed class ArrivalSchedule
 {
-    // From this mean on a Poisson distribution is taken for a normal one.
+    // Above this mean, a normal distribution approximates the Poisson distribution.
     private const int NormalFromMean = 1000;
 
     private readonly long _start;
@@ -27,22 +25,18 @@ internal sealed class ArrivalSchedule
     /// <summary>When the next command is due.</summary>
     public long Next { get; private set; }
 
-    /// <summary>The schedule of one client.</summary>
-    /// <param name="load">An open loop.</param>
-    /// <param name="client">The client's index among all clients, 0 and up.</param>
-    /// <param name="start">The begin of the load.</param>
-    /// <param name="frequency">Timestamps per second.</param>
+    /// <summary>Creates the schedule for a zero-based client index. <paramref name="frequency"/> is in ticks per second.</summary>
     public static ArrivalSchedule Of(LoadSpec load, int client, long start, long frequency)
     {
         var rate = load.Rate!.Value / load.Clients;
         return load.Arrivals == Arrivals.Poisson
-            // Independent Poisson processes add up to one.
+            // The sum of independent Poisson processes is a Poisson process.
             ? new ArrivalSchedule(start, rate, frequency, 0, new Random(HashCode(load.Seed, client)))
-            // The clients take turns, so that their commands are at equal distances, too.
+            // Staggers the clients, so that their combined arrivals are evenly spaced too.
             : new ArrivalSchedule(start, rate, frequency, (double)client / load.Clients, null);
     }
 
-    /// <summary>Goes on to the command after the next one, and returns when the next one is due.</summary>
+    /// <summary>Returns the next due time and advances.</summary>
     public long Take()
     {
         var due = Next;
@@ -51,9 +45,7 @@ internal sealed class ArrivalSchedule
         return due;
     }
 
-    /// <summary>Goes on to the first command that is due after <paramref name="time"/>, at a price that does not grow with how many are before it.</summary>
-    /// <param name="time">A timestamp.</param>
-    /// <returns>How many were due and are left out.</returns>
+    /// <summary>Skips and counts all arrivals up to a timestamp, in bounded time.</summary>
     public long SkipThrough(long time)
     {
         var skipped = _taken;
@@ -64,17 +56,19 @@ internal sealed class ArrivalSchedule
         return _taken - skipped;
     }
 
-    /// <summary>Leaves out what is due before <paramref name="end"/>, counted in mean distances of commands from the start, but for what there is to take one by one.</summary>
+    /// <summary>
+    /// Jumps close to <paramref name="end"/>, given in mean intervals since the start. The caller steps through the rest.
+    /// </summary>
     private void Leap(double end)
     {
         if (_random is null)
         {
-            // One less than could be: rounding must not leave out one that is due later.
+            // Stops one short, so that rounding cannot skip a later arrival.
             _taken = Math.Max(_taken, (long)(end - _phase) - 1);
         }
         else if (end - _sum > NormalFromMean)
         {
-            // How many arrivals there are in the time (Box and Muller, 1958). A Poisson process remembers nothing, so that it goes on from there as from anywhere.
+            // Draws the arrival count (Box and Muller, 1958). A Poisson process is memoryless, so it can resume at any point.
             var mean = end - _sum;
             var deviation = Math.Sqrt(-2 * Math.Log(1 - _random.NextDouble())) * Math.Cos(2 * Math.PI * _random.NextDouble());
             _taken += (long)(mean + (Math.Sqrt(mean) * deviation));

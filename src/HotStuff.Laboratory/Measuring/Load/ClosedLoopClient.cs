@@ -3,9 +3,7 @@ using HotStuff.Client;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>
-/// One client session that keeps a number of equal commands under way: what completes is refilled at once. Nothing is done per command but counting.
-/// </summary>
+/// <summary>A session that keeps a fixed number of identical commands in flight. Its only per-command work is counting.</summary>
 internal sealed class ClosedLoopClient : IResultSink, ILoadClient
 {
     private readonly HotStuffClient _client;

@@ -6,9 +6,9 @@ internal interface ILoad : IAsyncDisposable
     /// <summary>Commands acknowledged so far.</summary>
     long Committed { get; }
 
-    /// <summary>How long from now the load should begin at the earliest, so that all clients know of it by then.</summary>
+    /// <summary>The lead time that all clients need to learn the start time.</summary>
     TimeSpan Notice { get; }
 
-    /// <summary>Runs the load to its end, and returns what came of it when all commands are answered or given up.</summary>
+    /// <summary>Runs the load until every command has completed or failed.</summary>
     Task<LoadResult> RunAsync(LoadWindow window, CancellationToken cancellationToken);
 }

@@ -5,9 +5,8 @@ namespace HotStuff.Laboratory;
 /// <summary>One client session that submits commands.</summary>
 internal interface ILoadClient : IAsyncDisposable
 {
-    /// <summary>What the session has counted.</summary>
     ClientStatistics Statistics { get; }
 
-    /// <summary>Submits commands from the begin of the window to its end, and returns when all are answered or given up.</summary>
+    /// <summary>Submits throughout the window, then waits until every command has completed or failed.</summary>
     Task RunAsync(LoadTally tally, CancellationToken cancellationToken);
 }

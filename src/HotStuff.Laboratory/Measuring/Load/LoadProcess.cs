@@ -5,7 +5,7 @@ namespace HotStuff.Laboratory;
 /// <summary>One process of clients (<c>hotstuff load</c>), as its parent sees it.</summary>
 internal sealed class LoadProcess : IAsyncDisposable
 {
-    // Until it has been told its window; afterwards it ends with the load.
+    // Bounds only the startup; afterwards the process ends with the load.
     private static readonly TimeSpan ReadyBound = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan StopBound = TimeSpan.FromSeconds(5);
 
@@ -21,13 +21,9 @@ internal sealed class LoadProcess : IAsyncDisposable
         _errors = process.StandardError.ReadToEndAsync();
     }
 
-    /// <summary>Commands acknowledged so far, as it last said.</summary>
+    /// <summary>The last reported count of acknowledged commands.</summary>
     public long Committed => Interlocked.Read(ref _committed);
 
-    /// <summary>Starts it.</summary>
-    /// <param name="genesisFile">The chain.</param>
-    /// <param name="part">Its part of the load.</param>
-    /// <param name="number">Its number, for people.</param>
     public static LoadProcess Start(string genesisFile, LoadSpec part, int number) => new(
         Process.Start(Executable.StartInfo(["load", "--genesis", genesisFile, "--spec", LoadLine.Write(part)]))
             ?? throw new ProblemException($"client process {number} could not be started"),
@@ -49,7 +45,6 @@ internal sealed class LoadProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Lets it run its part of the load.</summary>
     public async Task<LoadResult> RunAsync(LoadWindow window, CancellationToken cancellationToken)
     {
         try
@@ -59,7 +54,7 @@ internal sealed class LoadProcess : IAsyncDisposable
         }
         catch (IOException)
         {
-            // It has ended; its last words follow.
+            // The process has exited; the read below reports why.
         }
 
         while (true)
@@ -75,12 +70,12 @@ internal sealed class LoadProcess : IAsyncDisposable
     {
         try
         {
-            // It ends when its standard input does.
+            // End of input stops the process.
             _process.StandardInput.Close();
         }
         catch (IOException)
         {
-            // It has ended.
+            // Already exited.
         }
 
         await ProcessSignals.WaitOrKillAsync(_process, StopBound);
@@ -91,7 +86,8 @@ internal sealed class LoadProcess : IAsyncDisposable
     {
         if (await _process.StandardOutput.ReadLineAsync(cancellationToken) is { } line)
             return LoadLine.TryRead<LoadLine>(line) ?? throw new ProblemException($"client process {_number} said '{line}'");
-        var reason = (await _errors.WaitAsync(cancellationToken)).Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).LastOrDefault();
+        var reason = (await _errors.WaitAsync(cancellationToken))
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).LastOrDefault();
         throw new ProblemException($"client process {_number} stopped: {reason ?? "it said nothing"}");
     }
 }

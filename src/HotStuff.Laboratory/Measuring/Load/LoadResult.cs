@@ -3,9 +3,9 @@ using System.Text.Json.Serialization;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>A piece of the measured time.</summary>
-/// <param name="Committed">Commands that were acknowledged in it.</param>
-/// <param name="Latencies">Of the commands that were meant to be sent in it; null when there are none.</param>
+/// <summary>A time slot of the measurement.</summary>
+/// <param name="Committed">Commands acknowledged in the slot.</param>
+/// <param name="Latencies">Latencies of commands due in the slot; null if none.</param>
 internal sealed record LoadSlot(long Committed, LatencyRecorder? Latencies)
 {
     public static LoadSlot Sum(IEnumerable<LoadSlot?> slots)
@@ -23,51 +23,49 @@ internal sealed record LoadSlot(long Committed, LatencyRecorder? Latencies)
     }
 }
 
-/// <summary>What came of a load, of all clients of one process or of several. The counts are of the whole run, warm-up included, unless they say otherwise.</summary>
+/// <summary>Client measurements of one or more processes. Counts include the warm-up unless noted.</summary>
 internal sealed record LoadResult
 {
-    /// <summary>The result of no load at all.</summary>
-    public static LoadResult None { get; } = new() { Latencies = new LatencyRecorder(), SendDelays = new LatencyRecorder(), Slots = [], Processes = [] };
+    public static LoadResult None { get; } =
+        new() { Latencies = new LatencyRecorder(), SendDelays = new LatencyRecorder(), Slots = [], Processes = [] };
 
     public long Submitted { get; init; }
 
     public long Committed { get; init; }
 
-    /// <summary>Commands that the replicas refused for good.</summary>
+    /// <summary>Commands refused permanently.</summary>
     public long Rejected { get; init; }
 
-    /// <summary>Commands that the clients' own limit kept from being sent.</summary>
+    /// <summary>Commands never sent because of the per-client limit.</summary>
     public long Limited { get; init; }
 
     /// <summary>Commands acknowledged within the measured time.</summary>
     public long Measured { get; init; }
 
-    /// <summary>Of the commands that were meant to be sent within the measured time, counted from that moment.</summary>
+    /// <summary>Latencies of commands due during measurement, counted from their due time.</summary>
     public required LatencyRecorder Latencies { get; init; }
 
-    /// <summary>Open loop: how much later than meant commands were handed to the client.</summary>
+    /// <summary>The lag of open-loop submissions behind their schedule.</summary>
     public required LatencyRecorder SendDelays { get; init; }
 
-    /// <summary>The measured time in pieces of equal length.</summary>
+    /// <summary>The measurement window in equal time slots.</summary>
     public required IReadOnlyList<LoadSlot> Slots { get; init; }
 
-    /// <summary>The length of a piece in seconds.</summary>
     public double SlotSeconds { get; init; }
 
-    /// <summary>Messages with commands that a replica did not take for the moment.</summary>
+    /// <summary>Client batches refused temporarily.</summary>
     public long SegmentsRefused { get; init; }
 
-    /// <summary>Messages with commands that were sent again.</summary>
+    /// <summary>Client batches resent.</summary>
     public long SegmentsResent { get; init; }
 
-    /// <summary>What the processes used in the measured time.</summary>
+    /// <summary>Resource usage during measurement.</summary>
     public required IReadOnlyList<ProcessUse> Processes { get; init; }
 
-    /// <summary>Commands of which nobody knows what became of them.</summary>
+    /// <summary>Commands with an unknown outcome.</summary>
     [JsonIgnore]
     public long Unanswered => Submitted - Committed - Rejected;
 
-    /// <summary>Adds up what parts of one load came to.</summary>
     public static LoadResult Sum(IReadOnlyList<LoadResult> parts)
     {
         var (latencies, sendDelays) = (new LatencyRecorder(), new LatencyRecorder());
@@ -98,7 +96,7 @@ internal sealed record LoadResult
         };
     }
 
-    /// <summary>The slots in rows of a second, or of a slot where that is longer.</summary>
+    /// <summary>Merges slots into rows of at least one second.</summary>
     public IReadOnlyList<TimelineRow> Timeline()
     {
         var perRow = Math.Max(1, (int)Math.Round(1 / SlotSeconds));
@@ -107,26 +105,21 @@ internal sealed record LoadResult
 }
 
 /// <summary>
-/// A row of a run's timeline: its begin in seconds from that of the measured time, the commands that were acknowledged then, and latencies in milliseconds of those that were
-/// meant to be sent then, 0 when there are none.
+/// A timeline interval, starting <paramref name="Second"/> seconds into the measurement. It counts the commands acknowledged in it.
+/// Latencies are in milliseconds and cover the commands due in it; 0 if none.
 /// </summary>
 internal sealed record TimelineRow(double Second, long Committed, double P50, double P99, double Max)
 {
     public static TimelineRow Of(double second, LoadSlot slot) => new(
-        second, slot.Committed, slot.Latencies?.Percentile(50) ?? 0, slot.Latencies?.Percentile(99) ?? 0, slot.Latencies?.Percentile(100) ?? 0);
+        second, slot.Committed,
+        slot.Latencies?.Percentile(50) ?? 0, slot.Latencies?.Percentile(99) ?? 0, slot.Latencies?.Percentile(100) ?? 0);
 }
 
-/// <summary>What a process of clients used in the measured time.</summary>
-/// <param name="CpuUserS">Processor seconds outside the kernel.</param>
-/// <param name="CpuSystemS">Processor seconds in the kernel.</param>
-/// <param name="RssPeakMb">The most memory that it ever occupied, in MiB.</param>
-/// <param name="GcPauseMs">How long its threads stood still for the garbage collector.</param>
-/// <param name="GcCount">Garbage collections.</param>
+/// <summary>A client process's CPU seconds, lifetime peak memory in MiB, and garbage collections.</summary>
 internal sealed record ProcessUse(double CpuUserS, double CpuSystemS, double RssPeakMb, double GcPauseMs, long GcCount)
 {
     private const double Mebibyte = 1024 * 1024;
 
-    /// <summary>What this process has used since its start.</summary>
     public static ProcessUse SinceStart()
     {
         using var process = Process.GetCurrentProcess();
@@ -138,7 +131,6 @@ internal sealed record ProcessUse(double CpuUserS, double CpuSystemS, double Rss
             GC.CollectionCount(0));
     }
 
-    /// <summary>What was used since an earlier look.</summary>
     public ProcessUse Since(ProcessUse earlier) => new(
         Math.Round(CpuUserS - earlier.CpuUserS, 3),
         Math.Round(CpuSystemS - earlier.CpuSystemS, 3),

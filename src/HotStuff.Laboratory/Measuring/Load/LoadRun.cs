@@ -11,10 +11,10 @@ internal sealed class LoadRun : ILoad
     // Longer than any view change that the pacemaker's back-off allows for one crashed leader.
     private static readonly TimeSpan OverallTimeout = TimeSpan.FromSeconds(60);
 
-    // Where many replicas share a few cores, answering the first connections takes its time.
+    // First connections are slow when many replicas share few cores.
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(60);
 
-    // Enough that they are in each other's way; judging takes time that is exponential in it.
+    // Enough for contention. The linearizability check is exponential in this number.
     private const int WorkersPerKey = 4;
 
     private readonly List<ILoadClient> _clients;
@@ -26,15 +26,12 @@ internal sealed class LoadRun : ILoad
 
     public TimeSpan Notice => TimeSpan.Zero;
 
-    /// <summary>Connects the clients.</summary>
-    /// <param name="genesis">The chain.</param>
-    /// <param name="load">The load, of which this process takes the clients that it names.</param>
-    /// <param name="history">Where to note every command and answer; the load is then a closed loop of key-value commands of all kinds. Null: nowhere.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    public static async Task<LoadRun> ConnectAsync(Genesis genesis, LoadSpec load, CommandHistory? history, CancellationToken cancellationToken)
+    /// <summary>Connects this process's clients. With a history, they run and record a closed loop of mixed key-value commands.</summary>
+    public static async Task<LoadRun> ConnectAsync(
+        Genesis genesis, LoadSpec load, CommandHistory? history, CancellationToken cancellationToken)
     {
         var run = new LoadRun([]);
-        // A history begins with keys that have no value. On a chain that was loaded before, others have one.
+        // A history must start with unset keys, so the prefix must differ from earlier runs.
         var keys = $"bench/{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
         try
         {
@@ -81,7 +78,7 @@ internal sealed class LoadRun : ILoad
             : new OpenLoopLoad(client, load, index);
     }
 
-    /// <summary>Numbered across the sessions, so that the workers of a key are of different ones.</summary>
+    /// <summary>Interleaves worker numbers, so that a key's workers use different sessions.</summary>
     private static SharedKeyLoad SharedKeys(
         HotStuffClient client, CommandHistory history, string keys, int session, int workers, int sessions)
     {

@@ -4,12 +4,12 @@ using HotStuff.Client;
 namespace HotStuff.Laboratory;
 
 /// <summary>
-/// Counts what the clients of this process do. Latencies are of the commands that were meant to be sent within the measured time, counted from that moment, whenever the answer
-/// comes; acknowledged is counted at the time of the answer. Safe to use from several threads.
+/// Thread-safe measurements of this process's clients. Throughput counts by response time. Latency covers commands due within the window
+/// and runs from their due time, however late the response.
 /// </summary>
 internal sealed class LoadTally(LoadWindow window)
 {
-    // A tenth of a second shows a view change. With longer runs the pieces are longer, so that memory stays bounded.
+    // 0.1 s slots resolve a view change. Long runs use longer slots to bound memory.
     private const double ShortSlot = 0.1;
     private const int MostShortSlots = 1200;
     private const int MostSlots = 3600;
@@ -31,16 +31,15 @@ internal sealed class LoadTally(LoadWindow window)
 
     public long Committed => Interlocked.Read(ref _committed);
 
-    /// <summary>Counts commands that are submitted now.</summary>
     public void Submit(int count) => Interlocked.Add(ref _submitted, count);
 
-    /// <summary>Counts commands that the client's own limit kept from being sent.</summary>
+    /// <summary>Counts commands dropped by the per-client limit.</summary>
     public void Limit(long count) => Interlocked.Add(ref _limited, count);
 
-    /// <summary>Counts a command that the replicas refused for good.</summary>
+    /// <summary>Counts a permanent refusal.</summary>
     public void Reject() => Interlocked.Increment(ref _rejected);
 
-    /// <summary>Notes by how much the commands of a batch are late, those due within the measured time.</summary>
+    /// <summary>Records the send lag of commands due during measurement.</summary>
     public void Delay(ReadOnlySpan<long> due, long now)
     {
         lock (_gate)
@@ -53,17 +52,14 @@ internal sealed class LoadTally(LoadWindow window)
         }
     }
 
-    /// <summary>Counts commands that are acknowledged now and were meant to be sent then.</summary>
+    /// <summary>Counts acknowledged commands that were due at <paramref name="meant"/>.</summary>
     public void Acknowledge(long meant, long now, int count)
     {
         lock (_gate)
             AcknowledgeLocked(meant, now, count);
     }
 
-    /// <summary>Counts outcomes.</summary>
-    /// <param name="outcomes">What became of commands.</param>
-    /// <param name="now">The time of the answers.</param>
-    /// <param name="meant">When each command of the call was meant to be sent; null: all at the moment that their tag says.</param>
+    /// <summary>Counts outcomes. Due times come from <paramref name="meant"/>, or from the tags if it is null.</summary>
     public void Take(ReadOnlySpan<CommandOutcome> outcomes, long now, long[]? meant = null)
     {
         lock (_gate)
@@ -88,7 +84,7 @@ internal sealed class LoadTally(LoadWindow window)
         }
     }
 
-    /// <summary>What came of the load; to be asked when it is over.</summary>
+    /// <summary>Call it after the load has ended.</summary>
     public LoadResult Result(IEnumerable<ClientStatistics> clients, ProcessUse use)
     {
         var statistics = clients.ToArray();
@@ -134,5 +130,6 @@ internal sealed class LoadTally(LoadWindow window)
     private static double SlotSecondsOf(LoadWindow window) =>
         window.Duration.TotalSeconds <= ShortSlot * MostShortSlots ? ShortSlot : Math.Ceiling(window.Duration.TotalSeconds / MostSlots);
 
-    private static int CountOf(LoadWindow window) => Math.Max(1, (int)Math.Ceiling((window.Duration.TotalSeconds / SlotSecondsOf(window)) - 1e-6));
+    private static int CountOf(LoadWindow window) =>
+        Math.Max(1, (int)Math.Ceiling((window.Duration.TotalSeconds / SlotSecondsOf(window)) - 1e-6));
 }

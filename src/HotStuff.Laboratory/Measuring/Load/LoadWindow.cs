@@ -3,10 +3,10 @@ using System.Text.Json.Serialization;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>When a load begins, and what of it is measured. Timestamps of <see cref="Stopwatch"/>, which all processes of a machine share.</summary>
-/// <param name="Start">When it begins.</param>
-/// <param name="From">The end of the warm-up: from here on it is measured.</param>
-/// <param name="To">The end: nothing is submitted any more.</param>
+/// <summary>A load's phases as <see cref="Stopwatch"/> timestamps, which all processes of a machine share.</summary>
+/// <param name="Start">Start of the warm-up.</param>
+/// <param name="From">Start of measurement.</param>
+/// <param name="To">End of measurement and submissions.</param>
 internal readonly record struct LoadWindow(long Start, long From, long To)
 {
     [JsonIgnore]
@@ -18,12 +18,12 @@ internal readonly record struct LoadWindow(long Start, long From, long To)
         return new LoadWindow(start, from, from + Ticks(duration));
     }
 
-    /// <summary>Whether a moment is within the measured time.</summary>
     public bool Measures(long timestamp) => timestamp >= From && timestamp < To;
 
-    /// <summary>Waits for a moment; returns at once when it has passed.</summary>
     public static Task WaitForAsync(long timestamp, CancellationToken cancellationToken) =>
-        Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), timestamp) is { Ticks: > 0 } left ? Task.Delay(left, cancellationToken) : Task.CompletedTask;
+        Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), timestamp) is { Ticks: > 0 } left
+            ? Task.Delay(left, cancellationToken)
+            : Task.CompletedTask;
 
     private static long Ticks(TimeSpan time) => (long)(time.TotalSeconds * Stopwatch.Frequency);
 }

@@ -6,29 +6,24 @@ namespace HotStuff.Laboratory;
 internal delegate ValueTask SubmitMany(ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink);
 
 /// <summary>
-/// One client of an open loop. It submits each command when that is due, never waits for an answer, and counts latency from when the command was due: what it is itself too late
-/// with counts too, so that no stall is hidden (no coordinated omission). What is due while so many are under way as may be is refused, which is counted.
+/// Submits commands on schedule without waiting for responses. Latency runs from the due time and includes the client's own lag, which
+/// avoids coordinated omission. Arrivals beyond the in-flight limit are counted and dropped.
 /// </summary>
-/// <param name="submit">Submits.</param>
-/// <param name="schedule">When commands are due.</param>
-/// <param name="command">The command that is sent again and again.</param>
-/// <param name="maxOutstanding">The most commands under way.</param>
-/// <param name="tally">Where everything is counted.</param>
-/// <param name="time">The clock that due times and the measured time are of.</param>
+/// <remarks>The schedule and the tally's window must use timestamps of <paramref name="time"/>.</remarks>
 internal sealed class OpenLoopClient(
     SubmitMany submit, ArrivalSchedule schedule, ReadOnlyMemory<byte> command, int maxOutstanding, LoadTally tally, TimeProvider time)
 {
-    // Timers are no finer than that.
+    // The timer resolution.
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(1);
 
     private readonly ReadOnlyMemory<ReadOnlyMemory<byte>> _commands = Enumerable.Repeat(command, maxOutstanding).ToArray();
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<long> _due = [];
 
-    // One is for the schedule itself, so that nothing is drained before its end.
+    // The schedule holds one count, so that draining cannot finish early.
     private long _underWay = 1;
 
-    /// <summary>Keeps to the schedule until its end, and returns when everything is answered or given up.</summary>
+    /// <summary>Runs the schedule, then waits until every command has completed or failed.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         while (!_drained.Task.IsCompleted && SubmitDue())
@@ -41,7 +36,7 @@ internal sealed class OpenLoopClient(
         await _drained.Task.WaitAsync(cancellationToken);
     }
 
-    /// <summary>Submits what is due by now. False when nothing more will be.</summary>
+    /// <summary>Returns false when the schedule has ended.</summary>
     internal bool SubmitDue()
     {
         var now = time.GetTimestamp();
@@ -53,7 +48,7 @@ internal sealed class OpenLoopClient(
 
         if (_due.Count > 0)
             Submit([.. _due], now);
-        // Far above what the cluster can do, counting what is refused must not take the processors from it.
+        // Under heavy overload, counting drops one by one would take CPU time from the cluster.
         if (schedule.SkipThrough(dueBy) is > 0 and var refused)
             tally.Limit(refused);
         return schedule.Next < tally.Window.To;
@@ -85,7 +80,7 @@ internal sealed class OpenLoopClient(
             _drained.TrySetResult();
     }
 
-    /// <summary>Commands that were submitted together, each with the moment at which it was due.</summary>
+    /// <summary>Commands submitted together, with their due times.</summary>
     private sealed class Batch(OpenLoopClient client, long[] due) : IResultSink
     {
         public void OnResults(ReadOnlySpan<CommandOutcome> outcomes)

@@ -4,9 +4,6 @@ using HotStuff.Client;
 namespace HotStuff.Laboratory;
 
 /// <summary>One client session with an open loop.</summary>
-/// <param name="client">The session.</param>
-/// <param name="load">The load of all clients.</param>
-/// <param name="index">Which of them this is.</param>
 internal sealed class OpenLoopLoad(HotStuffClient client, LoadSpec load, int index) : ILoadClient
 {
     public ClientStatistics Statistics => client.Statistics;

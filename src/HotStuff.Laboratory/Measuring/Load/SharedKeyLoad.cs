@@ -3,7 +3,7 @@ using HotStuff.Client;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>One client session with workers that have one key-value command under way each, so that a history of it can be judged.</summary>
+/// <summary>A session of sequential key-value workers, which produce a checkable history.</summary>
 internal sealed class SharedKeyLoad(HotStuffClient client, IReadOnlyList<SharedKeyWorker> workers) : ILoadClient
 {
     public ClientStatistics Statistics => client.Statistics;
@@ -11,7 +11,8 @@ internal sealed class SharedKeyLoad(HotStuffClient client, IReadOnlyList<SharedK
     public async Task RunAsync(LoadTally tally, CancellationToken cancellationToken)
     {
         await LoadWindow.WaitForAsync(tally.Window.Start, cancellationToken);
-        await Task.WhenAll(workers.Select(worker => Task.Run(() => WorkAsync(worker, tally), cancellationToken))).WaitAsync(cancellationToken);
+        await Task.WhenAll(workers.Select(worker => Task.Run(() => WorkAsync(worker, tally), cancellationToken)))
+            .WaitAsync(cancellationToken);
     }
 
     public ValueTask DisposeAsync() => client.DisposeAsync();

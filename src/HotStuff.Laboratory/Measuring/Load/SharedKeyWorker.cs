@@ -6,8 +6,8 @@ using HotStuff.StateMachine;
 namespace HotStuff.Laboratory;
 
 /// <summary>
-/// One of a few workers that read, put, swap and increment the same key at the same time, one command each: what tells a cluster that answers as one server would from one
-/// that does not. All values are numbers, and hardly one is put twice, so that an answer says which write it saw.
+/// A sequential worker that races others on one key to expose linearizability violations. Values are nearly unique numbers, so a response
+/// identifies the write that it observed.
 /// </summary>
 internal sealed class SharedKeyWorker(KeyValueClient client, string key, ulong seed)
 {
@@ -15,7 +15,6 @@ internal sealed class SharedKeyWorker(KeyValueClient client, string key, ulong s
     private readonly Dice _dice = new(seed);
     private byte[] _lastSeen = [];
 
-    /// <summary>Sends the next command.</summary>
     public async Task StepAsync(CancellationToken cancellationToken)
     {
         var value = Encoding.UTF8.GetBytes(_dice.Between(1, int.MaxValue - 1).ToString(CultureInfo.InvariantCulture));
@@ -30,8 +29,9 @@ internal sealed class SharedKeyWorker(KeyValueClient client, string key, ulong s
         Learn(await client.SubmitAsync(command, cancellationToken));
     }
 
-    /// <summary>Reads the key: a write that was acknowledged and is lost shows at the latest now.</summary>
-    public async Task ReadAsync(CancellationToken cancellationToken) => Learn(await client.SubmitAsync(KeyValueCommand.Get(_key), cancellationToken));
+    /// <summary>A final read reveals a lost acknowledged write.</summary>
+    public async Task ReadAsync(CancellationToken cancellationToken) =>
+        Learn(await client.SubmitAsync(KeyValueCommand.Get(_key), cancellationToken));
 
     private void Learn(KeyValueResult result)
     {
