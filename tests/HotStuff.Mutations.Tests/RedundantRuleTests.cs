@@ -1,7 +1,7 @@
 namespace HotStuff.Mutations.Tests;
 
 /// <summary>
-/// Mutants that live, each with the reason. One that is found has a hunt at last: it belongs to the mutants then. Quoted by docs/protocol.md.
+/// Mutants that live, each with the reason. One that is found has a hunt at last: it belongs to the mutants then.
 /// </summary>
 [Trait("Run", "long")]
 public sealed class RedundantRuleTests
