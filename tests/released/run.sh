@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Upgrades the replicas of a released chain to this program and goes back, one after the other, as docs/operations.md says. A client sends
+# Upgrades the replicas of a released chain to this program and goes back, one after the other, as docs/changing-a-cluster.md says. A client sends
 # commands all the time: none may be lost or run twice, and all replicas must end in one state.
 #
 #     tests/released/run.sh            both releases, all replicas, with changes of the epoch: 5 minutes
