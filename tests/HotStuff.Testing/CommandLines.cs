@@ -35,13 +35,14 @@ public static class CommandLines
         from code in line.Text.Split('`').Where((_, i) => i % 2 == 1)
         select (line.Source, code);
 
-    /// <summary>The README, CONTRIBUTING.md and docs/.</summary>
+    /// <summary>The README, CONTRIBUTING.md, docs/ and the result files of benchmarks.</summary>
     public static IEnumerable<(string Path, string Text)> Texts() =>
         from path in (string[])
         [
             Path.Combine(Checkout.Root, "README.md"),
             Path.Combine(Checkout.Root, "CONTRIBUTING.md"),
-            .. Directory.GetFiles(Path.Combine(Checkout.Root, "docs"), "*.md"),
+            .. Directory.GetFiles(Path.Combine(Checkout.Root, "docs"), "*.md", SearchOption.AllDirectories),
+            .. Directory.GetFiles(Path.Combine(Checkout.Root, "benchmarks", "results"), "*.md"),
         ]
         select (path, File.ReadAllText(path));
 
