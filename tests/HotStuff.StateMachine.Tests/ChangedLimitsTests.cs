@@ -1,3 +1,4 @@
+using System.Buffers;
 using CsCheck;
 using HotStuff.Consensus;
 
@@ -17,6 +18,26 @@ public sealed class ChangedLimitsTests
     // Some come too early or twice, and the epoch changes before some of them.
     private static readonly Gen<(int Client, int First, int Count, byte Size, bool IsNext)[]> Steps =
         Gen.Select(Gen.Int[1, 5], Gen.Int[1, 40], Gen.Int[1, 8], Gen.Byte, Gen.Int[0, 7].Select(number => number == 0)).Array[1, 60];
+
+    [Fact]
+    public void A_replica_that_goes_from_a_closing_block_to_a_snapshot_of_the_next_epoch_has_the_state_of_the_others()
+    {
+        var (next, limits) = (new Epoch(1), new ProtocolLimits());
+        var (late, other) = (new ReplicatedState(new KeyValueStore(), limits), new ReplicatedState(new KeyValueStore(), limits));
+        var closing = BlockOf(Epoch.Genesis, 1, EpochChange.Create(next, "configuration"u8.ToArray()));
+        late.Execute(closing);
+        other.Execute(closing);
+        other.Execute(Block.Opening(Make.Chain, closing));
+        var snapshot = new ArrayBufferWriter<byte>();
+        other.Snapshot(snapshot);
+
+        late.Restore(snapshot.WrittenSpan, Make.Chain);
+        var block = BlockOf(next, 3, Make.Segment(1, 1, KeyValueCommand.Put("a"u8, "x"u8)));
+        late.Execute(block);
+        other.Execute(block);
+
+        Assert.Equal(other.Digest(), late.Digest());
+    }
 
     [Fact]
     public void A_replica_restored_from_a_snapshot_of_any_epoch_goes_on_like_the_others() =>

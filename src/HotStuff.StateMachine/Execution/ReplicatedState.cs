@@ -345,6 +345,7 @@ public sealed class ReplicatedState
         _clients = head.Clients;
         _digest = null;
         Last = head.Last;
+        _closing = Last is { } last && EpochChange.In(last) is not null ? last : null;
         MarkSnapshot();
     }
 
