@@ -45,6 +45,9 @@ public sealed partial class Replica
     // Needed when no QC above the floor can form without this replica.
     private void ReplaceLostLock(Recollection answer)
     {
+        // The one-round protocol has no lock. Its statuses need the last vote, which no QC replaces.
+        if (_rules.CommitsInOneRound)
+            return;
         var floor = _safety.Record.Floor;
         if (_lostLock?.Floor != floor)
             _lostLock = new LostLock(_committee, floor);

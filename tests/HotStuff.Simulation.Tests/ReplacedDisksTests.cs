@@ -24,6 +24,24 @@ public sealed class ReplacedDisksTests
         }
     }
 
+    [Fact]
+    public void Without_a_salvage_replicas_that_lost_their_last_votes_give_no_status()
+    {
+        var cluster = Start("fast", 4);
+        var statuses = new HashSet<int>();
+        cluster.Watch += envelope =>
+        {
+            if (envelope.Message is ViewStatus && !MayVote(cluster.Replicas[envelope.FromNode]))
+                statuses.Add(envelope.FromNode);
+        };
+        foreach (var replica in cluster.Replicas.TakeLast(2))
+            ReplaceDisk(cluster, replica);
+        cluster.Run(5 * Second);
+
+        Assert.All(cluster.Replicas.TakeLast(2), replica => Assert.True(replica.Replica.Record.Floor > View.Genesis));
+        Assert.Empty(statuses);
+    }
+
     [Theory]
     [MemberData(nameof(Clusters))]
     public void An_idle_cluster_goes_on_until_a_replica_with_a_new_disk_may_vote_and_rests_again(string protocol, int replicas)
