@@ -33,7 +33,8 @@ internal sealed class CheckpointTree(SnapshotManifest manifest, EntryTree tree)
 
     private Signature Sign(ProofActor.Setup setup)
     {
-        if (_signed is not { } signed || signed.Epoch != setup.Epoch)
+        // A signer process that is away returns no signature.
+        if (_signed is not { } signed || signed.Epoch != setup.Epoch || signed.Signature == Signature.None)
         {
             var statement = SignedBytes.Entries(setup.Chain, setup.Epoch, manifest.Height, manifest.Block, tree.Count, tree.Root);
             _signed = signed = (setup.Epoch, setup.Signer.Sign(statement));

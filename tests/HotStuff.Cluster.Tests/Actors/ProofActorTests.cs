@@ -20,6 +20,21 @@ public sealed class ProofActorTests : ActorTests
     public ProofActorTests() => _state = new ReplicatedState(_entries, Validators.Genesis.Limits);
 
     [Fact]
+    public void Proofs_are_signed_again_when_the_signer_is_back()
+    {
+        var actor = Start(_entries);
+        var present = new PresentEpoch(EpochConfiguration.Of(Validators.Genesis), new MessageVerifier(Validators.Genesis), new Absent());
+        actor.Tell(present);
+        Take(10);
+        Ask(actor);
+        Assert.Empty(Ask(actor).Proofs.Single().Signature);
+
+        actor.Tell(present with { Signer = Validators.Signers[0] });
+
+        Assert.NotEmpty(Ask(actor).Proofs.Single().Signature);
+    }
+
+    [Fact]
     public void The_last_two_checkpoints_are_proven_the_latest_first()
     {
         var actor = Start(_entries);
@@ -110,6 +125,15 @@ public sealed class ProofActorTests : ActorTests
         _state.Snapshot(snapshot);
         var contents = new ReadOnlySequence<byte>(snapshot.WrittenMemory.ToArray());
         _store.Snapshots.Write(SnapshotManifest.Of(_blocks[height - 1], contents, 1024), contents);
+    }
+
+    private sealed class Absent : IReplicaSigner
+    {
+        public ReplicaId Replica => default;
+
+        public Signature Sign(ReadOnlySpan<byte> statement) => Signature.None;
+
+        public Signature SignShare(ReadOnlySpan<byte> statement) => Signature.None;
     }
 
     private sealed class Throwing : IProvableState
