@@ -9,15 +9,13 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff evidence</c>: collects and verifies the replicas' evidence of equivocation.</summary>
 internal sealed class EvidenceCommand : HostCommand
 {
-    private readonly Option<string> _directory = CommonOptions.Directory();
-    private readonly Option<string?> _genesis = CommonOptions.Genesis("The genesis file of the cluster, instead of --dir");
+    private readonly PresentReplicas _replicas = new();
     private readonly Option<string?> _json = CommonOptions.Json();
 
     public EvidenceCommand()
         : base("evidence", "Shows which replicas contradicted themselves, with signatures that prove it to anybody.")
     {
-        Options.Add(_directory);
-        Options.Add(_genesis);
+        _replicas.AddTo(this);
         Options.Add(_json);
     }
 
@@ -27,10 +25,10 @@ internal sealed class EvidenceCommand : HostCommand
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         CommonOptions.RequireWritable(arguments, _json);
-        var genesis = CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetRequiredValue(_directory));
-        var answers = await HotStuffClient.AskStatusAsync(
-            genesis, includeDigest: false, PresentReplicas.AnswerBound, includeEvidence: true, cancellation: cancellationToken);
-        var pieces = Collect(genesis, answers);
+        var chain = await HotStuffClient.AskStatusAsync(
+            _replicas.Read(arguments), includeDigest: false, PresentReplicas.AnswerBound, includeEvidence: true, cancellationToken);
+        var answers = chain.Replicas;
+        var pieces = Collect(chain.Epochs!, answers);
         if (arguments.GetValue(_json) is { } file)
             await JsonReport.WriteAsync(file, pieces, cancellationToken);
 
@@ -42,17 +40,17 @@ internal sealed class EvidenceCommand : HostCommand
     }
 
     /// <summary>Merges duplicates. Drops malformed or invalid evidence, since the reporting replica may lie.</summary>
-    internal static IReadOnlyList<EvidenceReport> Collect(Genesis genesis, IReadOnlyList<NodeStatus?> answers)
+    internal static IReadOnlyList<EvidenceReport> Collect(EpochChain epochs, IReadOnlyList<NodeStatus?> answers)
     {
-        var verifier = new MessageVerifier(genesis);
+        var chain = epochs.Latest.ChainId;
         return
         [
             .. answers.OfType<NodeStatus>()
                 .SelectMany(
                     status => status.Evidence,
-                    (status, encoded) => (status.Replica, Encoded: encoded, Evidence: EvidenceCodec.TryDecode(genesis.ChainId, encoded)))
-                .Where(piece => piece.Evidence is DoubleProcess || (piece.Evidence is { } evidence && verifier.Proves(evidence)))
-                .GroupBy(piece => (piece.Evidence!.Culprit, Kind: KindOf(piece.Evidence), piece.Evidence.View))
+                    (status, encoded) => (status.Replica, Encoded: encoded, Evidence: EvidenceCodec.TryDecode(chain, encoded)))
+                .Where(piece => piece.Evidence is DoubleProcess || (piece.Evidence is { } evidence && IsProven(evidence, epochs)))
+                .GroupBy(piece => (piece.Evidence!.Culprit, Kind: KindOf(piece.Evidence), EpochOf(piece.Evidence), piece.Evidence.View))
                 .OrderBy(same => same.Key.Culprit).ThenBy(same => same.Key.View)
                 .Select(same => new EvidenceReport(
                     same.Key.Culprit.Index,
@@ -63,6 +61,16 @@ internal sealed class EvidenceCommand : HostCommand
                     Convert.ToHexStringLower(same.First().Encoded.Span))),
         ];
     }
+
+    private static bool IsProven(Evidence evidence, EpochChain epochs) =>
+        epochs.Find(EpochOf(evidence)) is { } epoch && MessageVerifier.Create(epoch, epochs.UpTo(epoch.Epoch).End).Proves(evidence);
+
+    private static Epoch EpochOf(Evidence evidence) => evidence switch
+    {
+        DoubleProposal proposals => proposals.First.Epoch,
+        DoubleVote votes => votes.First.Epoch,
+        _ => Epoch.Genesis,
+    };
 
     private static string KindOf(Evidence evidence) => evidence switch
     {
