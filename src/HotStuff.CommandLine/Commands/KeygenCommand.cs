@@ -210,7 +210,7 @@ internal sealed class KeygenCommand : HostCommand
         Given(arguments, _chain, agreed?.Chain),
         Given(arguments, _replicas, agreed?.Replicas),
         Given(arguments, _protocol, agreed?.Protocol),
-        Given(arguments, _leaders, agreed?.Leaders),
+        Given(arguments, _leaders, agreed?.Leaders ?? LeaderElections.DefaultOf(arguments.GetRequiredValue(_protocol))),
         Limits(arguments, agreed?.Limits));
 
     private ProtocolLimits Limits(ParseResult arguments, ProtocolLimits? agreed) => DefaultLimits with

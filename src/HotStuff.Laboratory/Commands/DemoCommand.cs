@@ -166,17 +166,20 @@ internal sealed class DemoCommand : HostCommand
 
     /// <summary>Defaults to the leader, or to none if the Byzantine replica already exhausts f.</summary>
     private string Victim(ParseResult arguments, ClusterSpec spec, bool misbehaves) =>
-        misbehaves && spec.Replicas < 7 && arguments.GetResult(_kill) is null or { Implicit: true }
+        misbehaves && spec.Replicas < ReplicasForTwoFaults(spec) && arguments.GetResult(_kill) is null or { Implicit: true }
             ? "none"
             : arguments.GetRequiredValue(_kill);
 
+    private static int ReplicasForTwoFaults(ClusterSpec spec) =>
+        Enumerable.Range(1, Committee.MaxSize).First(size => Committee.Of(spec.Protocol, size).MaxFaulty == 2);
+
     private static void Check(ClusterSpec spec, string victim, string? behaviour)
     {
-        if (behaviour is not null && spec.Replicas < (victim == "none" ? 4 : 7))
+        if (behaviour is not null && spec.Replicas < (victim == "none" ? 4 : ReplicasForTwoFaults(spec)))
         {
             throw ProblemException.Usage(
                 $"--replicas is '{spec.Replicas}'; "
-                + "one Byzantine replica takes 4 or more, and another one killed 7 or more (or --kill none)");
+                + $"one Byzantine replica takes 4 or more, and another one killed {ReplicasForTwoFaults(spec)} or more (or --kill none)");
         }
 
         if (victim == "none")
