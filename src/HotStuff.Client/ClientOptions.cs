@@ -72,6 +72,7 @@ public sealed record ClientOptions
         { MaxOutstanding: < 1 } => $"MaxOutstanding is {MaxOutstanding}; allowed are 1 and more",
         { MaxBatchCommands: < 1 } => $"MaxBatchCommands is {MaxBatchCommands}; allowed are 1 and more",
         { MaxBatchBytes: < 1 } => $"MaxBatchBytes is {MaxBatchBytes}; allowed are 1 and more",
+        { PreferredGateway: < 0, Gateways: GatewayChoice.Sticky } => $"PreferredGateway is {PreferredGateway}; allowed are 0 and more",
         { Credentials: not null, Genesis.Limits.Authorities: null } => "Credentials are of no use on this chain: it has no authorities",
         _ when ResendAfter <= TimeSpan.Zero => $"ResendAfter is {ResendAfter}; it must be more than nothing",
         _ when OverallTimeout <= TimeSpan.Zero => $"OverallTimeout is {OverallTimeout}; it must be more than nothing",

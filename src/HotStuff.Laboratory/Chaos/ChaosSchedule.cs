@@ -57,7 +57,7 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
             return new ReplaceAction(some[0], some[1]);
         }
 
-        if (kinds.Contains(Power) && (kinds.Count == 1 || new Dice(dice.Next()).Below(100) < PowerShare))
+        if (kinds.Contains(Power) && (kinds.All(kind => kind is Power or Reconfigure) || new Dice(dice.Next()).Below(100) < PowerShare))
             return new PowerLossAction([.. committee.Members], dice.Between(TimeSpan.Zero, LongestPowered));
 
         dice = new Dice(new Dice(seed).Next() ^ (ulong)round);

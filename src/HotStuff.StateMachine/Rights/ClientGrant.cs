@@ -60,7 +60,7 @@ public sealed record ClientGrant
     /// <param name="scope">Extent of the rights; empty means all.</param>
     /// <param name="expiry">End of validity.</param>
     /// <param name="sign">Signs with the authority's key.</param>
-    /// <exception cref="ArgumentException">The name is empty, or name or scope is too long.</exception>
+    /// <exception cref="ArgumentException">The name is empty, name or scope is too long, or rights or expiry are invalid.</exception>
     public static ClientGrant Create(
         ChainId chain,
         ReadOnlySpan<byte> authority,
@@ -89,7 +89,7 @@ public sealed record ClientGrant
         writer.UInt16((ushort)scopeBytes.Length);
         writer.Bytes(scopeBytes);
         writer.Bytes(sign(SignedBytes.Grant(chain, Digest.Of(encoded.AsSpan(0, writer.Length)))).Bytes.Span);
-        return TryDecode(encoded)!;
+        return TryDecode(encoded) ?? throw new ArgumentException($"No grant has the rights {rights} until {expiry:O}.", nameof(rights));
     }
 
     /// <summary>Decodes untrusted bytes without verifying the signature; null if malformed.</summary>

@@ -7,6 +7,14 @@ public sealed class ChaosScheduleTests
     private static readonly int[] Sizes = [4, 7, 13];
 
     [Fact]
+    public void Replacements_and_power_failures_can_be_asked_for_without_other_faults()
+    {
+        var schedule = new ChaosSchedule(7, Committee(4), [ChaosSchedule.Reconfigure, ChaosSchedule.Power]);
+
+        Assert.Equal(2, Enumerable.Range(1, 50).Select(round => schedule.Round(round).GetType()).Distinct().Count());
+    }
+
+    [Fact]
     public void The_same_seed_gives_the_same_schedule_and_another_one_another()
     {
         Assert.Equal(Words(7, 4), Words(7, 4));
