@@ -25,6 +25,7 @@ public sealed partial class ConsensusActor : UntypedActor
     private EffectInterpreter _interpreter;
     private readonly GroupCommit? _group;
     private readonly OperatedReplica _operated;
+    private ReplicaEvent? _checkpointAfterWrite;
     private bool _isInStep;
 
     /// <summary>Made by <see cref="Props"/>.</summary>
@@ -132,9 +133,19 @@ public sealed partial class ConsensusActor : UntypedActor
     {
         if (happened is ReplicaEvent.CheckpointFetched { Root.Value: var root } && root.Epoch > _setup.Replica.Epoch
             && _setup.Epochs is { } epochs)
-            Enter(epochs.GoOnFrom(root), []);
+        {
+            // A write under way would put the old epoch's record over the new one.
+            if (_group is { IsEmpty: false })
+                _checkpointAfterWrite = happened;
+            else
+                Enter(epochs.GoOnFrom(root), []);
+            TakeFollowing();
+        }
         else if (happened.InEpoch is not { } epoch || epoch == _setup.Replica.Epoch)
+        {
             Advance(happened);
+        }
+
         if (happened is ReplicaEvent.BlocksFetched)
             sender!.Tell(SyncActor.ChunkTaken.Instance);
     }
@@ -175,8 +186,8 @@ public sealed partial class ConsensusActor : UntypedActor
     {
         while (_interpreter.Following.TryDequeue(out var following))
             Take(following);
-        if (_group?.NextWrite() is { } write)
-            _setup.Writer.Tell(write);
+        if (_group?.NextWrite() is var (record, blocks))
+            _setup.Writer.Tell(new WriterActor.Write(record, blocks));
     }
 
     /// <summary>Switches to the next epoch's replica if this epoch has ended.</summary>
@@ -228,5 +239,9 @@ public sealed partial class ConsensusActor : UntypedActor
             _interpreter.Do(effect);
         BeginNext();
         TakeFollowing();
+        if (_checkpointAfterWrite is not { } checkpoint)
+            return;
+        _checkpointAfterWrite = null;
+        OnOwn(checkpoint, sender: null);
     }
 }

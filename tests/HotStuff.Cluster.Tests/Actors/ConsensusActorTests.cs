@@ -98,6 +98,32 @@ public sealed class ConsensusActorTests : ActorTests
     }
 
     [Fact]
+    public void A_checkpoint_of_a_later_epoch_waits_for_the_write_of_the_present_one()
+    {
+        var (genesis, signers) = (TestValidators.Four.Genesis, TestValidators.Four.Signers);
+        var (store, disk) = (Store(), CreateTestProbe());
+        var change = NextEpoch.Draft(EpochConfiguration.Of(genesis)).ToChange(genesis.Limits);
+        var closing = TestValidators.Four.Blocks(3, height => height == 3 ? [change] : [])[^1];
+        var opening = Block.Opening(genesis.ChainId, closing);
+        var end = new EndStatement(Epoch.Genesis, closing.Height, closing.Id, opening.Id, change.BodyDigest);
+        var shares = signers.Select(signer => new SignatureShare(signer.Replica, signer.SignShare(SignedBytes.End(genesis.ChainId, end))));
+        var handover = new Handover(new MessageVerifier(genesis).Combine(end, [.. shares]).Certificate!.Value, change);
+        var factory = new EpochFactory(
+            NodeSettings.From(NodeConfiguration.Reference), store, new KnownEpochs(genesis, [handover]), _ => signers[1], null, 1);
+        var (present, _) = factory.Create(Epoch.Genesis, stoppedCleanly: true, isStart: true);
+        var epochs = new ReplicaEpochs(factory, store, new ReplicaId(1), present, [], _ => { }, _ => { });
+        var actor = ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(1, store) with { Writer = disk, Epochs = epochs }));
+        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Segment], PassedOn: false)));
+        var write = disk.ExpectMsg<WriterActor.Write>();
+
+        actor.Tell(new ReplicaEvent.CheckpointFetched(MessageVerifier.VerifyChain(opening.Id, [opening])!.Value[0]));
+        store.Persist(write.Record, write.Blocks.AsSpan());
+        actor.Tell(WriterActor.Written.Instance);
+
+        Assert.Equal(opening.Epoch, store.LoadRecord()!.Epoch);
+    }
+
+    [Fact]
     public void The_writer_answers_when_the_store_has_written_and_stops_when_it_cannot()
     {
         var store = Store();

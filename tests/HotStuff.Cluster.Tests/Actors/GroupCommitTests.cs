@@ -21,7 +21,7 @@ public sealed class GroupCommitTests
     {
         Assert.False(_group.MayDo(Record(1)));
         Assert.False(_group.MayDo(Other(1)));
-        Assert.Equal(new View(1), _group.NextWrite()!.Record.HighestComplaint);
+        Assert.Equal(new View(1), _group.NextWrite()!.Value.Record.HighestComplaint);
         Assert.Equal([Other(1)], _group.Written());
         Assert.True(_group.MayDo(Other(2)));
     }
@@ -50,7 +50,7 @@ public sealed class GroupCommitTests
         _group.MayDo(Other(3));
         Assert.Null(_group.NextWrite());
         Assert.Empty(_group.Written());
-        var write = _group.NextWrite()!;
+        var write = _group.NextWrite()!.Value;
         Assert.Equal(new View(3), write.Record.HighestComplaint);
         Assert.Same(block, Assert.Single(write.Blocks));
         Assert.Equal([Other(2), Other(3)], _group.Written());

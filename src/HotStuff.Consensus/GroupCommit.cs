@@ -1,6 +1,6 @@
-using HotStuff.Consensus;
+using System.Collections.Immutable;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Consensus;
 
 /// <summary>
 /// Queues the effects behind a Persist until its flush completes, while the protocol continues. The next write takes all queued blocks and
@@ -35,13 +35,13 @@ internal sealed class GroupCommit
         effect is Effect.CombineVotes or Effect.CombineComplaints or Effect.Broadcast { Message: NextView };
 
     /// <summary>Starts a write of all queued Persists; null if there are none or a write is in progress.</summary>
-    public WriterActor.Write? NextWrite()
+    public (SafetyRecord Record, ImmutableArray<Block> Blocks)? NextWrite()
     {
         if (_underWrite > 0 || _waiting.Count == 0)
             return null;
         _underWrite = _waiting.Count;
         var persists = _waiting.OfType<Effect.Persist>().ToList();
-        return new WriterActor.Write(persists[^1].Record, [.. persists.Select(persist => persist.Block).OfType<Block>()]);
+        return (persists[^1].Record, [.. persists.Select(persist => persist.Block).OfType<Block>()]);
     }
 
     /// <summary>Completes the write and returns the released effects in order, up to the next unwritten Persist.</summary>
