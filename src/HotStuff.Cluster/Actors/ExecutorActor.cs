@@ -11,7 +11,7 @@ namespace HotStuff.Cluster;
 
 /// <summary>Executes committed blocks in order and sends the results to the gateway. At start it replays stored blocks.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ExecutorActor : UntypedActor, IWithTimers
+public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Setup _setup;
@@ -40,67 +40,7 @@ public sealed class ExecutorActor : UntypedActor, IWithTimers
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>The actor's dependencies.</summary>
-    /// <param name="State">The initial state.</param>
-    /// <param name="Chain">The chain.</param>
-    /// <param name="Store">Holds blocks and snapshots.</param>
-    /// <param name="Gateway">Receives results.</param>
-    /// <param name="Snapshots">Receives snapshots.</param>
-    /// <param name="Traces">Optional command tracing.</param>
-    public sealed record Setup(
-        ReplicatedState State, ChainId Chain, IReplicaStore Store, IActorRef Gateway, IActorRef Snapshots, CommandTraces? Traces = null)
-    {
-        /// <summary>Optional counter of failed queries.</summary>
-        public NodeCounters? Counters { get; init; }
-
-        /// <summary>Whether peers can supply the state. If so, <see cref="SyncReady"/> must be sent.</summary>
-        internal bool HasPeers { get; init; }
-
-        internal ExecutedHeight? Height { get; init; }
-
-        internal TimeProvider Time { get; init; } = TimeProvider.System;
-    }
-
     private ReplicatedState State => _setup.State;
-
-    /// <summary>Introduces the sync actor, which fetches snapshots.</summary>
-    internal sealed record SyncReady(IActorRef Sync);
-
-    /// <summary>Results of the commands of committed blocks, in order.</summary>
-    public sealed record Executed(IReadOnlyList<SegmentResults> Results)
-    {
-        /// <summary>Execution time of each batch; empty for cached results.</summary>
-        internal IReadOnlyList<TimeSpan> Took { get; init; } = [];
-    }
-
-    /// <summary>Looks up a possible duplicate. The reply is <see cref="Executed"/> if all its commands ran, or else this message.</summary>
-    public sealed record Repeated(CommandSegment Segment) : IClientTraffic;
-
-    /// <summary>A query; answers with <see cref="Answered"/>.</summary>
-    public sealed record Ask(object Asker, long Id, ReadOnlyMemory<byte> Query) : IClientTraffic
-    {
-        /// <summary>The minimum height of the queried state.</summary>
-        public Height AtLeast { get; init; }
-
-        /// <summary>The session that asks.</summary>
-        public ClientId Client { get; init; }
-    }
-
-    /// <summary>Forwards a key proof request if the client is authorized, and denies it otherwise.</summary>
-    internal sealed record MayProve(ClientId Client, ProofActor.Ask Question, IActorRef Proofs) : IClientTraffic;
-
-    /// <summary>The answer to a query, from the state at that height.</summary>
-    public sealed record Answered(object Asker, long Id, Height Height, ReadOnlyMemory<byte> Result)
-    {
-        /// <summary>Whether there is an answer.</summary>
-        public QueryOutcome Outcome { get; init; }
-    }
-
-    /// <summary>Requests a client's <see cref="Highest"/> executed sequence number.</summary>
-    public sealed record HighestOf(ClientId Client) : IClientTraffic;
-
-    /// <summary>A client's highest executed sequence number; 0 if the client is new or forgotten.</summary>
-    public sealed record Highest(ClientId Client, long Sequence);
 
     /// <summary>
     /// Creates the props. Call it before the consensus actor starts: blocks committed so far are replayed, and later ones arrive as
@@ -246,20 +186,5 @@ public sealed class ExecutorActor : UntypedActor, IWithTimers
             return;
         _recovery.Ask(_sync);
         Timers.StartSingleTimer(AskAgain.Instance, AskAgain.Instance, StateRecovery.Repetition);
-    }
-
-    private sealed class AskAgain
-    {
-        public static readonly AskAgain Instance = new();
-    }
-
-    private sealed class AnswerDigests
-    {
-        public static readonly AnswerDigests Instance = new();
-    }
-
-    private sealed class AnswerQuery
-    {
-        public static readonly AnswerQuery Instance = new();
     }
 }

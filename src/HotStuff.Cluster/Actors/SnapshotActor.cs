@@ -14,7 +14,7 @@ namespace HotStuff.Cluster;
 /// different snapshot, this replica's state is wrong and the node stops.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotActor : UntypedActor, IWithTimers
+public sealed partial class SnapshotActor : UntypedActor, IWithTimers
 {
     /// <summary>Limit of uncertified snapshots. They could pile up, because Byzantine replicas may withhold shares.</summary>
     public const int MostUncertified = 2;
@@ -45,19 +45,6 @@ public sealed class SnapshotActor : UntypedActor, IWithTimers
         {
             _shares.Add(_own);
         }
-    }
-
-    /// <summary>The actor's dependencies.</summary>
-    /// <param name="Committee">The validators.</param>
-    /// <param name="Signer">This replica's keys.</param>
-    /// <param name="Verifier">Combines shares.</param>
-    /// <param name="Store">Holds blocks and snapshots.</param>
-    /// <param name="Limits">The limits of epoch 0.</param>
-    /// <param name="Peers">The peers actor.</param>
-    public sealed record Setup(
-        Committee Committee, IReplicaSigner Signer, MessageVerifier Verifier, IReplicaStore Store, ProtocolLimits Limits, IActorRef Peers)
-    {
-        internal Func<Epoch, ProtocolLimits> LimitsIn { get; init; } = _ => Limits;
     }
 
     /// <summary>Props of the actor.</summary>
@@ -245,34 +232,4 @@ public sealed class SnapshotActor : UntypedActor, IWithTimers
         $"the state of this replica at height {height.Number} is not the one that a quorum has: its disk or memory is damaged, "
         + "or its state machine is not deterministic; "
         + "remove its data directory and start it again, and it fetches the right state");
-
-    /// <summary>
-    /// The next bytes of the snapshot after a block; answered with <see cref="PieceTaken"/>. A piece for another block aborts the current
-    /// snapshot.
-    /// </summary>
-    internal sealed record Piece(Block Block, ReadOnlySequence<byte> Contents, bool IsLast);
-
-    /// <summary>Acknowledges a piece. <paramref name="IsOver"/> means that no more are wanted.</summary>
-    internal sealed record PieceTaken(BlockId Block, bool IsOver);
-
-    /// <summary>A whole snapshot of the state; answered with <see cref="Kept"/> when it is on the disk.</summary>
-    /// <param name="Block">The last block that is in it.</param>
-    /// <param name="Contents">All its bytes.</param>
-    public sealed record Taken(Block Block, ReadOnlySequence<byte> Contents);
-
-    /// <summary>A snapshot is on the disk.</summary>
-    public sealed class Kept
-    {
-        /// <summary>The singleton.</summary>
-        public static readonly Kept Instance = new();
-
-        private Kept()
-        {
-        }
-    }
-
-    private sealed class Repeat
-    {
-        public static readonly Repeat Instance = new();
-    }
 }
