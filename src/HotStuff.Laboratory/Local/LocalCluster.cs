@@ -89,13 +89,6 @@ internal sealed class LocalCluster : IReplicaCluster
     /// <summary>Returns immediately, because the node waits for its signer.</summary>
     public void StartSigner(ReplicaId id) => _signers[id.Index] = ReplicaProcess.Start(id, _replicas.Length, Directory.SignerArguments(id));
 
-    public async Task KillSignerAsync(ReplicaId id)
-    {
-        await using var process = _signers[id.Index]!;
-        await process.KillAsync();
-        _signers[id.Index] = null;
-    }
-
     public ReplicaId HolderOf(ReplicaId seat) => _holders[seat.Index];
 
     public ReplicaAddress AddressOf(ReplicaId joining) => _spec.Ports.Local(joining.Index);

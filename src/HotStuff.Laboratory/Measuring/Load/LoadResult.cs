@@ -26,9 +26,6 @@ internal sealed record LoadSlot(long Committed, LatencyRecorder? Latencies)
 /// <summary>Client measurements of one or more processes. Counts include the warm-up unless noted.</summary>
 internal sealed record LoadResult
 {
-    public static LoadResult None { get; } =
-        new() { Latencies = new LatencyRecorder(), SendDelays = new LatencyRecorder(), Slots = [], Processes = [] };
-
     public long Submitted { get; init; }
 
     public long Committed { get; init; }
