@@ -45,9 +45,12 @@ public sealed class Dice
     /// <summary>A number within inclusive bounds.</summary>
     public int Between(int low, int high) => low + Below(high - low + 1);
 
-    /// <summary>Whole microseconds within inclusive bounds, which must be at most 35 minutes apart.</summary>
-    public TimeSpan Between(TimeSpan low, TimeSpan high) =>
-        low + new TimeSpan(Below((int)((high - low).Ticks / TimeSpan.TicksPerMicrosecond) + 1) * TimeSpan.TicksPerMicrosecond);
+    /// <summary>Whole microseconds within inclusive bounds.</summary>
+    public TimeSpan Between(TimeSpan low, TimeSpan high)
+    {
+        var choices = ((high - low).Ticks / TimeSpan.TicksPerMicrosecond) + 1;
+        return low + TimeSpan.FromMicroseconds((long)Math.BigMul(Next() >> 32 << 32, (ulong)choices, out _));
+    }
 
     /// <summary>True in <paramref name="perMille"/> of 1000 cases.</summary>
     public bool Chance(int perMille) => Below(1000) < perMille;

@@ -160,6 +160,8 @@ public sealed class Invariants
 
     private static void CheckRecord(SimulatedReplica replica, Witness witness, bool started)
     {
+        if (replica.Replica.Record.HighTc is { } timeout && timeout.Statement.Epoch != replica.Replica.Epoch)
+            throw new InvariantBrokenException("OneEpochAtATime", $"{replica.Id} keeps {timeout} in {replica.Replica.Epoch}");
         var @lock = replica.Replica.Record.Lock.View;
         // A crash may lose only an unpersisted lock.
         var least = started ? replica.Disk.Record?.Lock.View ?? View.Genesis : witness.Lock;
@@ -245,7 +247,9 @@ public sealed class Invariants
     {
         var block = proposal.Block;
         var written = replica.Disk.Record is { } record ? RecordOutline.Of(record) : null;
-        RequireWritten(written?.LastProposal?.Block == block.Id || written?.Reserved == block.View, replica, proposal);
+        // A group commit may have written a later record already.
+        var isCovered = written?.Reserved >= block.View || written?.LastProposal?.View > block.View;
+        RequireWritten(isCovered || written?.LastProposal?.Block == block.Id, replica, proposal);
         if (witness.LastProposal is { } last && block.Id != last.Id && block.View <= last.View)
             throw new InvariantBrokenException("ProposalsMonotone", $"{replica.Id} proposes {block} after {last}");
         witness.LastProposal = block;
@@ -270,7 +274,7 @@ public sealed class Invariants
     {
         RequireWritten(
             replica.Disk.Record is { } record && record.HighestComplaint >= complaint.Statement.View
-                && record.LastVote == complaint.LastVote,
+                && (record.LastVote == complaint.LastVote || record.LastVote?.Statement.View > complaint.Statement.View),
             replica,
             complaint);
         if (complaint.Statement.View > witness.Complained)

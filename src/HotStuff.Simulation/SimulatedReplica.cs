@@ -137,6 +137,7 @@ public sealed partial class SimulatedReplica
     {
         if (_replica is null)
             return;
+        DropQueues();
         _replica = null;
         _effectsToCrash = null;
         Array.Clear(_timers);
@@ -173,25 +174,21 @@ public sealed partial class SimulatedReplica
             return;
         var effects = _replica.Advance(happened, TimeOfDay);
         _cluster.Observe(this, happened, effects);
-        if (Behaviour is null)
+        foreach (var effect in Behaviour is null ? effects : [.. Behaviour.Instead(_context, happened, effects)])
         {
-            foreach (var effect in effects)
-            {
-                if (!Do(effect))
-                    return;
-            }
-        }
-        else
-        {
-            foreach (var effect in Behaviour.Instead(_context, happened, effects))
-            {
-                if (!Do(effect))
-                    return;
-            }
+            if (!WaitsForDisk(effect) && !Do(effect))
+                return;
         }
 
+        Continue();
+    }
+
+    private void Continue()
+    {
         if (_echoes.TryDequeue(out var own))
             Advance(new ReplicaEvent.Echoed(own));
+        else
+            StartWrite();
     }
 
     private void Begin(Effect.BeginEpoch begin)
@@ -246,7 +243,7 @@ public sealed partial class SimulatedReplica
             Answer(sender, _succession.AnswerTo(passedOn.Segments));
 
         if (posted.Open(Epoch.Verifier, out var refusal) is { } happened)
-            Advance(happened);
+            Enqueue(happened);
         else
             Count(refusal);
     }
@@ -265,9 +262,14 @@ public sealed partial class SimulatedReplica
             _effectsToCrash = left - 1;
         }
 
+        Perform(effect);
+        return true;
+    }
+
+    private void Perform(Effect effect)
+    {
         _cluster.Doing(this, effect);
         Interpret(effect);
-        return true;
     }
 
     private void Soon(ReplicaEvent happened) => Schedule(TimeSpan.Zero, () => Advance(happened));

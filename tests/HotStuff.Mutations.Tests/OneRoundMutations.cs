@@ -74,6 +74,27 @@ public sealed class OneRoundMutations(ITestOutputHelper output) : MutationTests(
             ["worlds fast"],
             ["EventualCommit"]),
         new(
+            "a time that another honest replica voted for is refused",
+            "src/HotStuff.Consensus/Replica.Time.cs",
+            "(tolerances * _options.ClockTolerance)) || block.Time <= _latestVoted",
+            "_options.ClockTolerance)",
+            ["worlds of wrong clocks"],
+            ["EventualCommit"]),
+        new(
+            "each replica counts for itself when a failed leader gets the whole timeout",
+            "src/HotStuff.Consensus/Pacemaking/FailedLeaders.cs",
+            "round % (_failures.GetValueOrDefault(leader) < Many ? Part : Many) == 0",
+            "_failures.GetValueOrDefault(leader) is Part or Many or Part * Many",
+            ["worlds of slow networks"],
+            ["EventualCommit"]),
+        new(
+            "a status that was verified in the last epoch counts in the next one",
+            "src/HotStuff.Consensus/ReplicaEvent.cs",
+            "=> Status.Value.Epoch;",
+            "=> null;",
+            ["worlds of full mailboxes"],
+            ["OneEpochAtATime"]),
+        new(
             "statuses commit what they choose",
             "src/HotStuff.Consensus/Rules/FastRules.cs",
             "seen.Statement.Phase == Phase.Generic ? tree.Find(seen.Block) : null",

@@ -3,6 +3,14 @@ namespace HotStuff.Simulation.Tests;
 public class DiceTests
 {
     [Fact]
+    public void Durations_of_days_are_drawn_from_the_whole_range()
+    {
+        var (dice, day) = (new Dice(1), TimeSpan.FromDays(1));
+
+        Assert.InRange(Enumerable.Range(0, 100).Count(_ => dice.Between(-day, day) > TimeSpan.Zero), 35, 65);
+    }
+
+    [Fact]
     public void A_seed_gives_the_same_row_on_every_machine()
     {
         var dice = new Dice(0);

@@ -73,8 +73,13 @@ public class WorldTests(ITestOutputHelper output)
     [InlineData("fast", 9, 51116)]
     [InlineData("basic", 4, 21811)]
     [InlineData("basic", 4, 28265)]
-    public void Seeds_that_long_runs_found_end_well(string protocol, int replicas, int seed) =>
-        Assert.Null(World.Run(Planner.Draw((ulong)seed, new WorldSpec { Protocol = protocol, Replicas = replicas })).Violation);
+    public void Seeds_that_long_runs_found_end_well(string protocol, int replicas, int seed)
+    {
+        // Later kinds of faults would make other worlds of these seeds.
+        var spec = new WorldSpec { Protocol = protocol, Replicas = replicas, Faults = [.. FaultKinds.Names.Take(12)] };
+
+        Assert.Null(World.Run(Planner.Draw((ulong)seed, spec)).Violation);
+    }
 
     [Fact]
     public void Without_faults_nothing_goes_wrong()

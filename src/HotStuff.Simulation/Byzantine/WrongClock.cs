@@ -7,12 +7,18 @@ public sealed class WrongClock(Notebook notes, Random random) : Misbehaviour(not
 {
     internal const string Name = "wrong-clock";
 
+    // Without this replica's votes and statuses, a block that only some accept stays uncertified, and the next leader must extend it.
+    private bool _abstains;
+
     /// <inheritdoc/>
     protected override IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect)
     {
+        if (_abstains && MessageOf(effect) is Vote or ViewStatus or ForwardedProposal)
+            return [];
         if (effect is not Effect.Broadcast { Message: Proposal { Block: { Time: { } time } block } proposal } || Random.Next(2) == 0)
             return [effect];
         Act();
+        _abstains = Random.Next(2) == 0;
         var wrong = Block.Create(
             self.Committee.Chain,
             block.Epoch,
@@ -28,6 +34,7 @@ public sealed class WrongClock(Notebook notes, Random random) : Misbehaviour(not
             block.Justify,
             block.Segments,
             block.Suspensions);
-        return [new Effect.Broadcast(self.Propose(wrong, proposal.EntryCertificate)), .. self.Votes(wrong).SelectMany(self.ToOthers)];
+        var broadcast = new Effect.Broadcast(self.Propose(wrong, proposal.EntryCertificate));
+        return _abstains ? [broadcast] : [broadcast, .. self.Votes(wrong).SelectMany(self.ToOthers)];
     }
 }

@@ -207,6 +207,22 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public override string ToString() => $"{Ms(From)} ms: r{Replica}'s clock is set by {Ms(By)} ms";
     }
 
+    /// <summary>A replica's flushes take up to <paramref name="Most"/>, and verified messages wait in its mailbox.</summary>
+    internal sealed record Stall(TimeSpan From, TimeSpan Until, ulong Chance, int Replica, TimeSpan Most) : Fault(From, Until, Chance)
+    {
+        public override string Kind => FaultKinds.Stall;
+
+        public override string ToString() => $"{Window}: r{Replica}'s flushes take up to {Ms(Most)} ms";
+    }
+
+    /// <summary>Each client submits further commands after GST, so that lasting faults meet a lasting load.</summary>
+    internal sealed record Load(ulong Chance, int Commands) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
+    {
+        public override string Kind => FaultKinds.Load;
+
+        public override string ToString() => $"after GST: each client gives {Commands} more commands";
+    }
+
     /// <summary>Permanently caps the view timeout at a few fault-free view durations.</summary>
     internal sealed record ShortViews(ulong Chance, TimeSpan Longest) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
@@ -271,12 +287,14 @@ public static class FaultKinds
     internal const string Timeouts = "timeouts";
     internal const string Snapshots = "snapshots";
     internal const string Salvage = "salvage";
+    internal const string Stall = "stall";
+    internal const string Load = "load";
 
     /// <summary>All names. <c>disk</c> only makes crashes lose unflushed writes.</summary>
     public static IReadOnlyList<string> Names { get; } =
     [
         Loss, Duplication, Reordering, Partition, Filter, Crash, Blackout, Disk, Clock, Byzantine, Restore, Reconfigure,
-        Time, Timeouts, Snapshots, Salvage,
+        Time, Timeouts, Snapshots, Salvage, Stall, Load,
     ];
 }
 

@@ -39,8 +39,13 @@ public static class Planner
 
         KeepAnHonestQuorum(faults, Committee.Of(spec.Protocol, spec.Replicas).MaxFaulty);
         KeepCommittees(faults, spec);
+        // A network so slow that no view fits into the eighth of a timeout that a failed leader gets (FailedLeaders).
+        if (faults.OfType<Fault.ShortViews>().FirstOrDefault() is { } views && views.Chance % 2 == 0)
+            delay = views.Longest / DelaysInShortView(spec);
         return new WorldPlan(seed, spec, spec.Leaders ?? leaders, delay, gst, clients.ToImmutable(), faults.ToImmutable());
     }
+
+    private static int DelaysInShortView(WorldSpec spec) => ProtocolRules.Create(spec.Protocol)!.CommitsInOneRound ? 16 : 30;
 
     private static ClientPlan DrawClient(int client, Dice dice, TimeSpan gst)
     {
@@ -146,7 +151,7 @@ public static class Planner
                 break;
             case FaultKinds.Timeouts when dice.Chance(200):
                 // At least five fault-free view durations.
-                var shortest = Millisecond * (ProtocolRules.Create(spec.Protocol)!.CommitsInOneRound ? 16 : 30);
+                var shortest = Millisecond * DelaysInShortView(spec);
                 faults.Add(new Fault.ShortViews(dice.Next(), dice.Between(shortest, shortest * 2)));
                 break;
             case FaultKinds.Snapshots when dice.Chance(300):
@@ -154,6 +159,17 @@ public static class Planner
                 break;
             case FaultKinds.Salvage when dice.Chance(150):
                 faults.Add(new Fault.Salvage(Start(), dice.Next()));
+                break;
+            case FaultKinds.Stall when dice.Chance(300):
+                foreach (var replica in dice.Some(dice.Between(1, spec.Replicas), spec.Replicas))
+                {
+                    var (from, until) = dice.Chance(500) ? Window() : (TimeSpan.Zero, gst);
+                    faults.Add(new Fault.Stall(from, until, dice.Next(), replica, Millisecond * (1 << dice.Below(6))));
+                }
+
+                break;
+            case FaultKinds.Load when dice.Chance(100):
+                faults.Add(new Fault.Load(dice.Next(), dice.Between(4, 16)));
                 break;
             default:
                 break;

@@ -13,6 +13,7 @@ internal sealed class WorldClient
     private readonly Dice _dice;
     private readonly ModelClientSigner _signer;
     private readonly (Epoch Epoch, ReadOnlyMemory<byte> Result)?[] _answers;
+    private readonly int _commands;
     private CommandSegment? _waiting;
     private long _highestAtGiving;
     private int _gateway;
@@ -23,6 +24,7 @@ internal sealed class WorldClient
         _world = world;
         _plan = plan;
         _dice = dice;
+        _commands = plan.Commands.Length + 1 + world.Plan.Faults.OfType<Fault.Load>().Sum(load => load.Commands);
         _answers = new (Epoch, ReadOnlyMemory<byte>)?[world.Cluster.Replicas.Count];
         _signer = new ModelClientSigner(world.Cluster.Keys.Committee.Chain, plan.Client);
     }
@@ -30,7 +32,7 @@ internal sealed class WorldClient
     public ClientId Id => _signer.Client;
 
     /// <summary>Includes the extra command after GST.</summary>
-    public bool IsDone => _waiting is null && _given == _plan.Commands.Length + 1;
+    public bool IsDone => _waiting is null && _given == _commands;
 
     public void Start() => ThinkThenGive();
 

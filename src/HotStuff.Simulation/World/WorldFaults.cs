@@ -46,6 +46,9 @@ internal sealed class WorldFaults
                 case Fault.Crash crash:
                     Cluster.Schedule(crash.From, () => Begin(crash));
                     break;
+                case Fault.Stall stall:
+                    Cluster.Schedule(stall.From, () => Begin(stall));
+                    break;
                 case Fault.Blackout blackout:
                     Cluster.Schedule(blackout.From, () => Begin(blackout));
                     break;
@@ -96,6 +99,13 @@ internal sealed class WorldFaults
             CrashNow(crash.Replica);
         else
             Cluster.Replicas[crash.Replica].CrashAfter(crash.Effects, crash.LosesWrites);
+    }
+
+    private void Begin(Fault.Stall stall)
+    {
+        var (replica, dice) = (Cluster.Replicas[stall.Replica], new Dice(stall.Chance));
+        replica.Stall = () => dice.Between(TimeSpan.Zero, stall.Most);
+        Cluster.Schedule(stall.Until - stall.From, () => replica.Stall = null);
     }
 
     private void End(int replica)

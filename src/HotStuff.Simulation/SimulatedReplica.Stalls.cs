@@ -1,0 +1,71 @@
+using HotStuff.Consensus;
+
+namespace HotStuff.Simulation;
+
+/// <content>The two queues of a node: verified messages wait in its mailbox, and effects wait for its disk.</content>
+public sealed partial class SimulatedReplica
+{
+    private GroupCommit _group = new();
+    private bool _isWriteDurable;
+
+    /// <summary>Draws the duration of a flush or of a wait in the mailbox; null while both take no time.</summary>
+    internal Func<TimeSpan>? Stall { get; set; }
+
+    /// <summary>The epoch may change between the verification of a message and its turn.</summary>
+    private void Enqueue(ReplicaEvent verified)
+    {
+        if (Stall is null)
+        {
+            Advance(verified);
+            return;
+        }
+
+        ScheduleUnlessCrashed(Stall() / 4, () =>
+        {
+            if (verified.InEpoch is { } epoch && epoch != Replica.Epoch)
+                Count(Refusal.WrongEpoch);
+            else
+                Advance(verified);
+        });
+    }
+
+    private bool WaitsForDisk(Effect effect) => (Stall is not null || !_group.IsEmpty) && !_group.MayDo(effect);
+
+    /// <summary>A write is durable before the replica learns of it, so a crash may or may not lose it.</summary>
+    private void StartWrite()
+    {
+        if (_group.NextWrite() is null)
+            return;
+        var duration = Stall?.Invoke() ?? TimeSpan.Zero;
+        ScheduleUnlessCrashed(duration / 2, () => _isWriteDurable = true);
+        ScheduleUnlessCrashed(duration, () =>
+        {
+            if (FinishWrite().All(Do))
+                Continue();
+        });
+    }
+
+    /// <summary>Returns the effects that waited for the write.</summary>
+    private IReadOnlyList<Effect> FinishWrite()
+    {
+        _isWriteDurable = false;
+        return _group.Written(Perform);
+    }
+
+    private void DropQueues()
+    {
+        if (_isWriteDurable)
+            FinishWrite();
+        _group = new GroupCommit();
+    }
+
+    private void ScheduleUnlessCrashed(TimeSpan after, Action action)
+    {
+        var life = _group;
+        _cluster.Schedule(after, () =>
+        {
+            if (life == _group)
+                action();
+        });
+    }
+}
