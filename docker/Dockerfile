@@ -22,7 +22,7 @@ VOLUME /data
 # ops, consensus, clients, HTTP. The port for operator commands listens inside the container only: docker compose exec replica-0 pbm ...
 EXPOSE 4053 5053 6053 8080
 HEALTHCHECK --interval=5s --timeout=3s --start-period=10s --retries=3 CMD ["healthcheck"]
-# SIGTERM leaves the operators' cluster and closes the store.
+# SIGTERM leaves the management cluster and closes the store.
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/app/hotstuff"]
 CMD ["--help"]

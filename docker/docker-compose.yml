@@ -1,4 +1,4 @@
-# A cluster in containers: two seeds of the operators' cluster, four replicas, and on request a client, Prometheus and Grafana. Keys are made once, into a volume.
+# A cluster in containers: two seeds of the management cluster, four replicas, and on request a client, Prometheus and Grafana. Keys are made once, into a volume.
 #   cd docker
 #   docker compose up -d --build
 #   docker compose exec replica-1 pbm cluster show
@@ -142,7 +142,7 @@ volumes:
   # Copies of the genesis file and the HTTP token, for those that need no private keys. A volume stays while a container uses it, and Prometheus and the client go on
   # beside a "down -v": with the keys in theirs, the keys would stay and the data would not.
   access:
-  # What the seeds need to be let into the operators' cluster.
+  # What the seeds need to be let into the management cluster.
   members:
   # One for each replica, and kept: what it signed is there.
   data-0:

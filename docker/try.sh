@@ -98,7 +98,7 @@ $engine unpause "$(container replica-1)" > /dev/null
 holds "it catches up" within caught_up replica-1
 holds "all are members again" within all_members
 
-say "a replica is stopped, and leaves the operators' cluster cleanly"
+say "a replica is stopped, and leaves the management cluster cleanly"
 $engine stop -t 15 "$(container replica-2)" > /dev/null
 holds "it ended by itself" [ "$($engine inspect -f '{{.State.ExitCode}}' "$(container replica-2)")" = 0 ]
 holds "it is no member any more" within lacks replica-1 replica-2

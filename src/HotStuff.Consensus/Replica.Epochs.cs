@@ -1,6 +1,6 @@
 namespace HotStuff.Consensus;
 
-/// <content>The end of an epoch (docs/protocol.md, "Epochs").</content>
+/// <content>The end of an epoch (docs/recovery-and-epochs.md, "Epochs").</content>
 public sealed partial class Replica
 {
     private readonly ShareCollector<EndStatement> _ends;

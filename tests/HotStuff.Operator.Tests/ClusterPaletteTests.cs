@@ -3,7 +3,7 @@ using HotStuff.Cluster;
 
 namespace HotStuff.Operator.Tests;
 
-/// <summary>The operators' cluster, with two real members on loopback.</summary>
+/// <summary>The management cluster, with two real members on loopback.</summary>
 public sealed class ClusterPaletteTests : IAsyncLifetime
 {
     private readonly FakeNode _node = new();

@@ -173,7 +173,7 @@ public sealed class PaletteTests : PaletteTest
     [InlineData("cluster down-unreachable")]
     [InlineData("cluster tail")]
     public async Task Without_a_membership_all_that_can_be_done_is_to_join(string line) =>
-        Assert.Equal("this node is in no operators' cluster; 'cluster join' brings it back", await ProblemAsync(line));
+        Assert.Equal("this node is in no management cluster; 'cluster join' brings it back", await ProblemAsync(line));
 
     [Fact]
     public async Task Joining_works_when_theNode_is_no_member()
@@ -181,7 +181,7 @@ public sealed class PaletteTests : PaletteTest
         await LinesAsync("cluster join");
         Node.CanJoin = false;
 
-        Assert.StartsWith("this node is in the operators' cluster already", await ProblemAsync("cluster join"), StringComparison.Ordinal);
+        Assert.StartsWith("this node is in the management cluster already", await ProblemAsync("cluster join"), StringComparison.Ordinal);
         Assert.Equal(["join", "join"], Node.Done);
     }
 

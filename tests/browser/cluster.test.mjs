@@ -87,7 +87,7 @@ test('a killed leader: the page names the silent replica and tells the view chan
     up();
     await says(page, '#state', /^live$/, 60_000);
     await says(page, '#facts', /ready/);
-    // It joins the operators' cluster some seconds after it serves.
+    // It joins the management cluster some seconds after it serves.
     await says(page, '#members', /akka\.tcp/, 30_000);
   });
 });

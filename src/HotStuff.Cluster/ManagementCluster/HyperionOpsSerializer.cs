@@ -54,7 +54,7 @@ public sealed class HyperionOpsSerializer(ExtendedActorSystem system) : Serializ
     {
         var number = Array.FindIndex(Messages, type => type.Name == manifest);
         if (number < 0 || bytes.Length > MaxBytes || !HasShape(bytes, number))
-            throw new SerializationException("not a message of the operators' cluster");
+            throw new SerializationException("not a message of the management cluster");
         using var stream = new MemoryStream(bytes, writable: false);
         return _hyperion.Deserialize<object>(stream);
     }
@@ -86,7 +86,7 @@ public sealed class HyperionOpsSerializer(ExtendedActorSystem system) : Serializ
         if (field == typeof(int))
             return TrySkip(ref rest, sizeof(int));
         if (field != typeof(byte[]))
-            throw new NotSupportedException($"a message of the operators' cluster has a field of type {field}");
+            throw new NotSupportedException($"a message of the management cluster has a field of type {field}");
         return rest is [ByteArray, _, _, _, _, ..] && BinaryPrimitives.ReadInt32LittleEndian(rest[1..]) is var length
             && TrySkip(ref rest, 1 + sizeof(int)) && TrySkip(ref rest, length);
     }

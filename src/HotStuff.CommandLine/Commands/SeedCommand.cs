@@ -24,7 +24,7 @@ internal sealed class SeedCommand : HostCommand
         "--seeds", "All seeds, separated by commas, the first first (hotstuff.ops.seeds, CLUSTER_SEEDS); itself if nobody says", "LIST");
 
     public SeedCommand()
-        : base("seed", "Runs a seed of the operators' cluster without a replica until SIGTERM or Ctrl-C.")
+        : base("seed", "Runs a seed of the management cluster without a replica until SIGTERM or Ctrl-C.")
     {
         foreach (var option in (Option[])[_config, _host, _bindHost, _port, _seeds])
             Options.Add(option);

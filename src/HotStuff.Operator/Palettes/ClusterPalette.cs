@@ -16,7 +16,7 @@ public sealed class ClusterPalette : ICommandPalette
     public string Name => "cluster";
 
     /// <inheritdoc/>
-    public string Description => "The operators' cluster, on which consensus does not depend";
+    public string Description => "The management cluster, on which consensus does not depend";
 
     /// <inheritdoc/>
     public IReadOnlyList<OperatorCommand> Commands { get; } =
@@ -68,7 +68,7 @@ public sealed class ClusterPalette : ICommandPalette
 
     private static OpsSystem Membership(OperatorContext context) => context.Member.Ops is { } ops
         ? ops
-        : throw new CommandProblemException("this node is in no operators' cluster; 'cluster join' brings it back");
+        : throw new CommandProblemException("this node is in no management cluster; 'cluster join' brings it back");
 
     private static CommandResult Show(OperatorContext context)
     {
@@ -124,8 +124,8 @@ public sealed class ClusterPalette : ICommandPalette
     }
 
     private static CommandResult Join(OperatorContext context) => context.Member.JoinOps()
-        ? CommandResult.Line("joining the operators' cluster; 'cluster show' tells when")
-        : throw new CommandProblemException("this node is in the operators' cluster already, or hotstuff.ops.enabled is off");
+        ? CommandResult.Line("joining the management cluster; 'cluster show' tells when")
+        : throw new CommandProblemException("this node is in the management cluster already, or hotstuff.ops.enabled is off");
 
     private static async IAsyncEnumerable<string> ChangesAsync(
         OpsSystem ops, [EnumeratorCancellation] CancellationToken cancellation = default)

@@ -30,7 +30,7 @@ internal sealed class NodeMetrics : IDisposable
         Gauge("hotstuff.ready", null, "1 while the replica has caught up (/readyz), else 0", () => _isReady ? 1 : 0);
         Gauge("hotstuff.paused", null, "1 while an operator keeps it paused, else 0", () => node.IsPaused ? 1 : 0);
         Gauge("hotstuff.evidence", "{piece}", "Pieces of evidence that it holds against replicas", () => node.Evidence.Count);
-        Gauge("hotstuff.ops_members", "{member}", "Members of the operators' cluster that it sees", () => node.Ops?.Members.Count ?? 0);
+        Gauge("hotstuff.ops_members", "{member}", "Members of the management cluster that it sees", () => node.Ops?.Members.Count ?? 0);
         Gauge("hotstuff.watchers", "{watcher}", "Watchers of the live page here", () => watchers());
         ByReason<Consensus.EntryReason>("hotstuff.views_entered", "{view}", "Views entered, by what opened them", node.Counters.EnteredBy);
         Counter("hotstuff.blocks", "{block}", "Blocks committed", () => node.Counters.BlocksCommitted);
@@ -101,7 +101,7 @@ internal sealed class NodeMetrics : IDisposable
         ByReason<TransportRefusal>(
             "hotstuff.ops_refusals",
             "{refusal}",
-            "What the port of the operators' cluster did not let in",
+            "What the port of the management cluster did not let in",
             reason => node.Ops is { } ops ? TransportCounters.Of(ops.System).Refused(reason) : 0);
         ByReason<ClientDisconnect>(
             "hotstuff.client_disconnects", "{connection}", "Connections of clients that ended, by why", node.ClientDisconnects);

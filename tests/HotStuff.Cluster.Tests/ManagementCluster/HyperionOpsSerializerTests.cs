@@ -5,7 +5,7 @@ using CsCheck;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>What a member of the operators' cluster can do with bytes.</summary>
+/// <summary>What a member of the management cluster can do with bytes.</summary>
 public sealed class HyperionOpsSerializerTests : TestKit
 {
     private readonly HyperionOpsSerializer _serializer;

@@ -111,7 +111,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
 
         Assert.Contains("has left; consensus goes on", await PbmAsync(3, "cluster", "leave"), StringComparison.Ordinal);
         await HasMembersAsync(0, 3);
-        Assert.Equal("hotstuff: this node is in no operators' cluster; 'cluster join' brings it back", (await RunAsync(3, "cluster", "show")).FailedWith(1));
+        Assert.Equal("hotstuff: this node is in no management cluster; 'cluster join' brings it back", (await RunAsync(3, "cluster", "show")).FailedWith(1));
 
         var report = (await load).Succeeded();
         Assert.Contains("0 lost, 0 duplicated", report, StringComparison.Ordinal);

@@ -342,7 +342,8 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
         new(Current is '}' or ']' ? $"the '{Current}' in line {_line} closes nothing" : problem);
 
     [GeneratedRegex(
-        """\Ginclude[ \t]+(?:(?<required>required[ \t]*\([ \t]*)?(?:file[ \t]*\([ \t]*)?"(?<file>[^"\r\n]+)"[ \t]*\)?[ \t]*\)?|(?=[^\s=:{.+]))""",
+        """\Ginclude[ \t]+(?:(?<required>required[ \t]*\([ \t]*)?(?:file[ \t]*\([ \t]*)?"(?<file>[^"\r\n]+)"[ \t]*"""
+            + """\)?[ \t]*\)?|(?=[^\s=:{.+]))""",
         RegexOptions.CultureInvariant,
         1000)]
     private static partial Regex Inclusion();
