@@ -8,19 +8,19 @@ public sealed partial class SimulatedReplica
     private GroupCommit _group = new();
     private bool _isWriteDurable;
 
-    /// <summary>Draws the duration of a flush or of a wait in the mailbox; null while both take no time.</summary>
-    internal Func<TimeSpan>? Stall { get; set; }
+    /// <summary>Draws the durations of flushes and of waits in the mailbox; null while both take no time.</summary>
+    internal (Func<TimeSpan> Flush, Func<TimeSpan> Mailbox)? Stall { get; set; }
 
     /// <summary>The epoch may change between the verification of a message and its turn.</summary>
     private void Enqueue(ReplicaEvent verified)
     {
-        if (Stall is null)
+        if (Stall is not { } stall)
         {
             Advance(verified);
             return;
         }
 
-        ScheduleUnlessCrashed(Stall() / 4, () =>
+        ScheduleUnlessCrashed(stall.Mailbox(), () =>
         {
             if (verified.InEpoch is { } epoch && epoch != Replica.Epoch)
                 Count(Refusal.WrongEpoch);
@@ -36,7 +36,7 @@ public sealed partial class SimulatedReplica
     {
         if (_group.NextWrite() is null)
             return;
-        var duration = Stall?.Invoke() ?? TimeSpan.Zero;
+        var duration = Stall?.Flush() ?? TimeSpan.Zero;
         ScheduleUnlessCrashed(duration / 2, () => _isWriteDurable = true);
         ScheduleUnlessCrashed(duration, () =>
         {

@@ -13,14 +13,14 @@ public class GoldenTraceTests
     private const int Seeds = 20;
 
     [Theory]
-    [InlineData("chained", 4, "a37586f91db342a4")]
-    [InlineData("chained", 7, "39e6178181ee5125")]
-    [InlineData("hotstuff2", 4, "1e20113d516e9b33")]
-    [InlineData("hotstuff2", 7, "af2604bb46eb0ea5")]
-    [InlineData("basic", 4, "3320a431d002561d")]
-    [InlineData("basic", 7, "1829c0c01394b908")]
-    [InlineData("fast", 4, "1c774f503451ad33")]
-    [InlineData("fast", 7, "213e10af51b4dcb5")]
+    [InlineData("chained", 4, "26792c9c243677a2")]
+    [InlineData("chained", 7, "e6b283293fe58145")]
+    [InlineData("hotstuff2", 4, "6ab5bdf644dadc63")]
+    [InlineData("hotstuff2", 7, "fa6ec83890ea7ab4")]
+    [InlineData("basic", 4, "5069daa3600dc86d")]
+    [InlineData("basic", 7, "8507d264c4544ff4")]
+    [InlineData("fast", 4, "7aa80e18242ed811")]
+    [InlineData("fast", 7, "07be8d7080ed6b60")]
     public void The_traces_of_a_range_of_seeds_are_the_same_byte_for_byte_in_every_process_and_on_every_machine(string protocol, int replicas, string digest)
     {
         using var all = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

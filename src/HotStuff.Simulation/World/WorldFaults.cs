@@ -104,7 +104,10 @@ internal sealed class WorldFaults
     private void Begin(Fault.Stall stall)
     {
         var (replica, dice) = (Cluster.Replicas[stall.Replica], new Dice(stall.Chance));
-        replica.Stall = () => dice.Between(TimeSpan.Zero, stall.Most);
+        replica.Stall = (
+            Flush: () => dice.Between(TimeSpan.Zero, stall.Most),
+            // A few messages wait long enough for an epoch to end.
+            Mailbox: () => dice.Between(TimeSpan.Zero, dice.Chance(50) ? _world.Plan.Gst / 2 : stall.Most / 4));
         Cluster.Schedule(stall.Until - stall.From, () => replica.Stall = null);
     }
 

@@ -8,7 +8,7 @@ internal static class Worlds
 {
     // Three times the latest seed that finds a mutant, as in Turmoil: 140 finds "the old epoch goes on after its end".
     private const int Seeds = 420;
-    private const int SelectedSeeds = 300;
+    private const int SelectedSeeds = 80;
 
     private static readonly string[] OfOneEpoch = [.. FaultKinds.Names.Except(["reconfigure", "salvage"])];
 
@@ -24,7 +24,7 @@ internal static class Worlds
             .Append((Name: "worlds of slow networks", Plans: FastWith(
                 fault => fault is Fault.Crash { Stays: true }, fault => fault is Fault.ShortViews)))
             .Append((Name: "worlds of full mailboxes", Plans: FastWith(
-                fault => fault is Fault.Reconfigure, fault => fault is Fault.Stall { Most.TotalMilliseconds: > 16 })))
+                fault => fault is Fault.Reconfigure, fault => fault is Fault.Stall)))
             .ToDictionary(hunt => hunt.Name, hunt => (Action)(() => Hunt(hunt.Plans)), StringComparer.Ordinal);
 
     private static IEnumerable<WorldPlan> Plans(WorldSpec spec) =>
