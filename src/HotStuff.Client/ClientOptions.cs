@@ -1,3 +1,4 @@
+using HotStuff.Client.Sessions;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -65,6 +66,9 @@ public sealed record ClientOptions
 
     /// <summary>Where <see cref="GatewayChoice.Sticky"/> begins, 0 to n-1.</summary>
     public int PreferredGateway { get; init; }
+
+    /// <summary>Sockets and threads; simulations replace them.</summary>
+    internal ClientRuntime Runtime { get; init; } = ClientRuntime.Default;
 
     /// <summary>Returns the first validation error in one line, or null.</summary>
     public string? Problem() => this switch

@@ -286,7 +286,7 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
         if (_isFlushScheduled)
             return;
         _isFlushScheduled = true;
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        _options.Runtime.Queue(this);
     }
 
     private void Flush()

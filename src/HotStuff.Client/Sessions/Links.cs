@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Security.Cryptography;
 using HotStuff.Client.Wire;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -36,8 +35,7 @@ internal sealed class Links : IAsyncDisposable
     public Links(ClientOptions options, EpochConfiguration? guide, ClientId? client, ILinkHandler handler)
     {
         _options = options;
-        _connect = (validator, keys) =>
-            new ReplicaLink(validator, options.Genesis, client, keys, options.Tls, options.TimeProvider, handler);
+        _connect = (validator, keys) => new ReplicaLink(validator, options, client, keys, handler);
         _present = _latest = LinksTo(EpochConfiguration.Of(options.Genesis));
         KeepNeeded();
         if (guide is not null)
@@ -50,7 +48,7 @@ internal sealed class Links : IAsyncDisposable
         var size = _present.Committee.Size;
         _last = options.Gateways == GatewayChoice.Sticky ? options.PreferredGateway
             : client is { } known ? (int)(known.Value % (UInt128)size)
-            : RandomNumberGenerator.GetInt32(size);
+            : _options.Runtime.RandomBelow(size);
     }
 
     /// <summary>Links of the client's epoch. Only their answers in that epoch count.</summary>
@@ -111,7 +109,7 @@ internal sealed class Links : IAsyncDisposable
             return;
         Interlocked.Exchange(ref _askedAddresses, _options.TimeProvider.GetTimestamp());
         if (kept.Where(link => link.Welcome is { KnowsAddresses: true }).ToArray() is { Length: > 0 } able)
-            able[RandomNumberGenerator.GetInt32(able.Length)].TrySend(FrameType.AddressNotices, new AddressNotices());
+            able[_options.Runtime.RandomBelow(able.Length)].TrySend(FrameType.AddressNotices, new AddressNotices());
     }
 
     /// <summary>Applies notices signed by the replicas that they describe.</summary>
@@ -233,13 +231,13 @@ internal sealed class Links : IAsyncDisposable
             _malformed += link.Malformed;
             _ended.RemoveAll(task => task.IsCompleted);
             _ended.Add(old.Running);
-            _ = old.Ending.CancelAsync();
+            _ = _options.Runtime.CancelAsync(old.Ending);
         }
 
         foreach (var link in _kept.Where(link => !_running.ContainsKey(link)))
         {
             var ending = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-            _running.Add(link, (ending, Task.Run(() => link.RunAsync(ending.Token))));
+            _running.Add(link, (ending, _options.Runtime.Run(() => link.RunAsync(ending.Token))));
         }
     }
 }

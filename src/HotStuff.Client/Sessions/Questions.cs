@@ -144,7 +144,7 @@ internal sealed partial class Questions(ClientOptions options, Links links)
         {
             var request = new QueryRequest { Id = id, Query = query.Query, LeastHeight = query.LeastHeight };
             round.Asked(AskAll(replicas, FrameType.QueryRequest, request));
-            return await round.Completion.WaitAsync(timeout, _time, cancellation);
+            return await options.Runtime.Relay(round.Completion).WaitAsync(timeout, _time, cancellation);
         }
         catch (TimeoutException)
         {
@@ -172,7 +172,7 @@ internal sealed partial class Questions(ClientOptions options, Links links)
         try
         {
             round.Asked(AskAll(replicas, type, question(id)));
-            await round.Completion.WaitAsync(timeout, _time, cancellation);
+            await options.Runtime.Relay(round.Completion).WaitAsync(timeout, _time, cancellation);
         }
         catch (TimeoutException)
         {

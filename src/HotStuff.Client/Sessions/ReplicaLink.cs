@@ -25,6 +25,7 @@ internal sealed class ReplicaLink
     private readonly IIdentityKeys _keys;
     private readonly ReplicaDialer _dialer;
     private readonly TimeProvider _time;
+    private readonly ClientRuntime _runtime;
     private readonly ILinkHandler _handler;
     private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ByteString _nonce = ByteString.Empty;
@@ -34,15 +35,15 @@ internal sealed class ReplicaLink
     private long _stated;
 
     /// <summary>Creates a link. The client id is for Hello; null for signed sessions.</summary>
-    public ReplicaLink(
-        Validator validator, Genesis genesis, ClientId? client, IIdentityKeys keys, TlsMode tls, TimeProvider time, ILinkHandler handler)
+    public ReplicaLink(Validator validator, ClientOptions options, ClientId? client, IIdentityKeys keys, ILinkHandler handler)
     {
-        _dialer = new ReplicaDialer(tls, genesis, keys, time);
+        _dialer = new ReplicaDialer(options.Tls, options.Genesis, keys, options.TimeProvider);
         _validator = validator;
-        _genesis = genesis;
+        _genesis = options.Genesis;
         _client = client;
         _keys = keys;
-        _time = time;
+        _time = options.TimeProvider;
+        _runtime = options.Runtime;
         _handler = handler;
     }
 
@@ -125,7 +126,8 @@ internal sealed class ReplicaLink
             if (_time.GetElapsedTime(start) > Stable)
                 pause = FirstPause;
 
-            await Task.Delay(pause, _time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(pause, _time, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
         }
     }
@@ -141,7 +143,7 @@ internal sealed class ReplicaLink
         _nonce = IsSigned ? ConnectionStatements.NewNonce() : ByteString.Empty;
         try
         {
-            await using var connection = await _dialer.ConnectAsync(_validator, handshaking.Token);
+            await using var connection = await _runtime.ConnectAsync(_dialer, _validator, handshaking.Token);
             try
             {
                 sending = sender.RunAsync(connection, ending.Token);
@@ -161,7 +163,7 @@ internal sealed class ReplicaLink
                 _connection = null;
                 _sender = null;
                 Volatile.Write(ref _stated, 0);
-                await ending.CancelAsync();
+                await _runtime.CancelAsync(ending);
             }
         }
         catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException)

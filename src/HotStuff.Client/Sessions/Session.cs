@@ -60,7 +60,7 @@ internal sealed class Session : ILinkHandler, IAsyncDisposable
     {
         try
         {
-            await _enough.Task.WaitAsync(_options.ConnectTimeout, _options.TimeProvider, cancellation);
+            await _options.Runtime.Relay(_enough.Task).WaitAsync(_options.ConnectTimeout, _options.TimeProvider, cancellation);
         }
         catch (TimeoutException)
         {
@@ -69,7 +69,7 @@ internal sealed class Session : ILinkHandler, IAsyncDisposable
 
         if (!IsSigned)
             return;
-        await Task.WhenAny(_quorum.Task, Task.Delay(LongestWaitForQuorum, _options.TimeProvider, cancellation));
+        await Task.WhenAny(_options.Runtime.Relay(_quorum.Task), Task.Delay(LongestWaitForQuorum, _options.TimeProvider, cancellation));
         cancellation.ThrowIfCancellationRequested();
         Commands.Begin(ClientIdentity.Signed(_options.Genesis.ChainId, _heights));
         // Replicas announce epochs only to open sessions.

@@ -14,7 +14,6 @@ namespace HotStuff.Cluster.Clients;
 public sealed partial class ClientConnection
 #pragma warning restore CA1001
 {
-    private readonly Socket _socket;
     private readonly ClientListenerOptions _options;
     private readonly IClientHandler _handler;
     private readonly bool _isRefused;
@@ -30,11 +29,9 @@ public sealed partial class ClientConnection
     private long _takenAt;
     private long _taken;
 
-    /// <summary>
-    /// Takes ownership of an accepted socket. With <paramref name="isRefused"/>, it only tells the client that the port is full.
-    /// </summary>
+    /// <summary>With <paramref name="isRefused"/>, the connection only tells the client that the port is full.</summary>
     internal ClientConnection(
-        Socket socket,
+        EndPoint? remote,
         ClientListenerOptions options,
         IClientHandler handler,
         bool isRefused,
@@ -42,7 +39,6 @@ public sealed partial class ClientConnection
         SharedCredit shared,
         Action checkBacklog)
     {
-        _socket = socket;
         _options = options;
         _handler = handler;
         _isRefused = isRefused;
@@ -52,9 +48,7 @@ public sealed partial class ClientConnection
         _credit = new ReadingCredit(
             () => options.PresentLimits.ClientWindow, () => options.MaxQueryBytes, options.MaxHeldBytes, () => QueuedBytes, shared);
         _sender = new FrameSender(options.MaxQueuedBytes, traffic, _credit.GoOn);
-        Remote = socket.RemoteEndPoint;
-        socket.NoDelay = true;
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        Remote = remote;
     }
 
     /// <summary>The most encoded bytes that one <see cref="TrySendReplies"/> can carry: the results' and 80 for each segment.</summary>
@@ -71,6 +65,9 @@ public sealed partial class ClientConnection
     internal IPAddress? Address => (Remote as IPEndPoint)?.Address;
 
     internal long QueuedBytes => _sender.QueuedBytes;
+
+    /// <summary>The sending side. Simulations use it and <see cref="HandleAll"/> in place of <see cref="RunAsync"/>.</summary>
+    internal FrameSender Sender => _sender;
 
     internal bool IsEnding => Volatile.Read(ref _reason) != -1;
 
@@ -108,9 +105,10 @@ public sealed partial class ClientConnection
         _credit.GoOn();
     }
 
-    internal async Task<ClientDisconnect> RunAsync()
+    /// <summary>Takes ownership of an accepted socket and serves it until the connection ends.</summary>
+    internal async Task<ClientDisconnect> RunAsync(Socket socket)
     {
-        await using var connection = new NetworkStream(_socket, ownsSocket: true);
+        await using var connection = new NetworkStream(socket, ownsSocket: true);
         var (secured, failure) = await SecureAsync(connection);
         await using var stream = secured ?? connection;
         if (failure is { } failed)
@@ -124,12 +122,12 @@ public sealed partial class ClientConnection
         {
             End(await ReadAsync(stream), atOnce: false);
             _sender.Complete();
-            await FinishAsync(sending);
+            await FinishAsync(socket, sending);
         }
         finally
         {
             await _ending.CancelAsync();
-            _socket.Dispose();
+            socket.Dispose();
             await sending;
             _credit.End();
         }
@@ -150,12 +148,12 @@ public sealed partial class ClientConnection
     }
 
     // Gives the last frames, for example why the client is refused, a moment to leave.
-    private async Task FinishAsync(Task sending)
+    private async Task FinishAsync(Socket socket, Task sending)
     {
         try
         {
             await sending.WaitAsync(TimeSpan.FromSeconds(1), _options.TimeProvider, _ending.Token);
-            _socket.Shutdown(SocketShutdown.Send);
+            socket.Shutdown(SocketShutdown.Send);
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException or SocketException)
         {
@@ -222,7 +220,8 @@ public sealed partial class ClientConnection
         }
     }
 
-    private ClientDisconnect? HandleAll(ref ReadOnlySequence<byte> buffer)
+    /// <summary>Handles complete frames while there is credit. Returns the reason to end the connection, or null.</summary>
+    internal ClientDisconnect? HandleAll(ref ReadOnlySequence<byte> buffer)
     {
         while (_credit.MayRead)
         {

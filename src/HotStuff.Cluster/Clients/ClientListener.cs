@@ -146,24 +146,29 @@ public sealed class ClientListener : IAsyncDisposable
             }
 
             var isRefused = !_connections.TryMakeRoom(socket);
-            Begin(new ClientConnection(socket, _options, _handler, isRefused, _traffic, _credit, _connections.CheckBacklog));
+            Begin(socket, isRefused);
         }
     }
 
-    private void Begin(ClientConnection connection)
+    private void Begin(Socket socket, bool isRefused)
     {
+        socket.NoDelay = true;
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        var connection = new ClientConnection(
+            socket.RemoteEndPoint, _options, _handler, isRefused, _traffic, _credit, _connections.CheckBacklog);
+
         // The connection is listed before it runs, so that it cannot end first.
         var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _connections.Add(connection, ServeAsync(connection, started.Task));
+        _connections.Add(connection, ServeAsync(connection, socket, started.Task));
         started.SetResult();
     }
 
-    private async Task ServeAsync(ClientConnection connection, Task started)
+    private async Task ServeAsync(ClientConnection connection, Socket socket, Task started)
     {
         await started;
         try
         {
-            var reason = await connection.RunAsync();
+            var reason = await connection.RunAsync(socket);
             Count(reason);
             if (reason == ClientDisconnect.SlowReader)
                 WarnOfSlow(connection);

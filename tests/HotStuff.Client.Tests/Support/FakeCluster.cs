@@ -71,7 +71,7 @@ internal sealed class FakeCluster : IAsyncDisposable
 
         foreach (var member in renewed)
             _later.Add(ReplicaKeys.Create(chain.Latest, new ReplicaId(member)).CreateSigner());
-        return Prove(chain, NextEpoch.Draft(chain.Latest, members.Select(Describe)));
+        return Prove(chain, NextEpoch.Draft(chain.Latest, members.Select(Describe)), new Height(5), SignerOf);
 
         Validator Describe(int member)
         {
@@ -83,13 +83,13 @@ internal sealed class FakeCluster : IAsyncDisposable
     }
 
     /// <summary>A next epoch, as a quorum ended the one before.</summary>
-    private EpochChain Prove(EpochChain chain, NextEpoch next)
+    public static EpochChain Prove(EpochChain chain, NextEpoch next, Height closing, Func<Validator, ReplicaSigner> signerOf)
     {
         var change = next.ToChange(chain.Latest.Limits);
-        var statement = new EndStatement(chain.Latest.Epoch, new Height(5), default, default, change.BodyDigest);
+        var statement = new EndStatement(chain.Latest.Epoch, closing, default, default, change.BodyDigest);
         var signed = SignedBytes.End(chain.Latest.ChainId, statement);
         var shares = chain.Latest.Validators.Take(chain.Latest.Committee.Quorum)
-            .Select(validator => new SignatureShare(validator.Replica, SignerOf(validator).SignShare(signed)))
+            .Select(validator => new SignatureShare(validator.Replica, signerOf(validator).SignShare(signed)))
             .ToList();
         var end = MessageVerifier.Create(chain.Latest, chain.End).Combine(statement, shares).Certificate!.Value;
         return chain.Follow(new Handover(end, change))!;
