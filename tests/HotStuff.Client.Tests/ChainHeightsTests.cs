@@ -1,4 +1,5 @@
 using HotStuff.Client.Sessions;
+using HotStuff.Client.Tests.Support;
 using HotStuff.Consensus;
 
 namespace HotStuff.Client.Tests;
@@ -25,14 +26,32 @@ public sealed class ChainHeightsTests
     public void After_a_salvage_the_height_goes_down_with_the_chain()
     {
         State(50_000, 50_000, 50_000, 50_000);
-        _heights.Enter(new Committee(default, new Epoch(1), 4));
-        Assert.Equal(50_000, _heights.Known.Number);
+        _heights.Enter(new Committee(default, new Epoch(1), 4), new Height(20_000));
+        Assert.Equal(20_000, _heights.Known.Number);
 
         // One may lie, and one may be slow.
         State(1, 20_001);
-        Assert.Equal(50_000, _heights.Known.Number);
-        State(1, 20_001, 20_002);
+        Assert.Equal(20_000, _heights.Known.Number);
+
+        // A client counts only the first f+1 replies, so a third replica may never report.
+        State(20_002, 20_001);
         Assert.Equal(20_001, _heights.Known.Number);
+    }
+
+    [Fact]
+    public async Task After_a_salvage_queries_do_not_wait_for_the_lost_height()
+    {
+        await using var cluster = await FakeCluster.StartAsync(isSigned: true);
+        cluster.Replicas.ForEach(replica => replica.Height = new Height(50_000));
+        await using var client = await cluster.ConnectToAllAsync();
+        await client.SubmitAsync("lost"u8.ToArray()).AsTask().Soon();
+
+        var salvaged = await cluster.NextAsync(cluster[0].Chain, [0, 1, 2, 3]);
+        cluster.Replicas.ForEach(replica => replica.Height = new Height(7));
+        cluster.Replicas.ForEach(replica => replica.Enter(salvaged));
+        await client.SubmitAsync("kept"u8.ToArray()).AsTask().Soon();
+
+        Assert.Equal(new Height(7), (await client.QueryAsync("read"u8.ToArray()).Soon()).Height);
     }
 
     private void State(params long[] heights)

@@ -8,11 +8,10 @@ internal sealed class ChainHeights(Committee committee)
     private readonly Lock _lock = new();
     private long[] _stated = new long[committee.Size];
     private Committee _committee = committee;
-    private long _before;
+    private long _start;
 
     /// <summary>
-    /// The highest height that f+1 replicas report reaching, so an honest one has reached it. The previous epoch's height counts only until
-    /// a quorum has reported, because a salvage may have rolled the chain back.
+    /// The highest height that f+1 replicas report reaching, so an honest one has reached it. At least the start of the epoch.
     /// </summary>
     public Height Known
     {
@@ -23,8 +22,7 @@ internal sealed class ChainHeights(Committee committee)
                 Span<long> ascending = stackalloc long[_stated.Length];
                 _stated.CopyTo(ascending);
                 ascending.Sort();
-                var stated = ascending[^_committee.OneHonest];
-                return new Height(ascending[^_committee.Quorum] > 0 ? stated : Math.Max(_before, stated));
+                return new Height(Math.Max(_start, ascending[^_committee.OneHonest]));
             }
         }
     }
@@ -35,11 +33,12 @@ internal sealed class ChainHeights(Committee committee)
             _stated[position] = Math.Max(_stated[position], height.Number);
     }
 
-    public void Enter(Committee next)
+    /// <summary>Enters an epoch at its proven start. Earlier reports are void: a salvage may have rolled the chain back.</summary>
+    public void Enter(Committee next, Height start)
     {
         lock (_lock)
         {
-            _before = Known.Number;
+            _start = start.Number;
             (_stated, _committee) = (new long[next.Size], next);
         }
     }

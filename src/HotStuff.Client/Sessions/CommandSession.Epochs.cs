@@ -23,7 +23,8 @@ internal sealed partial class CommandSession
                 return;
             _links.Enter(next);
             _window.Enter(Outstanding, next.Committee.OneHonest);
-            _heights.Enter(next.Committee);
+            _window.RollBackTo(next.Start);
+            _heights.Enter(next.Committee, next.Start);
             _segments.Enter();
             TakeLimits();
             foreach (var link in next.All)

@@ -65,6 +65,9 @@ internal sealed class CommandWindow
         IsSpent = false;
     }
 
+    /// <summary>Lowers <see cref="Executed"/>, so that reads do not wait for blocks that a salvage gave up.</summary>
+    public void RollBackTo(Height height) => Executed = height < Executed ? height : Executed;
+
     /// <summary>Enters an epoch and discards all votes: votes of two epochs do not add up.</summary>
     public void Enter(int capacity, int needed)
     {

@@ -79,7 +79,7 @@ internal sealed class EpochFollower(EpochChain chain, Links links, TimeProvider 
             if (known != _chain)
             {
                 // Links first: a thread that sees IsUpToDate must find them.
-                links.Follow(known.Latest);
+                links.Follow(known);
                 _chain = known;
             }
 

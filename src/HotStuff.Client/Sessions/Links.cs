@@ -92,11 +92,11 @@ internal sealed class Links : IAsyncDisposable
         }
     }
 
-    public void Follow(EpochConfiguration latest)
+    public void Follow(EpochChain chain)
     {
         lock (_lock)
         {
-            _latest = LinksTo(latest);
+            _latest = LinksTo(chain.Latest, chain.End!.Statement.Height);
             KeepNeeded();
         }
     }
@@ -203,9 +203,9 @@ internal sealed class Links : IAsyncDisposable
     }
 
     /// <summary>Reuses a link if key and address are unchanged.</summary>
-    private EpochLinks LinksTo(EpochConfiguration configuration)
+    private EpochLinks LinksTo(EpochConfiguration configuration, Height start = default)
     {
-        return new EpochLinks(configuration, [.. configuration.Validators.Select(LinkTo)]);
+        return new EpochLinks(configuration, [.. configuration.Validators.Select(LinkTo)], start);
 
         ReplicaLink LinkTo(Validator described)
         {
