@@ -160,6 +160,23 @@ public class ArchitectureTests
         Assert.Empty(TooLong("src", 500));
     }
 
+    [Fact]
+    public void Lines_have_at_most_140_columns() => Assert.All(WrittenLines("src"), line => Assert.InRange(line.Length, 0, 140));
+
+    /// <summary>"Unauthenticated messages" is understood at once. "What comes from whoever has not proven itself" is not.</summary>
+    [Fact]
+    public void Comments_name_things_with_nouns() => Assert.All(Directory.GetDirectories(Path.Combine(Checkout.Root, "src")), project =>
+    {
+        var words = WrittenLines(project)
+            .Where(line => line.TrimStart().StartsWith("//", StringComparison.Ordinal))
+            .SelectMany(line => line.Split([' ', '/', '>', '.', ','], StringSplitOptions.RemoveEmptyEntries))
+            .Where(word => word.All(char.IsLetter))
+            .ToList();
+        var clauses = words.Count(word => word.ToLowerInvariant() is "what" or "who" or "whoever" or "whom" or "whose");
+
+        Assert.True(clauses * 500 <= words.Count, $"{clauses} of {words.Count} words are what, who or the like; allowed are 2 in 1,000");
+    });
+
     [Theory]
     [InlineData("src/HotStuff.Consensus/Safety/Decisions.g.cs")]
     [InlineData("src/HotStuff.Simulation/Model/Replay.g.cs")]
@@ -232,6 +249,9 @@ public class ArchitectureTests
             .Where(file => !Path.GetRelativePath(Checkout.Root, file)
                 .Split(Path.DirectorySeparatorChar)
                 .Any(part => part is "obj" or "bin"));
+
+    private static IEnumerable<string> WrittenLines(string folder) =>
+        SourceFiles(folder).Where(file => !file.EndsWith(".g.cs", StringComparison.Ordinal)).SelectMany(File.ReadLines);
 
     private static string ProjectFile(string project) => Path.Combine(Checkout.Root, "src", project, project + ".csproj");
 
