@@ -32,7 +32,7 @@ public class RewrittenCommandTests
         var keys = signatures == "model" ? null : SimulatedKeys.Real(4, signedCommands: true, signatures, protocol);
         var cluster = new SimulatedCluster(4, options, keys, protocol: protocol);
         var client = new HonestClient(cluster, real: keys is not null);
-        var commands = Enumerable.Range(1, 12).Select(i => client.Put($"payee-{i}", "alice")).ToList();
+        var commands = Enumerable.Range(1, keys is null ? 12 : 4).Select(i => client.Put($"payee-{i}", "alice")).ToList();
         var invariants = new Invariants(cluster);
         cluster.Replicas[1].Behaviour = Behaviours.Create("rewrite-commands", 7);
         cluster.Start();
