@@ -23,6 +23,13 @@ public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(outp
             ["second vote chained"],
             ["VotesMonotone", "AtMostOneQcPerView"]),
         new(
+            "a vote overtakes the flush of its record",
+            "src/HotStuff.Consensus/GroupCommit.cs",
+            "effect is Effect.CombineVotes or",
+            "effect is Effect.Send { Message: Vote } or Effect.CombineVotes or",
+            ["worlds chained"],
+            ["RecordBeforeVote"]),
+        new(
             "basic: a second vote in a phase",
             Decisions,
             "((phase) > (thanPhase))",
