@@ -33,7 +33,7 @@ public sealed partial class Replica
 
         Apply(certificate);
         if (_tree.Find(certificate.Block) is null)
-            Miss(certificate);
+            NoteMissingBlock(certificate);
         EnterView(_rules.ViewOpenedBy(certificate), EntryReason.QuorumCertificate);
     }
 
@@ -75,7 +75,7 @@ public sealed partial class Replica
             Do(new Effect.Commit(committed) { Certificate = certificate?.Block == committed[^1].Id ? certificate : null });
             _pacemaker.Committed(committed.Length);
             _orphans.Prune(_tree.Root.View);
-            SayWhatWasExecuted();
+            BroadcastEndShare();
         }
     }
 
@@ -107,26 +107,26 @@ public sealed partial class Replica
         Do(new Effect.EnteredView(view, Leader, reason));
         SendStatus();
         // The proposer may have withheld the QC from the next leader, and idle peers would not send it.
-        if (reason == EntryReason.QuorumCertificate && left == _toldProposer && view == left.Next && Leader != _self)
+        if (reason == EntryReason.QuorumCertificate && left == _votedToProposerView && view == left.Next && Leader != _self)
             SendCertificates(Leader);
         if (reason != EntryReason.TimeoutCertificate)
             return;
         // Resend the votes, unless a complaint already delivered them.
         if (!complained || left.Next != view)
-            Repeat(_safety.UncertifiedVotes, Leader);
+            ResendVotes(_safety.UncertifiedVotes, Leader);
         if (_rules.WaitsAfterTimeout && Leader != _self)
             SendCertificates(Leader);
     }
 
     /// <summary>Schedules a fetch, delayed because certificates often overtake their blocks.</summary>
-    private void Miss(QuorumCertificate certificate)
+    private void NoteMissingBlock(QuorumCertificate certificate)
     {
         // Blocks chosen by statuses are uncertified; peers forward them.
         if (certificate.View <= _tree.Root.View || certificate.Statement.Phase == Phase.Status)
             return;
         if (_missing is null || certificate.View > _missing.View)
             _missing = certificate;
-        WatchFetching();
+        EnsureFetchTimer();
     }
 
     /// <summary>Accepts the missing block once it and its ancestors have arrived.</summary>
@@ -141,7 +141,7 @@ public sealed partial class Replica
         }
     }
 
-    private void WatchFetching()
+    private void EnsureFetchTimer()
     {
         if (_fetchTimerRuns)
             return;
@@ -157,7 +157,7 @@ public sealed partial class Replica
         if ((MissingClosingBlock ?? _missing?.Block) is not { } head)
             return;
         Do(new Effect.FetchBlocks(head, _tree.Root.Height));
-        WatchFetching();
+        EnsureFetchTimer();
     }
 
     /// <summary>
@@ -173,10 +173,10 @@ public sealed partial class Replica
             Do(new Effect.RefuseCommands(waiting));
         Do(new Effect.Restart(root));
         _pacemaker.Committed(1);
-        SayWhatWasExecuted();
+        BroadcastEndShare();
         Apply(_safety.HighQc);
         if (_tree.Find(_safety.HighQc.Block) is null)
-            Miss(_safety.HighQc);
+            NoteMissingBlock(_safety.HighQc);
     }
 
     private void OnBlocksFetched(ImmutableArray<Verified<Block>> blocks)
@@ -186,7 +186,7 @@ public sealed partial class Replica
             if (block.Height <= _tree.Root.Height)
                 continue;
             var isNext = block.Height == _tree.Root.Height.Next;
-            if (isNext && block.Parent != _tree.Root.Id && _ended is not null && MissingClosingBlock is not null)
+            if (isNext && block.Parent != _tree.Root.Id && _endCertificate is not null && MissingClosingBlock is not null)
                 throw new AbandonedStateException(_tree.Root.Height, _committee.Epoch);
             if (!Accept(block, isCertified: true))
                 return;

@@ -7,13 +7,13 @@ public sealed partial class Replica
 {
     private const int TicksInTimeout = 4;
 
-    private bool _passOnTimerRuns;
+    private bool _forwardTimerRuns;
 
     // Whether commands committed since the last forwarding tick.
     private bool _hasCommittedCommands;
 
     // Consecutive ticks that skipped forwarding.
-    private int _ticksKept;
+    private int _skippedTicks;
 
     // Ticks in one view with only forwarded commands pending.
     private (View View, int Ticks) _idle;
@@ -32,7 +32,7 @@ public sealed partial class Replica
             if (!FitsBlock(segment) || !IsValidator)
                 refused.Add(segment);
             else if (!EpochChange.IsChange(segment))
-                (Keep(segment, arrived) ? taken : refused).Add(segment);
+                (AddToMempool(segment, arrived) ? taken : refused).Add(segment);
             else if (!TakeChange(segment, arrived.PassedOn))
                 refused.Add(segment);
         }
@@ -50,20 +50,20 @@ public sealed partial class Replica
             Do(new Effect.PassOn(NextProposer, taken.ToImmutable()));
         // Commands from an unnamed peer were broadcast.
         if (!arrived.PassedOn || arrived.ForwardedBy is not null)
-            WatchPassingOn();
+            EnsureForwardTimer();
     }
 
-    private bool Keep(CommandSegment segment, ReplicaEvent.CommandsArrived arrived) =>
+    private bool AddToMempool(CommandSegment segment, ReplicaEvent.CommandsArrived arrived) =>
         arrived.ForwardedBy is { } peer ? _mempool.Add(segment, peer) : _mempool.Add(segment, own: !arrived.PassedOn);
 
     // An unproposable batch would prevent idling.
     private bool FitsBlock(CommandSegment segment) =>
         segment.Count <= _options.Limits.MaxBlockCommands
         && segment.Encoded.Length <= _options.Limits.MaxBlockBytes
-        && !HasTooLong(segment);
+        && !HasOversizedCommand(segment);
 
     // Commands from another epoch may be too long.
-    private bool HasTooLong(CommandSegment segment)
+    private bool HasOversizedCommand(CommandSegment segment)
     {
         var allowed = _options.Limits.MaxCommandBytes;
         if (segment.Encoded.Length <= allowed)
@@ -84,7 +84,7 @@ public sealed partial class Replica
         if (_change is { } change)
             return [change];
         _mempool.Expire(parent.Height.Next);
-        return _mempool.IsEmpty ? [] : _mempool.Pick(SegmentsUpTo(parent), MaxCommands, MaxBytes, turn: _proposed);
+        return _mempool.IsEmpty ? [] : _mempool.Pick(SegmentsUpTo(parent), MaxCommands, MaxBytes, turn: _proposalCount);
     }
 
     private HashSet<SegmentKey> SegmentsUpTo(Block block) =>
@@ -95,13 +95,13 @@ public sealed partial class Replica
     /// The block's free space limits the amount, since a backlog is normal under load. A full block without local commands suggests delay
     /// or censorship: then this replica's fair share is forwarded. A leader that may go idle always gets pending commands.
     /// </remarks>
-    private void PassOnMissed(Block block)
+    private void ForwardMissed(Block block)
     {
         var next = _leaders.LeaderAfter(block);
         if (_mempool.IsEmpty || next == _self)
             return;
         if (_tree.IsSettled(block))
-            Wake(next, block);
+            ForwardWaiting(next, block);
         else if (PickOwnThatFitted(block) is { IsEmpty: false } missed)
             Do(new Effect.PassOn(next, missed));
     }
@@ -109,12 +109,12 @@ public sealed partial class Replica
     /// <summary>
     /// Sends commands to a possibly idle leader. Peers' commands go only if no local ones wait, because they use this replica's quota.
     /// </summary>
-    private void Wake(ReplicaId leader, Block tip)
+    private void ForwardWaiting(ReplicaId leader, Block tip)
     {
         var taken = SegmentsUpTo(tip);
         var waiting = _mempool.PickOwn(taken, MaxCommands, MaxBytes);
         if (waiting.IsEmpty)
-            waiting = _mempool.Pick(taken, MaxCommands, MaxBytes, turn: _proposed);
+            waiting = _mempool.Pick(taken, MaxCommands, MaxBytes, turn: _proposalCount);
         if (!waiting.IsEmpty)
             Do(new Effect.PassOn(leader, waiting));
     }
@@ -140,13 +140,13 @@ public sealed partial class Replica
     /// Broadcasts local commands after about half a timeout, so that a quorum times out a silent leader. If only forwarded commands wait,
     /// sends them to the leader: a Byzantine peer may have told only this replica, to make it complain alone.
     /// </summary>
-    private void OnPassOnTimer()
+    private void OnForwardTimer()
     {
-        _passOnTimerRuns = false;
-        TellOfChange();
-        if (MayKeepCommands())
+        _forwardTimerRuns = false;
+        ForwardChange();
+        if (TrySkipBroadcast())
         {
-            WatchPassingOn();
+            EnsureForwardTimer();
             return;
         }
 
@@ -159,43 +159,41 @@ public sealed partial class Replica
         else if (_mempool is { IsEmpty: false, OwnCommands: 0 }
             && _tree.Find(_safety.HighQc.Block) is { } tip && !_tree.AwaitsCommit(tip.Id, _pacemaker.View))
         {
-            if (CountIdleTick() > 2 * TicksInTimeout)
+            CountIdleTick();
+            if (_idle.Ticks > 2 * TicksInTimeout)
                 _mempool.Clear();
             else if (NextProposer != _self && !_pacemaker.Complaining)
-                Wake(NextProposer, tip);
+                ForwardWaiting(NextProposer, tip);
         }
 
         if (!_mempool.IsEmpty)
-            WatchPassingOn();
+            EnsureForwardTimer();
     }
 
     /// <summary>
     /// Skips the costly broadcast while commands keep committing. Does so for one timeout at most, in case leaders censor.
     /// </summary>
-    private bool MayKeepCommands()
+    private bool TrySkipBroadcast()
     {
-        var mayKeep = _hasCommittedCommands && !_mempool.IsEmpty && ++_ticksKept < TicksInTimeout;
-        if (!mayKeep)
-            _ticksKept = 0;
+        var skips = _hasCommittedCommands && !_mempool.IsEmpty && ++_skippedTicks < TicksInTimeout;
+        if (!skips)
+            _skippedTicks = 0;
         _hasCommittedCommands = false;
-        return mayKeep;
+        return skips;
     }
 
     /// <summary>
     /// Counts idle ticks. After two timeouts the forwarded commands are presumably in a fetched snapshot. Otherwise their origin forwards
     /// them again.
     /// </summary>
-    private int CountIdleTick()
-    {
+    private void CountIdleTick() =>
         _idle = _idle.View == _pacemaker.View ? (_idle.View, _idle.Ticks + 1) : (_pacemaker.View, 1);
-        return _idle.Ticks;
-    }
 
-    private void WatchPassingOn()
+    private void EnsureForwardTimer()
     {
-        if (_passOnTimerRuns)
+        if (_forwardTimerRuns)
             return;
-        _passOnTimerRuns = true;
+        _forwardTimerRuns = true;
         StartTimer(TimerKind.PassOn, _pacemaker.Timeout / TicksInTimeout);
     }
 }

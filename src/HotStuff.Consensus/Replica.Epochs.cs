@@ -10,9 +10,9 @@ public sealed partial class Replica
     private bool _isOwnChange;
 
     // End statement signed by at least f+1 replicas.
-    private EndStatement? _executedByOthers;
+    private EndStatement? _executedByPeers;
 
-    private EndCertificate? _ended;
+    private EndCertificate? _endCertificate;
 
     // Whether the epoch has ended; further events are ignored.
     private bool _isOver;
@@ -24,13 +24,13 @@ public sealed partial class Replica
     private bool IsClosed => EpochChange.In(_tree.Root) is not null;
 
     // Peers answer with a handover or their certificates.
-    private void AskWhereOthersAre(ReplicaId peer) => Do(new Effect.Send(peer, new Inquiry(_self, 0) { InEpoch = _committee.Epoch }));
+    private void RequestCertificates(ReplicaId peer) => Do(new Effect.Send(peer, new Inquiry(_self, 0) { InEpoch = _committee.Epoch }));
 
     /// <summary>
     /// Makes a change pending; false if refused. One suffices, since its commit invalidates all others. Only a later salvage replaces it,
     /// because it may be stuck.
     /// </summary>
-    private bool TakeChange(CommandSegment change, bool passedOn)
+    private bool TakeChange(CommandSegment change, bool isForwarded)
     {
         // It may have been verified in another epoch.
         if (IsClosed || EpochChange.NextOf(change) != _committee.Epoch.Next)
@@ -38,10 +38,10 @@ public sealed partial class Replica
         var salvage = EpochChange.SalvageOf(change);
         if (_change is not null && _change.BodyDigest != change.BodyDigest && (salvage is null || salvage.View <= _salvage?.View))
             return false;
-        if (_change?.BodyDigest == change.BodyDigest && (passedOn || _isOwnChange))
+        if (_change?.BodyDigest == change.BodyDigest && (isForwarded || _isOwnChange))
             return true;
-        (_change, _isOwnChange, _salvage) = (change, !passedOn, salvage);
-        TellOfChange();
+        (_change, _isOwnChange, _salvage) = (change, !isForwarded, salvage);
+        ForwardChange();
         return true;
     }
 
@@ -49,7 +49,7 @@ public sealed partial class Replica
     /// Forwards the change, so that peers run timers. Every replica rebroadcasts a salvage, because it skips views that peers may still be
     /// in.
     /// </summary>
-    private void TellOfChange()
+    private void ForwardChange()
     {
         if (_change is not { } change || IsClosed)
             return;
@@ -63,11 +63,11 @@ public sealed partial class Replica
             Do(new Effect.PassOn(NextProposer, [change]));
         }
 
-        WatchPassingOn();
+        EnsureForwardTimer();
     }
 
     /// <summary>Broadcasts the end share until the next epoch begins.</summary>
-    private void SayWhatWasExecuted()
+    private void BroadcastEndShare()
     {
         if (!IsValidator || EpochChange.In(_tree.Root) is not { } change)
             return;
@@ -93,7 +93,7 @@ public sealed partial class Replica
             Refuse(Refusal.Equivocation, share.From, View.Genesis);
         // One of them is honest.
         if (_ends.CountOf(statement) >= _committee.OneHonest)
-            CommitWhatOthersExecuted(statement);
+            CommitClosingBlock(statement);
     }
 
     private void OnEndsRefused(ReplicaEvent.EndsRefused refused)
@@ -106,32 +106,32 @@ public sealed partial class Replica
 
     private void OnEnd(EndCertificate certificate)
     {
-        _ended = certificate;
+        _endCertificate = certificate;
         if (certificate.Statement.Height <= _tree.Root.Height && certificate.Statement.Closing != _tree.Root.Id)
             throw new AbandonedStateException(_tree.Root.Height, _committee.Epoch);
-        CommitWhatOthersExecuted(certificate.Statement);
+        CommitClosingBlock(certificate.Statement);
     }
 
-    private void CommitWhatOthersExecuted(EndStatement end)
+    private void CommitClosingBlock(EndStatement end)
     {
-        _executedByOthers = end;
+        _executedByPeers = end;
         if (_tree.Find(end.Closing) is { } closing)
             Commit(closing);
         else if (MissingClosingBlock is not null)
-            WatchFetching();
+            EnsureFetchTimer();
     }
 
     private BlockId? MissingClosingBlock =>
-        _executedByOthers is { } end && end.Height > _tree.Root.Height && _tree.Find(end.Closing) is null ? end.Closing : null;
+        _executedByPeers is { } end && end.Height > _tree.Root.Height && _tree.Find(end.Closing) is null ? end.Closing : null;
 
     /// <summary>Ends the epoch once the end certificate's block is committed.</summary>
     private bool EndEpoch()
     {
-        if (_ended is not { } certificate || certificate.Statement.Closing != _tree.Root.Id)
+        if (_endCertificate is not { } certificate || certificate.Statement.Closing != _tree.Root.Id)
             return false;
         _isOver = true;
         var waiting = _mempool.Clear();
-        Do(new Effect.BeginEpoch(certificate, _tree.Root, waiting, IsValidator && _remembering is null));
+        Do(new Effect.BeginEpoch(certificate, _tree.Root, waiting, IsValidator && _recovery is null));
         return true;
     }
 }

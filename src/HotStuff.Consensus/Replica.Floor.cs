@@ -4,7 +4,7 @@ namespace HotStuff.Consensus;
 public sealed partial class Replica
 {
     // Highest floor that a peer asked the cluster to pass.
-    private View _floorOfOthers;
+    private View _floorOfPeers;
 
     // Recovery responses collected to replace a lost lock.
     private LostLock? _lostLock;
@@ -14,10 +14,10 @@ public sealed partial class Replica
 
     private void AskToPassFloor()
     {
-        if (_remembered is null || !_safety.IsBelowFloor)
+        if (_lastRecovery is null || !_safety.IsBelowFloor)
             return;
         foreach (var peer in _committee.Members.Where(peer => peer != _self))
-            Do(new Effect.Send(peer, new Inquiry(_self, _remembered.Number) { InEpoch = _committee.Epoch, Floor = _safety.Record.Floor }));
+            Do(new Effect.Send(peer, new Inquiry(_self, _lastRecovery.Nonce) { InEpoch = _committee.Epoch, Floor = _safety.Record.Floor }));
         StartTimer(TimerKind.Inquiry, _options.Pacemaker.ComplaintRetry);
     }
 
@@ -25,12 +25,12 @@ public sealed partial class Replica
     /// Keeps views running past a peer's floor. Honest floors are at most two views above a certificate. The cap limits a false floor to
     /// three empty blocks, the cost of any command.
     /// </summary>
-    private void GoOnUpTo(View floor)
+    private void ExtendToFloor(View floor)
     {
         var highest = _pacemaker.View.Plus(1);
         floor = floor < highest ? floor : highest;
-        if (floor > _floorOfOthers)
-            _floorOfOthers = floor;
+        if (floor > _floorOfPeers)
+            _floorOfPeers = floor;
 
         // The response promises no votes below its views, so these must be durable.
         if (Persisted != _safety.Record)
@@ -39,11 +39,11 @@ public sealed partial class Replica
 
     /// <summary>Whether any replica needs a higher QC to pass its floor.</summary>
     private bool IsUpToFloor(QuorumCertificate certificate) =>
-        (_floorOfOthers > View.Genesis && certificate.View <= _floorOfOthers)
+        (_floorOfPeers > View.Genesis && certificate.View <= _floorOfPeers)
         || (_safety.IsBelowFloor && certificate.View <= _safety.Record.Floor);
 
     // Needed when no QC above the floor can form without this replica.
-    private void ReplaceLostLock(Recollection answer)
+    private void ReplaceLostLock(Recollection response)
     {
         // The one-round protocol has no lock. Its statuses need the last vote, which no QC replaces.
         if (_rules.CommitsInOneRound)
@@ -51,10 +51,10 @@ public sealed partial class Replica
         var floor = _safety.Record.Floor;
         if (_lostLock?.Floor != floor)
             _lostLock = new LostLock(_committee, floor);
-        var view = _rules.ViewOpenedBy(answer.HighQc);
-        if (answer.HighTc is { } certificate && certificate.View.Next > view)
+        var view = _rules.ViewOpenedBy(response.HighQc);
+        if (response.HighTc is { } certificate && certificate.View.Next > view)
             view = certificate.View.Next;
-        _lostLock.Take(answer, view);
+        _lostLock.Take(response, view);
         if (_lostLock.Replacement is not { } replacement)
             return;
         _safety.ReplaceLostLock(replacement);

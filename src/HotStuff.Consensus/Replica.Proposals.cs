@@ -5,35 +5,35 @@ public sealed partial class Replica
 {
     private readonly Orphans _orphans = new();
 
-    // Each proposer's first proposal in view _latestProposed.
+    // Each proposer's first proposal in view _latestProposalView.
     private readonly Dictionary<ReplicaId, Proposal> _latestProposals = [];
 
     // Last block proposed or received in its own view; possibly not in the tree.
     private Block? _lastSeen;
 
     // Highest view of any replica's proposal.
-    private View _latestProposed;
+    private View _latestProposalView;
 
     // Last view in which this replica built a block.
-    private View _lastTurn;
+    private View _lastProposedView;
 
     // Last view in which it went idle as leader and announced its QC.
-    private View _idleAnnounced;
+    private View _idleAnnouncedView;
 
     // Views in which the Delta timer last started and expired.
-    private View _deltaRuns;
-    private View _deltaOver;
+    private View _deltaStartedView;
+    private View _deltaExpiredView;
 
     // Number of own proposals.
-    private long _proposed;
+    private long _proposalCount;
 
     /// <summary>As leader, extends the highest certified block, unless nothing needs ordering or committing (paper: onBeat).</summary>
-    private void Propose()
+    private void TryPropose()
     {
         var view = _pacemaker.View;
         var justify = _safety.HighQc;
         // Pending echoes of own votes may change the proposal.
-        if (_echoes > 0 || _lastTurn == view || _remembering is not null || _pacemaker.Complaining || justify.View >= view)
+        if (_pendingEchoes > 0 || _lastProposedView == view || _recovery is not null || _pacemaker.Complaining || justify.View >= view)
             return;
         if (NeedsStatuses)
         {
@@ -42,11 +42,11 @@ public sealed partial class Replica
             justify = shown;
         }
 
-        if (IsSalvaged(view) && _deltaOver == view && _tree.Find(justify.Block) is null)
-            justify = HighestLeft ?? justify;
+        if (IsSalvaged(view) && _deltaExpiredView == view && _tree.Find(justify.Block) is null)
+            justify = FallbackJustify ?? justify;
         if (_tree.Find(justify.Block) is not { } parent)
         {
-            Miss(justify);
+            NoteMissingBlock(justify);
             if (IsSalvaged(view))
                 WaitDelta();
             return;
@@ -56,15 +56,16 @@ public sealed partial class Replica
             return;
 
         var segments = PickCommands(parent);
-        if (segments.IsEmpty && !IsUpToFloor(parent.Justify) && TryStayIdle(justify, parent))
+        if (segments.IsEmpty && !IsUpToFloor(parent.Justify) && StayIdleOrAnnounce(justify, parent))
             return;
-        if (_rules.ViewOpenedBy(justify) != view && (_rules.WaitsAfterTimeout || MayBeCertified(view.Previous)) && _deltaOver != view)
+        if (_rules.ViewOpenedBy(justify) != view && (_rules.WaitsAfterTimeout || MayBeCertified(view.Previous))
+            && _deltaExpiredView != view)
         {
             WaitDelta();
             return;
         }
 
-        _lastTurn = view;
+        _lastProposedView = view;
         var suspensions = _leaders.SuspensionsAfter(parent, view, _self, _rules.EndsView(justify));
         var block = Block.Create(
             _committee.Chain, _committee.Epoch, view, parent.Height.Next, TimeAfter(parent), _self, justify, segments, suspensions);
@@ -75,9 +76,9 @@ public sealed partial class Replica
         if (IsTakeover)
             proposal = proposal with { EntryCertificate = _safety.HighTc };
 
-        _proposed++;
+        _proposalCount++;
         _lastSeen = block;
-        FirstOfProposer(proposal);
+        RecordProposal(proposal);
         AddToTree(block);
         if (SignedIn(justify, parent) is { } uncertified)
         {
@@ -96,7 +97,7 @@ public sealed partial class Replica
     }
 
     /// <summary>Stays idle if the last block or its QC proves all commands committed. Broadcasting that QC saves a view.</summary>
-    private bool TryStayIdle(QuorumCertificate justify, Block parent)
+    private bool StayIdleOrAnnounce(QuorumCertificate justify, Block parent)
     {
         if (_tree.IsSettled(parent))
             return true;
@@ -108,11 +109,11 @@ public sealed partial class Replica
         }
 
         // In the one-round protocol peers have the QC, unless votes were lost.
-        if (_idleAnnounced != view && _rules.CommitsInOneRound)
+        if (_idleAnnouncedView != view && _rules.CommitsInOneRound)
             StartTimer(TimerKind.Certificate, _pacemaker.Timeout / CertificatesInTimeout);
-        else if (_idleAnnounced != view)
+        else if (_idleAnnouncedView != view)
             Do(new Effect.Broadcast(new NextView(_self, justify, null)));
-        _idleAnnounced = view;
+        _idleAnnouncedView = view;
         return true;
     }
 
@@ -129,9 +130,9 @@ public sealed partial class Replica
     /// <summary>Waits for a QC on which a single honest replica may be locked (HotStuff-2).</summary>
     private void WaitDelta()
     {
-        if (_deltaRuns == _pacemaker.View)
+        if (_deltaStartedView == _pacemaker.View)
             return;
-        _deltaRuns = _pacemaker.View;
+        _deltaStartedView = _pacemaker.View;
         StartTimer(TimerKind.Delta, _options.Pacemaker.Delta);
     }
 
@@ -140,7 +141,7 @@ public sealed partial class Replica
         var block = proposal.Block;
         var byCertificate = _rules.ViewOpenedBy(block.Justify) == block.View;
         // Forwarded proposals of past views carry no TC.
-        var isEarlier = (block.Justify.Statement.Phase == Phase.Status || IsChosenByDecision(block)) && block.View < _pacemaker.View;
+        var isEarlier = (block.Justify.Statement.Phase == Phase.Status || BypassesStatuses(block)) && block.View < _pacemaker.View;
         var byTimeout = proposal.EntryCertificate?.View.Next == block.View || isEarlier;
         if (!byCertificate && !byTimeout)
         {
@@ -156,13 +157,13 @@ public sealed partial class Replica
             return;
         }
 
-        _testimony.Note(proposal);
+        _heldSignatures.Note(proposal);
         if (proposal.EntryCertificate is { } entry)
             Observe(entry);
         if (block.Justify.Statement.Phase != Phase.Status)
             Observe(block.Justify);
 
-        var first = FirstOfProposer(proposal);
+        var first = RecordProposal(proposal);
         if (first.Block.Id != block.Id)
         {
             Refuse(Refusal.Equivocation, proposal.From, block.View);
@@ -200,13 +201,13 @@ public sealed partial class Replica
         if (_tree.ParentOf(block) is null && block.Height > _tree.Root.Height)
         {
             _orphans.Add(proposal);
-            Miss(block.Justify);
+            NoteMissingBlock(block.Justify);
             return;
         }
 
         if (!Accept(block))
             return;
-        PassOnMissed(block);
+        ForwardMissed(block);
         VoteFor(block);
     }
 
@@ -215,16 +216,16 @@ public sealed partial class Replica
         _rules.CommitsInOneRound ? block.View <= _tree.Root.View : block.View > _missing?.View || _missing is null;
 
     /// <summary>Records the proposal and returns its proposer's first in that view. A view may have two proposers.</summary>
-    private Proposal FirstOfProposer(Proposal proposal)
+    private Proposal RecordProposal(Proposal proposal)
     {
         var view = proposal.Block.View;
-        if (view > _latestProposed)
+        if (view > _latestProposalView)
         {
             _latestProposals.Clear();
-            _latestProposed = view;
+            _latestProposalView = view;
         }
 
-        if (view < _latestProposed)
+        if (view < _latestProposalView)
             return proposal;
         if (!_latestProposals.TryGetValue(proposal.From, out var first))
             _latestProposals.Add(proposal.From, first = proposal);
@@ -246,6 +247,7 @@ public sealed partial class Replica
             return false;
         }
 
+        // Statuses replace the lock in the one-round protocol, and share its refusal.
         if (!isCertified && !IsJustified(block))
         {
             Refuse(Refusal.ConflictsWithLock, block.Proposer, block.View);
@@ -264,10 +266,10 @@ public sealed partial class Replica
             return false;
         }
 
-        RecognizeOwn(block);
+        DetectLostProposal(block);
         AddToTree(block);
         Apply(block.Justify);
-        if (_executedByOthers?.Closing == block.Id)
+        if (_executedByPeers?.Closing == block.Id)
             Commit(block);
         if (_safety.HighQc.Block == block.Id)
             Apply(_safety.HighQc);
@@ -284,6 +286,6 @@ public sealed partial class Replica
     {
         _tree.Add(block, _rules.CommitAfter(block.Justify, _tree)?.Height);
         if (_tree.Count > _options.UncommittedBlocks)
-            _tree.Trim(_pacemaker.View, [block.Id, _safety.HighQc.Block, _safety.Lock.Block, .. Voted]);
+            _tree.Trim(_pacemaker.View, [block.Id, _safety.HighQc.Block, _safety.Lock.Block, .. ExtendableBlocks]);
     }
 }

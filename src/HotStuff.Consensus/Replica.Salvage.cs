@@ -7,10 +7,10 @@ public sealed partial class Replica
     private Salvage? _salvage;
 
     // View of the last applied decision.
-    private View _followed;
+    private View _applied;
 
     // View of the decision that made this process skip views. The record covers all later signatures.
-    private View _gaveUp;
+    private View _skippedTo;
 
     /// <summary>
     /// Highest QC with a locally available block: the salvage point if higher blocks are lost. May be null after a checkpoint.
@@ -29,28 +29,28 @@ public sealed partial class Replica
         if (_salvage is not { } salvage || IsClosed)
             return;
         var last = salvage.View.Previous;
-        if (_remembering is { } remembering)
+        if (_recovery is { } round)
         {
             // Without losses, recovery ends by itself. Losses after the decision still need the peers' responses.
-            if (remembering.Forgotten == View.Genesis || remembering.Forgotten >= last
-                || (_pacemaker.View >= last && _gaveUp != salvage.View))
+            if (round.HighestLostView == View.Genesis || round.HighestLostView >= last
+                || (_pacemaker.View >= last && _skippedTo != salvage.View))
                 return;
-            Remembered(remembering);
+            CompleteRecovery(round);
         }
 
-        if (salvage.View == _followed)
+        if (salvage.View == _applied)
             return;
-        _followed = salvage.View;
-        StandForLostLock(salvage);
+        _applied = salvage.View;
+        ReplaceLockByDecision(salvage);
         Observe(salvage.From);
         if (_pacemaker.View >= last)
             return;
-        _gaveUp = salvage.View;
+        _skippedTo = salvage.View;
         EnterView(last, EntryReason.Decision);
         Complain();
     }
 
-    private void StandForLostLock(Salvage salvage)
+    private void ReplaceLockByDecision(Salvage salvage)
     {
         if (_safety.Record.Floor < salvage.View)
             _safety.ReplaceLostLock(salvage.From.View);
@@ -59,31 +59,31 @@ public sealed partial class Replica
     // Signatures lost before a salvage block no later view, because the record covers those views.
     private void RaiseFloor(View forgotten)
     {
-        var isBefore = _salvage is { } followed && followed.View == _gaveUp && forgotten < followed.View.Previous;
+        var isBefore = _salvage is { } followed && followed.View == _skippedTo && forgotten < followed.View.Previous;
         _safety.RaiseFloor(forgotten, atMost: isBefore ? _salvage!.View.Previous : null);
-        if (_salvage is { } salvage && salvage.View == _followed)
-            StandForLostLock(salvage);
+        if (_salvage is { } salvage && salvage.View == _applied)
+            ReplaceLockByDecision(salvage);
     }
 
     /// <summary>Whether a salvage permits complaints without an entry certificate.</summary>
-    private bool IsGivenUp(View view) => _salvage is { } salvage && salvage.View == view.Next;
+    private bool IsLastSkipped(View view) => _salvage is { } salvage && salvage.View == view.Next;
 
     private bool IsSalvaged(View view) => _salvage is { } salvage && salvage.View <= view;
 
     /// <summary>Fallback justify after a salvage, if the highest QC's block is lost.</summary>
-    private QuorumCertificate? HighestLeft =>
+    private QuorumCertificate? FallbackJustify =>
         HighestCertified is { } left && left.View >= _salvage?.From.View ? left : null;
 
     /// <summary>Whether a block forks below the salvage point or, bypassing statuses, below this replica's last vote.</summary>
-    private bool GivesUpMore(Block block) =>
+    private bool ForksTooLow(Block block) =>
         IsSalvaged(block.View)
         && (block.Justify.View < _salvage!.From.View
-            || (IsChosenByDecision(block) && _safety.Record.LastVote?.Statement.View > block.Justify.View));
+            || (BypassesStatuses(block) && _safety.Record.LastVote?.Statement.View > block.Justify.View));
 
     /// <summary>
     /// Whether a block bypasses statuses after a salvage. Statuses omit lost votes, so they may choose below a certified block.
     /// </summary>
-    private bool IsChosenByDecision(Block block) =>
+    private bool BypassesStatuses(Block block) =>
         _rules.CommitsInOneRound && IsSalvaged(block.View)
         && block.Justify.Statement.Phase != Phase.Status && _rules.ViewOpenedBy(block.Justify) != block.View;
 }

@@ -15,7 +15,7 @@ public sealed partial class Replica
     private readonly IReadOnlyList<Block> _ancestors;
 
     // Last block forwarded by each peer.
-    private readonly Dictionary<ReplicaId, BlockId> _forwarded = [];
+    private readonly Dictionary<ReplicaId, BlockId> _forwardedBlocks = [];
 
     private readonly FailedLeaders _failedLeaders = new();
 
@@ -24,7 +24,7 @@ public sealed partial class Replica
 
     private void SendStatus()
     {
-        if (!NeedsStatuses || !IsValidator || _remembering is not null)
+        if (!NeedsStatuses || !IsValidator || _recovery is not null)
             return;
         var before = _safety.Record;
         if (_safety.SignStatus(_pacemaker.View) is not { } status)
@@ -68,7 +68,7 @@ public sealed partial class Replica
 
     private void OnStatus(ViewStatus status)
     {
-        _testimony.Note(status.Complaint);
+        _heldSignatures.Note(status.Complaint);
         Observe(status.EntryCertificate);
         Collect(status);
     }
@@ -87,7 +87,7 @@ public sealed partial class Replica
         if (JustifyByStatuses(tolerances: 2) is not { } late)
             return null;
         // Perhaps only Byzantine replicas name this future-dated block. Wait for more statuses.
-        if (_deltaOver == view)
+        if (_deltaExpiredView == view)
             return late;
         WaitDelta();
         return null;
@@ -107,7 +107,7 @@ public sealed partial class Replica
             return null;
         var chosen = choices.Count == 0 ? View.Genesis : choices[0].View;
         if (IsSalvaged(view) && (chosen <= _salvage!.From.View || chosen <= HighestCertified?.View))
-            return HighestLeft;
+            return FallbackJustify;
         var parent = choices.Count == 0 ? _tree.Find(_safety.Lock.Block) : _tree.Find(choices[0].Block);
         return parent is null ? null : new StatusCertificate(view, statuses.DrainToImmutable()).Justify(parent);
     }
@@ -130,11 +130,12 @@ public sealed partial class Replica
     private bool IsJustified(Block block) =>
         !_rules.CommitsInOneRound
         || _rules.ViewOpenedBy(block.Justify) == block.View
-        || IsChosenByDecision(block)
+        || BypassesStatuses(block)
         || (StatusCertificate.TryRead(block.Justify) is { } statuses
             && statuses.View == block.View
             && statuses.Allows(block.Justify.Statement, _committee, _leaders));
 
     /// <summary>Blocks that a proposal may have to extend. One per replica, so a Byzantine one evicts only its own.</summary>
-    private IEnumerable<BlockId> Voted => _safety.Record.LastVoted is { } last ? _forwarded.Values.Append(last.Block) : _forwarded.Values;
+    private IEnumerable<BlockId> ExtendableBlocks =>
+        _safety.Record.LastVoted is { } last ? _forwardedBlocks.Values.Append(last.Block) : _forwardedBlocks.Values;
 }

@@ -17,22 +17,22 @@ public sealed partial class Replica
         var earlier = _safety.UncertifiedVotes.SkipLast(1);
         foreach (var collector in _pacemaker.NextCollectors(_self))
         {
-            Repeat(earlier, collector);
+            ResendVotes(earlier, collector);
             Do(new Effect.Send(collector, complaint));
         }
 
         StartTimer(TimerKind.Complaint, _options.Pacemaker.ComplaintRetry);
-        Repeat(earlier, _self);
+        ResendVotes(earlier, _self);
         Echo(complaint);
     }
 
     private void OnComplaint(Complaint complaint)
     {
-        _testimony.Note(complaint);
+        _heldSignatures.Note(complaint);
         if (complaint.LastVote is { } last)
-            _testimony.Note(last);
+            _heldSignatures.Note(last);
         var view = complaint.Statement.View;
-        if (_rules.ViewOpenedBy(complaint.HighQc) != view && complaint.EntryCertificate?.View.Next != view && !IsGivenUp(view))
+        if (_rules.ViewOpenedBy(complaint.HighQc) != view && complaint.EntryCertificate?.View.Next != view && !IsLastSkipped(view))
         {
             Refuse(Refusal.NoEntryCertificate, complaint.From, view);
             return;

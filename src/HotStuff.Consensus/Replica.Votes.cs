@@ -7,10 +7,10 @@ public sealed partial class Replica
     private const int CertificatesInTimeout = 10;
 
     // Number of own messages awaiting their echo.
-    private int _echoes;
+    private int _pendingEchoes;
 
     // Last view in which the vote also went to the proposer.
-    private View _toldProposer;
+    private View _votedToProposerView;
 
     private void VoteFor(Block block)
     {
@@ -24,7 +24,7 @@ public sealed partial class Replica
         var before = _safety.Record;
         Vote? vote = null;
         var reason = IsFromTheFuture(block) ? Refusal.FromTheFuture
-            : _remembering is null ? SignVote(block, out vote) : Refusal.Remembering;
+            : _recovery is null ? SignVote(block, out vote) : Refusal.Remembering;
         if (reason is { } refusal)
         {
             Refuse(refusal, block.Proposer, block.View);
@@ -48,7 +48,7 @@ public sealed partial class Replica
         var proposal = _latestProposals.GetValueOrDefault(block.Proposer);
         if (_rules.CommitsInOneRound && proposal?.Block.Id != block.Id)
             return Refusal.OldView;
-        if (GivesUpMore(block))
+        if (ForksTooLow(block))
             return Refusal.ConflictsWithLock;
         if (_safety.SignVote(block, _tree, out vote) is { } refusal)
             return refusal;
@@ -63,7 +63,7 @@ public sealed partial class Replica
     private void VoteForCertified()
     {
         var certified = _safety.HighQc;
-        if (_remembering is not null || !IsValidator || certified.View != _pacemaker.View || _tree.Find(certified.Block) is not { } block)
+        if (_recovery is not null || !IsValidator || certified.View != _pacemaker.View || _tree.Find(certified.Block) is not { } block)
             return;
         var written = _safety.Record.LastVote?.Statement.Block == block.Id;
         if (_safety.SignNextVote(certified) is not { } vote)
@@ -95,8 +95,8 @@ public sealed partial class Replica
         // With takeover, the deputy replaces a dead collector.
         if (collector == block.Proposer || _leaders.AllowsTakeover)
             return;
-        if (_lost.Contains(collector))
-            TellProposer();
+        if (_disconnected.Contains(collector))
+            SendVoteToProposer();
         else
             StartTimer(TimerKind.Certificate, _pacemaker.Timeout / CertificatesInTimeout);
     }
@@ -104,13 +104,13 @@ public sealed partial class Replica
     /// <summary>
     /// Lets the proposer form the QC if the next leader is silent (MonadBFT, arXiv 2502.20692). A dead leader then costs only its own view.
     /// </summary>
-    private void TellProposer()
+    private void SendVoteToProposer()
     {
         if (_safety.Record.LastVote is { } vote
             && vote.Statement.View == _pacemaker.View
             && _tree.Find(vote.Statement.Block) is { } block)
         {
-            _toldProposer = _pacemaker.View;
+            _votedToProposerView = _pacemaker.View;
             SendVote(vote, block.Proposer);
         }
     }
@@ -125,14 +125,14 @@ public sealed partial class Replica
 
     private void Echo(ConsensusMessage message)
     {
-        _echoes++;
+        _pendingEchoes++;
         Do(new Effect.Echo(message));
     }
 
     /// <summary>Counts an own message once its record is durable.</summary>
     private void OnEcho(ConsensusMessage message)
     {
-        _echoes--;
+        _pendingEchoes--;
         switch (message)
         {
             case Vote vote:
@@ -153,7 +153,7 @@ public sealed partial class Replica
 
     private void OnVote(Vote vote)
     {
-        _testimony.Note(vote);
+        _heldSignatures.Note(vote);
         var statement = vote.Statement;
         if (!_rules.Phases.Contains(statement.Phase))
             Refuse(Refusal.Malformed, vote.From, statement.View);
@@ -162,7 +162,7 @@ public sealed partial class Replica
     }
 
     /// <summary>Resends votes, in case their first collector withholds the QC.</summary>
-    private void Repeat(IEnumerable<Vote> votes, ReplicaId collector)
+    private void ResendVotes(IEnumerable<Vote> votes, ReplicaId collector)
     {
         foreach (var vote in votes)
             SendVote(vote, collector);
@@ -178,11 +178,11 @@ public sealed partial class Replica
         if (collected == Collected.Quorum)
             Do(new Effect.CombineVotes(statement, _votes.SharesOf(statement)));
         else if (collected == Collected.Equivocation)
-            ReportDouble(vote);
+            ReportDoubleVote(vote);
         return collected;
     }
 
-    private void ReportDouble(Vote second)
+    private void ReportDoubleVote(Vote second)
     {
         Refuse(Refusal.Equivocation, second.From, second.Statement.View);
         if (_votes.Find(second.From, second.Statement.Step) is { } first)

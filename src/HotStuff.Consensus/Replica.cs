@@ -49,7 +49,7 @@ public sealed partial class Replica
         _complaints = new ShareCollector<ComplaintStatement>(committee.Quorum, steps, statement => new Step(statement.View, Phase.Generic));
         _ends = new ShareCollector<EndStatement>(committee.Quorum, 1, _ => new Step(View.Genesis, Phase.Generic));
         _otherClocks = new OtherClocks(committee.OneHonest, options.ClockTolerance);
-        _inquiry = recovered.Inquiry;
+        _nonce = recovered.Inquiry;
         _stoppedCleanly = recovered.StoppedCleanly;
         _ancestors = recovered.Ancestors;
         _tree = new BlockTree(recovered.LastCommitted);
@@ -106,7 +106,7 @@ public sealed partial class Replica
             case ReplicaEvent.ProposalReceived received:
                 OnProposal(received.Proposal.Value);
                 if (received.ForwardedBy is { } sender && _tree.Find(received.Proposal.Value.Block.Id) is { } forwarded)
-                    _forwarded[sender] = forwarded.Id;
+                    _forwardedBlocks[sender] = forwarded.Id;
                 break;
             case ReplicaEvent.VoteReceived received:
                 OnVote(received.Vote.Value);
@@ -124,10 +124,10 @@ public sealed partial class Replica
                 OnNextView(received.NextView.Value);
                 break;
             case ReplicaEvent.InquiryReceived received:
-                OnInquiry(received.Inquiry.Value);
+                OnRecoveryRequest(received.Inquiry.Value);
                 break;
             case ReplicaEvent.RecollectionReceived received:
-                OnRecollection(received.Recollection.Value);
+                OnRecoveryResponse(received.Recollection.Value);
                 break;
             case ReplicaEvent.CertificateFormed formed:
                 OnCertificateFormed(formed.Certificate.Value);
@@ -163,10 +163,10 @@ public sealed partial class Replica
                 OnCheckpoint(fetched.Root.Value);
                 break;
             case ReplicaEvent.PeerLost lost:
-                OnLost(lost.Peer);
+                OnDisconnected(lost.Peer);
                 break;
             case ReplicaEvent.PeerProven proven:
-                OnProven(proven.Peer);
+                OnAuthenticated(proven.Peer);
                 break;
             case ReplicaEvent.TimerFired fired:
                 OnTimer(fired.Timer);
@@ -184,8 +184,8 @@ public sealed partial class Replica
             return _effects.DrainToImmutable();
         FollowSalvage();
         VoteForCertified();
-        Propose();
-        RestOrWatch();
+        TryPropose();
+        UpdateViewTimer();
         return _effects.DrainToImmutable();
     }
 
@@ -200,11 +200,11 @@ public sealed partial class Replica
         if (!IsValidator)
         {
             foreach (var member in _committee.Members)
-                AskWhereOthersAre(member);
+                RequestCertificates(member);
         }
-        else if (_inquiry is { } number)
-            Remember(number);
-        SayWhatWasExecuted();
+        else if (_nonce is { } number)
+            StartRecovery(number);
+        BroadcastEndShare();
     }
 
     private void OnTimer(TimerKey timer)
@@ -214,38 +214,38 @@ public sealed partial class Replica
         switch (timer.Kind)
         {
             case TimerKind.View when timer.View == _pacemaker.View:
-                _watched = default;
+                _viewTimer = default;
                 Complain();
                 break;
             case TimerKind.Certificate when timer.View == _pacemaker.View && _rules.CommitsInOneRound:
                 Do(new Effect.Broadcast(Certificates()));
                 break;
             case TimerKind.Certificate when timer.View == _pacemaker.View:
-                TellProposer();
+                SendVoteToProposer();
                 break;
             case TimerKind.Complaint when timer.View == _pacemaker.View && _pacemaker.Complaining:
                 Complain();
                 break;
             case TimerKind.Delta when timer.View == _pacemaker.View:
-                _deltaOver = timer.View;
+                _deltaExpiredView = timer.View;
                 break;
             case TimerKind.PassOn:
-                OnPassOnTimer();
+                OnForwardTimer();
                 break;
             case TimerKind.Fetch:
                 OnFetchTimer();
                 break;
             case TimerKind.End:
-                SayWhatWasExecuted();
+                BroadcastEndShare();
                 break;
-            case TimerKind.Inquiry when _remembering is { } remembering:
-                OnInquiryTimer(remembering);
+            case TimerKind.Inquiry when _recovery is { } round:
+                OnRequestTimer(round);
                 break;
             case TimerKind.Inquiry:
                 AskToPassFloor();
                 break;
-            case TimerKind.Recovery when _remembering is { } remembering:
-                OnRecoveryTimer(remembering);
+            case TimerKind.Recovery when _recovery is { } round:
+                OnRecoveryTimer(round);
                 break;
             default:
                 // Stale tick.

@@ -117,7 +117,7 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
         new(
             "a complaint about views that operators gave up is refused",
             "src/HotStuff.Consensus/Replica.ViewChange.cs",
-            " && !IsGivenUp(view))",
+            " && !IsLastSkipped(view))",
             ")",
             ["decision of operators chained"],
             Standstill),

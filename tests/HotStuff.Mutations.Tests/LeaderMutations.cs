@@ -42,7 +42,7 @@ public sealed class LeaderMutations(ITestOutputHelper output) : MutationTests(ou
         new(
             "with nothing to do leaders propose all the same",
             Proposals,
-            "if (segments.IsEmpty && !IsUpToFloor(parent.Justify) && TryStayIdle(justify, parent))",
+            "if (segments.IsEmpty && !IsUpToFloor(parent.Justify) && StayIdleOrAnnounce(justify, parent))",
             "if (false)",
             ["unfit command"],
             ["Rest"]),

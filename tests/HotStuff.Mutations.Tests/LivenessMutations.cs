@@ -12,7 +12,7 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
     private const string HotStuff2 = "src/HotStuff.Consensus/Rules/HotStuff2Rules.cs";
     private const string Certificates = "src/HotStuff.Consensus/Replica.Certificates.cs";
     private const string Commands = "src/HotStuff.Consensus/Replica.Commands.cs";
-    private const string Watching = "src/HotStuff.Consensus/Replica.Watching.cs";
+    private const string ViewTimer = "src/HotStuff.Consensus/Replica.ViewTimer.cs";
     private const string Timeout = "src/HotStuff.Consensus/Pacemaking/ViewTimeout.cs";
 
     internal static readonly Mutant[] Mutants =
@@ -124,30 +124,30 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
             ["EventualCommit"]),
         new(
             "the timer of a view does not run for commands that wait",
-            Watching,
+            ViewTimer,
             "(!IsClosed && (!_mempool.IsEmpty || _change is not null)) || ",
             "",
             ["one dead of four"],
             ["EventualCommit"]),
         new(
             "the timer of a view does not run for blocks that are not committed",
-            Watching,
+            ViewTimer,
             "_tree.AwaitsCommit(_safety.HighQc.Block, _pacemaker.View) || ",
             "",
             ["lost certificate"],
             ["EventualCommit"]),
         new(
             "the timer of a view always runs",
-            Watching,
+            ViewTimer,
             "var busy = ",
             "var busy = true || ",
             ["troubled minority"],
             ["Rest"]),
         new(
             "whatever happens starts the timer of the view again",
-            Watching,
+            ViewTimer,
             """
-            if (starts > 0 && (_watched.IsShort == isShort || starts == MostStarts))
+            if (starts > 0 && (_viewTimer.IsShort == isShort || starts == MaxStarts))
                             return;
 
             """,
@@ -236,7 +236,7 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
             ["EventualCommit"]),
         new(
             "who comes back is told nothing",
-            Watching,
+            ViewTimer,
             "SendCertificates(peer);",
             ";",
             ["laggard"],

@@ -69,7 +69,7 @@ public sealed class OneRoundMutations(ITestOutputHelper output) : MutationTests(
         new(
             "what a leader extended after a salvage is not taken from others",
             "src/HotStuff.Consensus/Replica.Proposals.cs",
-            "|| IsChosenByDecision(block)) && block.View",
+            "|| BypassesStatuses(block)) && block.View",
             ") && block.View",
             ["worlds fast"],
             ["EventualCommit"]),

@@ -38,19 +38,19 @@ public sealed class ShareCollector<TStatement>(int quorum, int stepsPerSigner, F
     public Collected Add(TStatement statement, SignatureShare share)
     {
         var step = stepOf(statement);
-        if (!_bySigner.TryGetValue(share.Signer, out var said))
-            _bySigner.Add(share.Signer, said = []);
-        if (said.TryGetValue(step, out var before))
+        if (!_bySigner.TryGetValue(share.Signer, out var signed))
+            _bySigner.Add(share.Signer, signed = []);
+        if (signed.TryGetValue(step, out var before))
             return before.Equals(statement) ? Collected.Duplicate : Collected.Equivocation;
-        if (said.Count == stepsPerSigner)
+        if (signed.Count == stepsPerSigner)
         {
-            if (step < said.Keys[0])
+            if (step < signed.Keys[0])
                 return Collected.TooOld;
-            Forget(share.Signer, said.Values[0]);
-            said.RemoveAt(0);
+            RemoveShare(share.Signer, signed.Values[0]);
+            signed.RemoveAt(0);
         }
 
-        said.Add(step, statement);
+        signed.Add(step, statement);
         if (!_byStatement.TryGetValue(statement, out var pending))
             _byStatement.Add(statement, pending = new Pending());
         pending.Shares.Add(share.Signer, share);
@@ -59,7 +59,7 @@ public sealed class ShareCollector<TStatement>(int quorum, int stepsPerSigner, F
 
     /// <summary>A signer's retained statement and share, or null.</summary>
     public (TStatement Statement, SignatureShare Share)? Find(ReplicaId signer, Step step) =>
-        _bySigner.TryGetValue(signer, out var said) && said.TryGetValue(step, out var statement)
+        _bySigner.TryGetValue(signer, out var signed) && signed.TryGetValue(step, out var statement)
         && _byStatement.TryGetValue(statement, out var pending) && pending.Shares.TryGetValue(signer, out var share)
             ? (statement, share)
             : null;
@@ -98,10 +98,10 @@ public sealed class ShareCollector<TStatement>(int quorum, int stepsPerSigner, F
     /// <summary>Removes shares before <paramref name="step"/>.</summary>
     public void Prune(Step step)
     {
-        foreach (var said in _bySigner.Values)
+        foreach (var signed in _bySigner.Values)
         {
-            while (said.Count > 0 && said.Keys[0] < step)
-                said.RemoveAt(0);
+            while (signed.Count > 0 && signed.Keys[0] < step)
+                signed.RemoveAt(0);
         }
 
         foreach (var statement in _byStatement.Keys.Where(statement => stepOf(statement) < step).ToList())
@@ -116,7 +116,7 @@ public sealed class ShareCollector<TStatement>(int quorum, int stepsPerSigner, F
         return Collected.Quorum;
     }
 
-    private void Forget(ReplicaId signer, TStatement statement)
+    private void RemoveShare(ReplicaId signer, TStatement statement)
     {
         if (!_byStatement.TryGetValue(statement, out var pending))
             return;

@@ -19,19 +19,19 @@ namespace HotStuff.Consensus;
 /// </remarks>
 internal sealed class LostLock(Committee committee, View floor)
 {
-    private readonly Dictionary<ReplicaId, Recollection> _answers = [];
+    private readonly Dictionary<ReplicaId, Recollection> _responses = [];
 
     public View Floor => floor;
 
     /// <summary>Highest reported QC view; null if responses are missing or too many peers lost votes.</summary>
     public View? Replacement =>
-        _answers.Count == committee.Size - 1 && _answers.Values.Count(answer => !answer.KnowsItsVotes) <= committee.MaxFaulty
-            ? _answers.Values.Max(answer => answer.HighQc.View)
+        _responses.Count == committee.Size - 1 && _responses.Values.Count(response => !response.KnowsItsVotes) <= committee.MaxFaulty
+            ? _responses.Values.Max(response => response.HighQc.View)
             : null;
 
-    public void Take(Recollection answer, View view)
+    public void Take(Recollection response, View view)
     {
         if (view > floor)
-            _answers[answer.Sender] = answer;
+            _responses[response.Sender] = response;
     }
 }

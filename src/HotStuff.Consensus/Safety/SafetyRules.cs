@@ -20,7 +20,7 @@ namespace HotStuff.Consensus;
 /// </remarks>
 public sealed partial class SafetyRules(Committee committee, IProtocolRules rules, IReplicaSigner signer, SafetyRecord record)
 {
-    private View? _leastJustify;
+    private View? _lowestJustifyView;
 
     /// <summary>State to persist before sending signatures.</summary>
     public SafetyRecord Record { get; private set; } = record;
@@ -44,7 +44,7 @@ public sealed partial class SafetyRules(Committee committee, IProtocolRules rule
     /// <summary>Whether a floor exists that no known QC exceeds.</summary>
     public bool IsBelowFloor => Record.Floor > View.Genesis && HighQc.View <= Record.Floor;
 
-    internal bool HasReplacedLock => _leastJustify is not null;
+    internal bool HasReplacedLock => _lowestJustifyView is not null;
 
     /// <summary>Highest view of a held signature missing from the record, or null.</summary>
     public View? Forgotten(HeldSignatures held)
@@ -88,13 +88,13 @@ public sealed partial class SafetyRules(Committee committee, IProtocolRules rule
         var floor = new View(Decisions.FloorAbove(highest.Number));
         Record = Record with { Floor = atMost < floor ? atMost.Value : floor };
         // An earlier lock replacement does not cover this loss.
-        _leastJustify = null;
+        _lowestJustifyView = null;
     }
 
     /// <summary>
     /// Accepts justifies from this view on, despite the floor. They extend every block committed with lost votes (<see cref="LostLock"/>).
     /// </summary>
-    public void ReplaceLostLock(View view) => _leastJustify = view;
+    public void ReplaceLostLock(View view) => _lowestJustifyView = view;
 
     /// <summary>Updates the highest QC.</summary>
     public void Observe(QuorumCertificate certificate)
@@ -135,12 +135,12 @@ public sealed partial class SafetyRules(Committee committee, IProtocolRules rule
         }
 
         vote = null;
-        if (WhyNot(statement) is { } refusal)
+        if (CheckVote(statement) is { } refusal)
             return refusal;
         // The one-round protocol has no lock to lose.
         if (!rules.CommitsInOneRound
             && !Decisions.ReplacesLostLock(block.Justify.View.Number, Record.Floor.Number)
-            && !(block.Justify.View >= _leastJustify))
+            && !(block.Justify.View >= _lowestJustifyView))
         {
             return Refusal.BelowFloor;
         }
@@ -160,7 +160,7 @@ public sealed partial class SafetyRules(Committee committee, IProtocolRules rule
         if (rules.PhaseAfter(certified.Statement.Phase) is not { } phase)
             return null;
         var statement = certified.Statement with { Phase = phase };
-        return WhyNot(statement) is null ? Sign(statement) : null;
+        return CheckVote(statement) is null ? Sign(statement) : null;
     }
 
     /// <summary>Gives up voting up to this view. Idempotent; null only if the signer refuses.</summary>
@@ -225,7 +225,7 @@ public sealed partial class SafetyRules(Committee committee, IProtocolRules rule
     public EndShare SignEnd(EndStatement statement) =>
         new(statement, new SignatureShare(signer.Replica, signer.SignShare(SignedBytes.End(committee.Chain, statement))));
 
-    private Refusal? WhyNot(VoteStatement statement) =>
+    private Refusal? CheckVote(VoteStatement statement) =>
         statement.Epoch != Record.Epoch ? Refusal.WrongEpoch
         : Record.LastVote is { Statement: var last } && !IsLater(statement, last) ? Refusal.AlreadyVoted
         : Decisions.HasComplained(statement.View.Number, Record.HighestComplaint.Number) ? Refusal.AlreadyComplained

@@ -3,7 +3,7 @@ namespace HotStuff.Consensus;
 /// <summary>
 /// Each peer's latest signature of each kind, for its recovery. Memory suffices: this covers one lost record, not all at once.
 /// </summary>
-internal sealed class Testimony
+internal sealed class HeldSignatureTable
 {
     private readonly Dictionary<ReplicaId, HeldSignatures> _held = [];
 

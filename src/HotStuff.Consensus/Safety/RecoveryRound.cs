@@ -20,37 +20,37 @@ namespace HotStuff.Consensus;
 /// before complaining about w-1. New complaints hide no lost vote (<see cref="SafetyRules.SignComplaint"/>).
 /// </para>
 /// </remarks>
-internal sealed class Remembrance(Committee committee, UInt128 number)
+internal sealed class RecoveryRound(Committee committee, UInt128 nonce)
 {
     private readonly HashSet<ReplicaId> _answered = [];
     private bool _hasExpired;
 
-    public UInt128 Number => number;
+    public UInt128 Nonce => nonce;
 
     /// <summary>Highest view of a signature missing from the record, or 0.</summary>
-    public View Forgotten { get; private set; }
+    public View HighestLostView { get; private set; }
 
     public bool IsComplete => _answered.Count >= Math.Min(Needed, committee.Size - 1);
 
     private int Needed =>
-        Forgotten > View.Genesis ? committee.Quorum
+        HighestLostView > View.Genesis ? committee.Quorum
         : _hasExpired ? committee.Quorum - 1
         : committee.Size - 1;
 
     public bool Awaits(ReplicaId peer) => !_answered.Contains(peer);
 
-    public void Take(ReplicaId peer, View? forgotten)
+    public void Take(ReplicaId peer, View? lost)
     {
         _answered.Add(peer);
-        if (forgotten is { } view)
-            Forget(view);
+        if (lost is { } view)
+            NoteLost(view);
     }
 
     /// <summary>Notes a lost signature.</summary>
-    public void Forget(View view)
+    public void NoteLost(View view)
     {
-        if (view > Forgotten)
-            Forgotten = view;
+        if (view > HighestLostView)
+            HighestLostView = view;
     }
 
     public void ExpireWait() => _hasExpired = true;

@@ -4,63 +4,63 @@ namespace HotStuff.Consensus;
 public sealed partial class Replica
 {
     // Timer starts per view: for leader, deputy and next leader. Flapping peers cannot extend a view further.
-    private const int MostStarts = 3;
+    private const int MaxStarts = 3;
 
     // Disconnected peers.
-    private readonly HashSet<ReplicaId> _lost = [];
+    private readonly HashSet<ReplicaId> _disconnected = [];
 
     // The running view timer; default when stopped.
-    private (View View, bool IsShort, int Starts) _watched;
+    private (View View, bool IsShort, int Starts) _viewTimer;
 
     // A disconnected leader's block may have reached only some replicas. With takeover, the next leader also counts once votes go to it.
-    private bool IsLeaderLost =>
-        _lost.Count > 0 && (_lost.Contains(Leader) || (_leaders.AllowsTakeover && _lost.Contains(NextProposer)));
+    private bool IsLeaderDisconnected =>
+        _disconnected.Count > 0 && (_disconnected.Contains(Leader) || (_leaders.AllowsTakeover && _disconnected.Contains(NextProposer)));
 
     /// <summary>Shortens a disconnected peer's views and reroutes commands. The suspicion is local: only a quorum ends a view.</summary>
-    private void OnLost(ReplicaId peer)
+    private void OnDisconnected(ReplicaId peer)
     {
-        if (!_committee.Contains(peer) || !_lost.Add(peer))
+        if (!_committee.Contains(peer) || !_disconnected.Add(peer))
             return;
-        _pacemaker.TolerateLost(_lost.Count);
+        _pacemaker.TolerateLost(_disconnected.Count);
         if (!IsValidator)
             return;
         var next = NextProposer;
-        if (!_mempool.IsEmpty && next != _self && !_lost.Contains(next) && _tree.Find(_safety.HighQc.Block) is { } tip)
-            Wake(next, tip);
+        if (!_mempool.IsEmpty && next != _self && !_disconnected.Contains(next) && _tree.Find(_safety.HighQc.Block) is { } tip)
+            ForwardWaiting(next, tip);
     }
 
     /// <summary>Updates a newly authenticated peer, which may have missed messages.</summary>
-    private void OnProven(ReplicaId peer)
+    private void OnAuthenticated(ReplicaId peer)
     {
-        _lost.Remove(peer);
-        _pacemaker.TolerateLost(_lost.Count);
+        _disconnected.Remove(peer);
+        _pacemaker.TolerateLost(_disconnected.Count);
         SendCertificates(peer);
         if (IsValidator)
-            InquireUnlessAnswered(peer);
+            RequestUnlessAnswered(peer);
         else
-            AskWhereOthersAre(peer);
+            RequestCertificates(peer);
     }
 
     /// <summary>Runs the view timer only while work is pending.</summary>
-    private void RestOrWatch()
+    private void UpdateViewTimer()
     {
         if (!IsValidator)
             return;
         var busy = (!IsClosed && (!_mempool.IsEmpty || _change is not null)) || _tree.AwaitsCommit(_safety.HighQc.Block, _pacemaker.View)
-            || SomebodyWaits()
+            || IsPeerWaiting()
             || IsUpToFloor(_safety.HighQc) || IsLeftOut();
         if (busy && !_pacemaker.Complaining)
         {
-            var isShort = IsLeaderLost;
-            var starts = _watched.View == _pacemaker.View ? _watched.Starts : 0;
-            if (starts > 0 && (_watched.IsShort == isShort || starts == MostStarts))
+            var isShort = IsLeaderDisconnected;
+            var starts = _viewTimer.View == _pacemaker.View ? _viewTimer.Starts : 0;
+            if (starts > 0 && (_viewTimer.IsShort == isShort || starts == MaxStarts))
                 return;
-            _watched = (_pacemaker.View, isShort, starts + 1);
+            _viewTimer = (_pacemaker.View, isShort, starts + 1);
             StartTimer(TimerKind.View, isShort ? _pacemaker.TimeoutOfLost : TimeoutOfLeader);
         }
-        else if (_watched.Starts > 0)
+        else if (_viewTimer.Starts > 0)
         {
-            _watched = default;
+            _viewTimer = default;
             Do(new Effect.StopTimer(TimerKind.View));
         }
     }
@@ -83,7 +83,7 @@ public sealed partial class Replica
     /// Whether a peer complains while the highest certified block does not prove all commands committed. The peer may have missed a commit,
     /// and needs this replica to end the view. The next QC ends this state, so Byzantine complaints cannot prevent idling.
     /// </summary>
-    private bool SomebodyWaits() =>
+    private bool IsPeerWaiting() =>
         _complaints.CountOf(new ComplaintStatement(_committee.Epoch, _pacemaker.View)) > 0
         && !(_tree.Find(_safety.HighQc.Block) is { } tip && _tree.IsSettled(tip));
 }

@@ -13,11 +13,11 @@ public sealed partial class Replica
         _tree.Count,
         _mempool.Commands,
         _pacemaker.Timeouts,
-        _proposed)
+        _proposalCount)
     {
         Epoch = _committee.Epoch,
         CommittedView = _tree.Root.View,
-        IsRemembering = _remembering is not null,
+        IsRemembering = _recovery is not null,
         Floor = _safety.IsBelowFloor ? _safety.Record.Floor : null,
         ClockDifference = _otherClocks.Difference,
     };

@@ -4,17 +4,17 @@ namespace HotStuff.Mutations.Tests;
 
 /// <summary>What a replica asks after a start, and what it does not sign when its record is an old one.</summary>
 [Trait("Run", "long")]
-public sealed class RememberingMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
+public sealed class RecoveryMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {
     private const string Safety = "src/HotStuff.Consensus/Safety/SafetyRules.cs";
-    private const string Testimony = "src/HotStuff.Consensus/Safety/Testimony.cs";
+    private const string HeldSignatures = "src/HotStuff.Consensus/Safety/HeldSignatureTable.cs";
 
     internal static readonly Mutant[] Mutants =
     [
         new(
             "a replica votes before it has heard what it signed",
             "src/HotStuff.Consensus/Replica.Votes.cs",
-            "_remembering is null ? SignVote",
+            "_recovery is null ? SignVote",
             "true ? SignVote",
             ["restored copy chained"],
             ["VotesMonotone"]),
@@ -35,7 +35,7 @@ public sealed class RememberingMutations(ITestOutputHelper output) : MutationTes
             ["VotesMonotone"]),
         new(
             "votes are not remembered for others",
-            Testimony,
+            HeldSignatures,
             "_held[vote.From] = held with { Vote = vote };",
             "_held[vote.From] = held;",
             ["restored copy chained"],
@@ -49,21 +49,21 @@ public sealed class RememberingMutations(ITestOutputHelper output) : MutationTes
             ["EventualCommit", "ViewSync"]),
         new(
             "the first answer is enough",
-            "src/HotStuff.Consensus/Safety/Remembrance.cs",
+            "src/HotStuff.Consensus/Safety/RecoveryRound.cs",
             ": committee.Size - 1;",
             ": 1;",
             ["restored copy chained"],
             ["VotesMonotone"]),
         new(
             "a quorum's answers are enough soon after any stop",
-            "src/HotStuff.Consensus/Replica.Remembering.cs",
+            "src/HotStuff.Consensus/Replica.Recovery.cs",
             "_stoppedCleanly ? ",
             "true ? ",
             ["late answer chained"],
             ["VotesMonotone"]),
         new(
             "nobody is waited for after an unclean stop",
-            "src/HotStuff.Consensus/Safety/Remembrance.cs",
+            "src/HotStuff.Consensus/Safety/RecoveryRound.cs",
             ": _hasExpired ?",
             ": true ?",
             ["late answer chained"],
@@ -79,7 +79,7 @@ public sealed class RememberingMutations(ITestOutputHelper output) : MutationTes
             "a replica that recovers does not complain",
             "src/HotStuff.Consensus/Replica.ViewChange.cs",
             "if (_safety.SignComplaint(_pacemaker.View) is not { } complaint)",
-            "if (_remembering is not null || _safety.SignComplaint(_pacemaker.View) is not { } complaint)",
+            "if (_recovery is not null || _safety.SignComplaint(_pacemaker.View) is not { } complaint)",
             ["view change beside a recovery chained"],
             ["ViewSync"]),
     ];

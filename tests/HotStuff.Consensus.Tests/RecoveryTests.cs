@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace HotStuff.Consensus.Tests;
 
 /// <summary>What a replica does after a start before it votes, and what it signs when its record turns out to be an old one.</summary>
-public sealed class RememberingTests
+public sealed class RecoveryTests
 {
     private const int Number = 40;
     private readonly Inputs _inputs = new();
