@@ -20,7 +20,7 @@ public sealed partial class Replica
         if (_rules.CommitsInOneRound)
             return;
         if (!_rules.EndsView(certificate) || LeaderAfter(certificate) != _self)
-            Do(new Effect.Broadcast(new NextView(_self, certificate, null)));
+            _outbox.Add(new Effect.Broadcast(new NextView(_self, certificate, null)));
     }
 
     private void Observe(QuorumCertificate certificate)
@@ -72,7 +72,7 @@ public sealed partial class Replica
         _mempool.Expire(_tree.Root.Height.Next);
         if (!committed.IsEmpty)
         {
-            Do(new Effect.Commit(committed) { Certificate = certificate?.Block == committed[^1].Id ? certificate : null });
+            _outbox.Add(new Effect.Commit(committed) { Certificate = certificate?.Block == committed[^1].Id ? certificate : null });
             _pacemaker.Committed(committed.Length);
             _orphans.Prune(_tree.Root.View);
             BroadcastEndShare();
@@ -102,9 +102,9 @@ public sealed partial class Replica
         else if (reason == EntryReason.QuorumCertificate)
             _failedLeaders.Remove(_leaders.LeaderAfterTimeout(view.Previous));
         if (complained)
-            Do(new Effect.StopTimer(TimerKind.Complaint));
+            _outbox.Add(new Effect.StopTimer(TimerKind.Complaint));
         _complaints.Prune(new Step(view, Phase.Generic));
-        Do(new Effect.EnteredView(view, Leader, reason));
+        _outbox.Add(new Effect.EnteredView(view, Leader, reason));
         SendStatus();
         // The proposer may have withheld the QC from the next leader, and idle peers would not send it.
         if (reason == EntryReason.QuorumCertificate && left == _votedToProposerView && view == left.Next && Leader != _self)
@@ -137,7 +137,7 @@ public sealed partial class Replica
         foreach (var late in _orphans.TakePathTo(missing.Block, _tree))
         {
             if (Accept(late.Block))
-                Do(new Effect.Keep(late.Block));
+                _outbox.Add(new Effect.Keep(late.Block));
         }
     }
 
@@ -146,7 +146,7 @@ public sealed partial class Replica
         if (_fetchTimerRuns)
             return;
         _fetchTimerRuns = true;
-        StartTimer(TimerKind.Fetch, _options.Pacemaker.FetchDelay);
+        _outbox.StartTimer(TimerKind.Fetch, _options.Pacemaker.FetchDelay);
     }
 
     private void OnFetchTimer()
@@ -156,7 +156,7 @@ public sealed partial class Replica
             _missing = null;
         if ((MissingClosingBlock ?? _missing?.Block) is not { } head)
             return;
-        Do(new Effect.FetchBlocks(head, _tree.Root.Height));
+        _outbox.Add(new Effect.FetchBlocks(head, _tree.Root.Height));
         EnsureFetchTimer();
     }
 
@@ -170,8 +170,8 @@ public sealed partial class Replica
         _tree.Restart(root);
         // Pending commands may be in the snapshot and never be ordered again. Unanswered clients retry.
         if (_mempool.Clear() is { IsEmpty: false } waiting)
-            Do(new Effect.RefuseCommands(waiting));
-        Do(new Effect.Restart(root));
+            _outbox.Add(new Effect.RefuseCommands(waiting));
+        _outbox.Add(new Effect.Restart(root));
         _pacemaker.Committed(1);
         BroadcastEndShare();
         Apply(_safety.HighQc);

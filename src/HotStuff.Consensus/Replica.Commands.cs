@@ -41,13 +41,13 @@ public sealed partial class Replica
         {
             Refuse(Refusal.OverBound, _self, _pacemaker.View);
             if (!arrived.PassedOn)
-                Do(new Effect.RefuseCommands(refused.ToImmutable()));
+                _outbox.Add(new Effect.RefuseCommands(refused.ToImmutable()));
         }
 
         if (taken.Count == 0)
             return;
         if (!arrived.PassedOn && NextProposer != _self)
-            Do(new Effect.PassOn(NextProposer, taken.ToImmutable()));
+            _outbox.Add(new Effect.PassOn(NextProposer, taken.ToImmutable()));
         // Commands from an unnamed peer were broadcast.
         if (!arrived.PassedOn || arrived.ForwardedBy is not null)
             EnsureForwardTimer();
@@ -103,7 +103,7 @@ public sealed partial class Replica
         if (_tree.IsSettled(block))
             ForwardWaiting(next, block);
         else if (PickOwnThatFitted(block) is { IsEmpty: false } missed)
-            Do(new Effect.PassOn(next, missed));
+            _outbox.Add(new Effect.PassOn(next, missed));
     }
 
     /// <summary>
@@ -116,7 +116,7 @@ public sealed partial class Replica
         if (waiting.IsEmpty)
             waiting = _mempool.Pick(taken, MaxCommands, MaxBytes, turn: _proposalCount);
         if (!waiting.IsEmpty)
-            Do(new Effect.PassOn(leader, waiting));
+            _outbox.Add(new Effect.PassOn(leader, waiting));
     }
 
     private ImmutableArray<CommandSegment> PickOwnThatFitted(Block block)
@@ -154,7 +154,7 @@ public sealed partial class Replica
         if (!overdue.IsEmpty)
         {
             foreach (var replica in _committee.Members.Where(replica => replica != _self))
-                Do(new Effect.PassOn(replica, overdue));
+                _outbox.Add(new Effect.PassOn(replica, overdue));
         }
         else if (_mempool is { IsEmpty: false, OwnCommands: 0 }
             && _tree.Find(_safety.HighQc.Block) is { } tip && !_tree.AwaitsCommit(tip.Id, _pacemaker.View))
@@ -194,6 +194,6 @@ public sealed partial class Replica
         if (_forwardTimerRuns)
             return;
         _forwardTimerRuns = true;
-        StartTimer(TimerKind.PassOn, _pacemaker.Timeout / TicksInTimeout);
+        _outbox.StartTimer(TimerKind.PassOn, _pacemaker.Timeout / TicksInTimeout);
     }
 }

@@ -24,7 +24,8 @@ public sealed partial class Replica
     private bool IsClosed => EpochChange.In(_tree.Root) is not null;
 
     // Peers answer with a handover or their certificates.
-    private void RequestCertificates(ReplicaId peer) => Do(new Effect.Send(peer, new Inquiry(_self, 0) { InEpoch = _committee.Epoch }));
+    private void RequestCertificates(ReplicaId peer) =>
+        _outbox.Add(new Effect.Send(peer, new Inquiry(_self, 0) { InEpoch = _committee.Epoch }));
 
     /// <summary>
     /// Makes a change pending; false if refused. One suffices, since its commit invalidates all others. Only a later salvage replaces it,
@@ -56,11 +57,11 @@ public sealed partial class Replica
         if (_isOwnChange || _salvage is not null)
         {
             foreach (var peer in _committee.Members.Where(peer => peer != _self))
-                Do(new Effect.PassOn(peer, [change]));
+                _outbox.Add(new Effect.PassOn(peer, [change]));
         }
         else if (NextProposer != _self)
         {
-            Do(new Effect.PassOn(NextProposer, [change]));
+            _outbox.Add(new Effect.PassOn(NextProposer, [change]));
         }
 
         EnsureForwardTimer();
@@ -72,13 +73,13 @@ public sealed partial class Replica
         if (!IsValidator || EpochChange.In(_tree.Root) is not { } change)
             return;
         // The share promises that this replica has the state, so earlier writes must be durable.
-        Persist();
+        _outbox.Persist();
         var share = _safety.SignEnd(EndStatement.Of(_committee.Chain, _tree.Root, change));
         // A signer may refuse until its operator resets its record.
         var isSigned = share.Share.Signature != Signature.None;
         if (isSigned)
-            Do(new Effect.Broadcast(share));
-        StartTimer(TimerKind.End, _options.Pacemaker.ComplaintRetry);
+            _outbox.Add(new Effect.Broadcast(share));
+        _outbox.StartTimer(TimerKind.End, _options.Pacemaker.ComplaintRetry);
         if (isSigned)
             OnEndShare(share);
     }
@@ -88,7 +89,7 @@ public sealed partial class Replica
         var statement = share.Statement;
         var collected = _ends.Add(statement, share.Share);
         if (collected == Collected.Quorum)
-            Do(new Effect.CombineEnds(statement, _ends.SharesOf(statement)));
+            _outbox.Add(new Effect.CombineEnds(statement, _ends.SharesOf(statement)));
         else if (collected == Collected.Equivocation)
             Refuse(Refusal.Equivocation, share.From, View.Genesis);
         // One of them is honest.
@@ -101,7 +102,7 @@ public sealed partial class Replica
         foreach (var signer in refused.Signers)
             Refuse(Refusal.BadSignature, signer, View.Genesis);
         if (_ends.Refuse(refused.Statement, refused.Signers) == Collected.Quorum)
-            Do(new Effect.CombineEnds(refused.Statement, _ends.SharesOf(refused.Statement)));
+            _outbox.Add(new Effect.CombineEnds(refused.Statement, _ends.SharesOf(refused.Statement)));
     }
 
     private void OnEnd(EndCertificate certificate)
@@ -131,7 +132,7 @@ public sealed partial class Replica
             return false;
         _isOver = true;
         var waiting = _mempool.Clear();
-        Do(new Effect.BeginEpoch(certificate, _tree.Root, waiting, IsValidator && _recovery is null));
+        _outbox.Add(new Effect.BeginEpoch(certificate, _tree.Root, waiting, IsValidator && _recovery is null));
         return true;
     }
 }

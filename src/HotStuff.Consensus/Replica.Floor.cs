@@ -9,16 +9,14 @@ public sealed partial class Replica
     // Recovery responses collected to replace a lost lock.
     private LostLock? _lostLock;
 
-    /// <summary>Last written safety record.</summary>
-    internal SafetyRecord Persisted { get; private set; }
-
     private void AskToPassFloor()
     {
         if (_lastRecovery is null || !_safety.IsBelowFloor)
             return;
+        var floor = _safety.Record.Floor;
         foreach (var peer in _committee.Members.Where(peer => peer != _self))
-            Do(new Effect.Send(peer, new Inquiry(_self, _lastRecovery.Nonce) { InEpoch = _committee.Epoch, Floor = _safety.Record.Floor }));
-        StartTimer(TimerKind.Inquiry, _options.Pacemaker.ComplaintRetry);
+            _outbox.Add(new Effect.Send(peer, new Inquiry(_self, _lastRecovery.Nonce) { InEpoch = _committee.Epoch, Floor = floor }));
+        _outbox.StartTimer(TimerKind.Inquiry, _options.Pacemaker.ComplaintRetry);
     }
 
     /// <summary>
@@ -33,8 +31,8 @@ public sealed partial class Replica
             _floorOfPeers = floor;
 
         // The response promises no votes below its views, so these must be durable.
-        if (Persisted != _safety.Record)
-            Persist();
+        if (_outbox.Persisted != _safety.Record)
+            _outbox.Persist();
     }
 
     /// <summary>Whether any replica needs a higher QC to pass its floor.</summary>

@@ -33,7 +33,7 @@ public sealed partial class Replica
         var view = _pacemaker.View;
         var justify = _safety.HighQc;
         // Pending echoes of own votes may change the proposal.
-        if (_pendingEchoes > 0 || _lastProposedView == view || _recovery is not null || _pacemaker.Complaining || justify.View >= view)
+        if (_outbox.AwaitsEchoes || _lastProposedView == view || _recovery is not null || _pacemaker.Complaining || justify.View >= view)
             return;
         if (NeedsStatuses)
         {
@@ -87,11 +87,11 @@ public sealed partial class Replica
         }
 
         if (isReserved)
-            Do(new Effect.Broadcast(proposal));
+            _outbox.Add(new Effect.Broadcast(proposal));
         SignVote(block, out var vote);
-        Persist(block);
+        _outbox.Persist(block);
         if (!isReserved)
-            Do(new Effect.Broadcast(proposal));
+            _outbox.Add(new Effect.Broadcast(proposal));
         if (vote is not null)
             SendVote(vote, block);
     }
@@ -110,9 +110,9 @@ public sealed partial class Replica
 
         // In the one-round protocol peers have the QC, unless votes were lost.
         if (_idleAnnouncedView != view && _rules.CommitsInOneRound)
-            StartTimer(TimerKind.Certificate, _pacemaker.Timeout / CertificatesInTimeout);
+            _outbox.StartTimer(TimerKind.Certificate, _pacemaker.Timeout / CertificatesInTimeout);
         else if (_idleAnnouncedView != view)
-            Do(new Effect.Broadcast(new NextView(_self, justify, null)));
+            _outbox.Add(new Effect.Broadcast(new NextView(_self, justify, null)));
         _idleAnnouncedView = view;
         return true;
     }
@@ -133,7 +133,7 @@ public sealed partial class Replica
         if (_deltaStartedView == _pacemaker.View)
             return;
         _deltaStartedView = _pacemaker.View;
-        StartTimer(TimerKind.Delta, _options.Pacemaker.Delta);
+        _outbox.StartTimer(TimerKind.Delta, _options.Pacemaker.Delta);
     }
 
     private void OnProposal(Proposal proposal)
@@ -167,7 +167,7 @@ public sealed partial class Replica
         if (first.Block.Id != block.Id)
         {
             Refuse(Refusal.Equivocation, proposal.From, block.View);
-            Do(new Effect.Report(new DoubleProposal(
+            _outbox.Add(new Effect.Report(new DoubleProposal(
                 block.Proposer, first.Signed.Statement, first.Signature, proposal.Signed.Statement, proposal.Signature)));
             // Others may have voted for the second one, and a leader after a timeout must know both.
             if (!_rules.CommitsInOneRound || block.View >= _pacemaker.View)
@@ -186,7 +186,7 @@ public sealed partial class Replica
             if (_rules.CommitsInOneRound && _tree.ParentOf(block) is not null)
             {
                 if (Accept(block))
-                    Do(new Effect.Keep(block));
+                    _outbox.Add(new Effect.Keep(block));
                 return;
             }
 

@@ -21,13 +21,13 @@ public sealed partial class Replica
     {
         if (_committee.Size == 1)
         {
-            Do(new Effect.TrustRecord(true));
+            _outbox.Add(new Effect.TrustRecord(true));
             return;
         }
 
         _recovery = new RecoveryRound(_committee, number);
         // After a clean stop no lost signatures are expected, so wait briefly.
-        StartTimer(TimerKind.Recovery, _stoppedCleanly ? _options.Pacemaker.ComplaintRetry : _options.Pacemaker.RecoveryTimeout);
+        _outbox.StartTimer(TimerKind.Recovery, _stoppedCleanly ? _options.Pacemaker.ComplaintRetry : _options.Pacemaker.RecoveryTimeout);
         Request();
     }
 
@@ -54,11 +54,11 @@ public sealed partial class Replica
                 Request(peer, _recovery);
         }
 
-        StartTimer(TimerKind.Inquiry, _options.Pacemaker.ComplaintRetry);
+        _outbox.StartTimer(TimerKind.Inquiry, _options.Pacemaker.ComplaintRetry);
     }
 
     private void Request(ReplicaId peer, RecoveryRound round) =>
-        Do(new Effect.Send(peer, new Inquiry(_self, round.Nonce) { InEpoch = _committee.Epoch }));
+        _outbox.Add(new Effect.Send(peer, new Inquiry(_self, round.Nonce) { InEpoch = _committee.Epoch }));
 
     /// <summary>Asks a newly connected peer, even after recovery completed.</summary>
     private void RequestUnlessAnswered(ReplicaId peer)
@@ -79,7 +79,7 @@ public sealed partial class Replica
         if (request.Floor > View.Genesis)
             ExtendToFloor(request.Floor);
         var held = _heldSignatures.Of(request.Sender);
-        Do(new Effect.Send(request.Sender, new Recollection(_self, request.Number, held, _safety.HighQc, _safety.HighTc)
+        _outbox.Add(new Effect.Send(request.Sender, new Recollection(_self, request.Number, held, _safety.HighQc, _safety.HighTc)
         {
             KnowsItsVotes = _recovery is null && !_safety.IsBelowFloor,
         }));
@@ -110,16 +110,16 @@ public sealed partial class Replica
     private void CompleteRecovery(RecoveryRound round)
     {
         (_recovery, _lastRecovery) = (null, round);
-        Do(new Effect.StopTimer(TimerKind.Inquiry));
-        Do(new Effect.StopTimer(TimerKind.Recovery));
+        _outbox.Add(new Effect.StopTimer(TimerKind.Inquiry));
+        _outbox.Add(new Effect.StopTimer(TimerKind.Recovery));
         if (round.HighestLostView > View.Genesis)
         {
             RaiseFloor(round.HighestLostView);
-            Persist();
-            Do(new Effect.RecordWasOld(_safety.Record.Floor));
+            _outbox.Persist();
+            _outbox.Add(new Effect.RecordWasOld(_safety.Record.Floor));
         }
 
-        Do(new Effect.TrustRecord(true));
+        _outbox.Add(new Effect.TrustRecord(true));
         AskToPassFloor();
         VoteForLastSeen();
         SendStatus();
@@ -148,7 +148,7 @@ public sealed partial class Replica
     {
         if (_committee.Size == 1)
             return;
-        Do(new Effect.TrustRecord(false));
+        _outbox.Add(new Effect.TrustRecord(false));
         StartRecovery(_nonce!.Value + 1);
         _recovery!.NoteLost(forgotten);
     }

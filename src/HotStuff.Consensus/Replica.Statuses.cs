@@ -30,17 +30,17 @@ public sealed partial class Replica
         if (_safety.SignStatus(_pacemaker.View) is not { } status)
             return;
         if (_safety.Record != before)
-            Persist();
+            _outbox.Persist();
         if (Leader == _self)
         {
-            Echo(status);
+            _outbox.Echo(status);
             return;
         }
 
         // The leader needs the block to extend it.
         if (status.Signed.Last is { } last && _tree.Find(last.Block) is { } block)
             SendUncertified(Leader, block, last);
-        Do(new Effect.Send(Leader, status));
+        _outbox.Add(new Effect.Send(Leader, status));
     }
 
     /// <summary>Forwards a block and its uncertified ancestors, oldest first.</summary>
@@ -58,7 +58,7 @@ public sealed partial class Replica
         }
 
         foreach (var proposal in path)
-            Do(new Effect.Send(to, new ForwardedProposal(_self, proposal)));
+            _outbox.Add(new Effect.Send(to, new ForwardedProposal(_self, proposal)));
     }
 
     /// <summary>The parent's proposal signature; null for an ordinary QC.</summary>

@@ -11,19 +11,19 @@ public sealed partial class Replica
         if (_safety.SignComplaint(_pacemaker.View) is not { } complaint)
             return;
         if (_safety.Record != before)
-            Persist();
+            _outbox.Persist();
 
         // The last vote is in the complaint.
         var earlier = _safety.UncertifiedVotes.SkipLast(1);
         foreach (var collector in _pacemaker.NextCollectors(_self))
         {
             ResendVotes(earlier, collector);
-            Do(new Effect.Send(collector, complaint));
+            _outbox.Add(new Effect.Send(collector, complaint));
         }
 
-        StartTimer(TimerKind.Complaint, _options.Pacemaker.ComplaintRetry);
+        _outbox.StartTimer(TimerKind.Complaint, _options.Pacemaker.ComplaintRetry);
         ResendVotes(earlier, _self);
-        Echo(complaint);
+        _outbox.Echo(complaint);
     }
 
     private void OnComplaint(Complaint complaint)
@@ -57,7 +57,7 @@ public sealed partial class Replica
         if (statement.View != _pacemaker.View)
             return;
         if (_complaints.Add(statement, complaint.Share) == Collected.Quorum)
-            Do(new Effect.CombineComplaints(statement, _complaints.SharesOf(statement)));
+            _outbox.Add(new Effect.CombineComplaints(statement, _complaints.SharesOf(statement)));
         else if (_complaints.CountOf(statement) >= _committee.OneHonest && !_pacemaker.Complaining)
             Complain();
     }
@@ -67,7 +67,7 @@ public sealed partial class Replica
         foreach (var signer in refused.Signers)
             Refuse(Refusal.BadSignature, signer, refused.Statement.View);
         if (_complaints.Refuse(refused.Statement, refused.Signers) == Collected.Quorum)
-            Do(new Effect.CombineComplaints(refused.Statement, _complaints.SharesOf(refused.Statement)));
+            _outbox.Add(new Effect.CombineComplaints(refused.Statement, _complaints.SharesOf(refused.Statement)));
     }
 
     private void OnTimeoutCertificateFormed(TimeoutCertificate certificate)
@@ -76,7 +76,7 @@ public sealed partial class Replica
         if (certificate.View < _pacemaker.View && !(_leaders.AllowsTakeover && certificate.View.Next == _pacemaker.View))
             return;
         Observe(certificate);
-        Do(new Effect.Broadcast(Certificates()));
+        _outbox.Add(new Effect.Broadcast(Certificates()));
     }
 
     private void OnNextView(NextView next)
@@ -88,7 +88,7 @@ public sealed partial class Replica
             SendCertificates(next.Sender);
     }
 
-    private void SendCertificates(ReplicaId to) => Do(new Effect.Send(to, Certificates()));
+    private void SendCertificates(ReplicaId to) => _outbox.Add(new Effect.Send(to, Certificates()));
 
     private NextView Certificates() =>
         new(

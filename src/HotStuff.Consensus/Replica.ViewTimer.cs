@@ -56,12 +56,12 @@ public sealed partial class Replica
             if (starts > 0 && (_viewTimer.IsShort == isShort || starts == MaxStarts))
                 return;
             _viewTimer = (_pacemaker.View, isShort, starts + 1);
-            StartTimer(TimerKind.View, isShort ? _pacemaker.TimeoutOfLost : TimeoutOfLeader);
+            _outbox.StartTimer(TimerKind.View, isShort ? _pacemaker.TimeoutOfLost : TimeoutOfLeader);
         }
         else if (_viewTimer.Starts > 0)
         {
             _viewTimer = default;
-            Do(new Effect.StopTimer(TimerKind.View));
+            _outbox.Add(new Effect.StopTimer(TimerKind.View));
         }
     }
 

@@ -6,9 +6,6 @@ public sealed partial class Replica
     // Timeout divisor: the certificate timer is short, but outlasts a healthy view.
     private const int CertificatesInTimeout = 10;
 
-    // Number of own messages awaiting their echo.
-    private int _pendingEchoes;
-
     // Last view in which the vote also went to the proposer.
     private View _votedToProposerView;
 
@@ -17,7 +14,7 @@ public sealed partial class Replica
         // A certified block needs only later-phase votes (VoteForCertified).
         if (!IsValidator || _safety.HighQc.Block == block.Id)
         {
-            Do(new Effect.Keep(block));
+            _outbox.Add(new Effect.Keep(block));
             return;
         }
 
@@ -28,14 +25,14 @@ public sealed partial class Replica
         if (reason is { } refusal)
         {
             Refuse(refusal, block.Proposer, block.View);
-            Do(new Effect.Keep(block));
+            _outbox.Add(new Effect.Keep(block));
             return;
         }
 
         if (_safety.Record != before)
         {
             ReserveTurnAfter(block);
-            Persist(block);
+            _outbox.Persist(block);
         }
 
         SendVote(vote!, block);
@@ -69,7 +66,7 @@ public sealed partial class Replica
         if (_safety.SignNextVote(certified) is not { } vote)
             return;
         ReserveTurnAfter(block);
-        Persist(written ? null : block);
+        _outbox.Persist(written ? null : block);
         SendVote(vote, block);
     }
 
@@ -85,8 +82,8 @@ public sealed partial class Replica
         if (_rules.CommitsInOneRound)
         {
             foreach (var peer in _committee.Members.Where(peer => peer != _self))
-                Do(new Effect.Send(peer, vote));
-            Echo(vote);
+                _outbox.Add(new Effect.Send(peer, vote));
+            _outbox.Echo(vote);
             return;
         }
 
@@ -98,7 +95,7 @@ public sealed partial class Replica
         if (_disconnected.Contains(collector))
             SendVoteToProposer();
         else
-            StartTimer(TimerKind.Certificate, _pacemaker.Timeout / CertificatesInTimeout);
+            _outbox.StartTimer(TimerKind.Certificate, _pacemaker.Timeout / CertificatesInTimeout);
     }
 
     /// <summary>
@@ -118,21 +115,15 @@ public sealed partial class Replica
     private void SendVote(Vote vote, ReplicaId collector)
     {
         if (collector == _self)
-            Echo(vote);
+            _outbox.Echo(vote);
         else
-            Do(new Effect.Send(collector, vote));
-    }
-
-    private void Echo(ConsensusMessage message)
-    {
-        _pendingEchoes++;
-        Do(new Effect.Echo(message));
+            _outbox.Add(new Effect.Send(collector, vote));
     }
 
     /// <summary>Counts an own message once its record is durable.</summary>
     private void OnEcho(ConsensusMessage message)
     {
-        _pendingEchoes--;
+        _outbox.NoteEchoed();
         switch (message)
         {
             case Vote vote:
@@ -176,7 +167,7 @@ public sealed partial class Replica
 
         var collected = _votes.Add(statement, vote.Share);
         if (collected == Collected.Quorum)
-            Do(new Effect.CombineVotes(statement, _votes.SharesOf(statement)));
+            _outbox.Add(new Effect.CombineVotes(statement, _votes.SharesOf(statement)));
         else if (collected == Collected.Equivocation)
             ReportDoubleVote(vote);
         return collected;
@@ -186,7 +177,7 @@ public sealed partial class Replica
     {
         Refuse(Refusal.Equivocation, second.From, second.Statement.View);
         if (_votes.Find(second.From, second.Statement.Step) is { } first)
-            Do(new Effect.Report(new DoubleVote(new Vote(first.Statement, first.Share), second)));
+            _outbox.Add(new Effect.Report(new DoubleVote(new Vote(first.Statement, first.Share), second)));
     }
 
     private void OnVotesRefused(ReplicaEvent.VotesRefused refused)
@@ -194,6 +185,6 @@ public sealed partial class Replica
         foreach (var signer in refused.Signers)
             Refuse(Refusal.BadSignature, signer, refused.Statement.View);
         if (_votes.Refuse(refused.Statement, refused.Signers) == Collected.Quorum)
-            Do(new Effect.CombineVotes(refused.Statement, _votes.SharesOf(refused.Statement)));
+            _outbox.Add(new Effect.CombineVotes(refused.Statement, _votes.SharesOf(refused.Statement)));
     }
 }

@@ -20,9 +20,7 @@ public sealed partial class Replica
     private readonly Mempool _mempool;
     private readonly ShareCollector<VoteStatement> _votes;
     private readonly ShareCollector<ComplaintStatement> _complaints;
-
-    // Effects of the current event.
-    private readonly ImmutableArray<Effect>.Builder _effects = ImmutableArray.CreateBuilder<Effect>();
+    private readonly Outbox _outbox;
 
     /// <summary>Restores a replica. Send <see cref="ReplicaEvent.Started"/> first.</summary>
     public Replica(
@@ -39,7 +37,6 @@ public sealed partial class Replica
         _rules = rules;
         _leaders = leaders;
         _safety = new SafetyRules(committee, rules, signer, recovered.Record);
-        Persisted = recovered.Record;
         if (recovered.Certificate is { } certificate)
             _safety.Observe(certificate);
         _pacemaker = new Pacemaker(committee, leaders, options.Pacemaker);
@@ -60,6 +57,7 @@ public sealed partial class Replica
         }
 
         _latestVoted = _safety.Record.LastVote is { } last ? _tree.Find(last.Statement.Block)?.Time : null;
+        _outbox = new Outbox(committee, _safety, _pacemaker, recovered.Record);
     }
 
     /// <summary>Own id.</summary>
@@ -80,6 +78,9 @@ public sealed partial class Replica
 
     /// <summary>Record that releases an unused reservation at a clean stop, or null.</summary>
     internal SafetyRecord? RecordAtStop => _safety.WithoutReservation;
+
+    /// <summary>Last written safety record.</summary>
+    internal SafetyRecord Persisted => _outbox.Persisted;
 
     internal bool HasReplacedLock => _safety.HasReplacedLock;
 
@@ -181,12 +182,12 @@ public sealed partial class Replica
         // 3. Vote and proposal exclude each other, so their order is free: the vote needs a QC of this view, the proposal an earlier one.
         // 4. The timer comes last, because it depends on the resulting view, complaint, mempool and tree.
         if (EndEpoch())
-            return _effects.DrainToImmutable();
+            return _outbox.Drain();
         FollowSalvage();
         VoteForCertified();
         TryPropose();
         UpdateViewTimer();
-        return _effects.DrainToImmutable();
+        return _outbox.Drain();
     }
 
     private void OnStarted()
@@ -218,7 +219,7 @@ public sealed partial class Replica
                 Complain();
                 break;
             case TimerKind.Certificate when timer.View == _pacemaker.View && _rules.CommitsInOneRound:
-                Do(new Effect.Broadcast(Certificates()));
+                _outbox.Add(new Effect.Broadcast(Certificates()));
                 break;
             case TimerKind.Certificate when timer.View == _pacemaker.View:
                 SendVoteToProposer();
@@ -253,16 +254,5 @@ public sealed partial class Replica
         }
     }
 
-    private void Do(Effect effect) => _effects.Add(effect);
-
-    private void Persist(Block? block = null)
-    {
-        Persisted = _safety.Record;
-        Do(new Effect.Persist(_safety.Record, block));
-    }
-
-    private void Refuse(Refusal reason, ReplicaId from, View view) => Do(new Effect.Refused(reason, from, view));
-
-    private void StartTimer(TimerKind kind, TimeSpan after) =>
-        Do(new Effect.StartTimer(new TimerKey(kind, _committee.Epoch, _pacemaker.View), after));
+    private void Refuse(Refusal reason, ReplicaId from, View view) => _outbox.Add(new Effect.Refused(reason, from, view));
 }

@@ -40,7 +40,7 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
             Replica,
             """
             if (EndEpoch())
-                        return _effects.DrainToImmutable();
+                        return _outbox.Drain();
             """,
             "EndEpoch();",
             ["worlds chained"],
@@ -48,7 +48,7 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
         new(
             "what was executed is said once",
             Epochs,
-            "StartTimer(TimerKind.End, _options.Pacemaker.ComplaintRetry);",
+            "_outbox.StartTimer(TimerKind.End, _options.Pacemaker.ComplaintRetry);",
             "",
             ["lost ends"],
             Standstill),
@@ -110,7 +110,7 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
         new(
             "who is told what operators decide tells nobody",
             Epochs,
-            "Do(new Effect.PassOn(peer, [change]));",
+            "_outbox.Add(new Effect.PassOn(peer, [change]));",
             "_ = peer;",
             ["decision of operators chained"],
             Standstill),

@@ -7,7 +7,6 @@ namespace HotStuff.Mutations.Tests;
 public sealed class LeaderMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {
     private const string Proposals = "src/HotStuff.Consensus/Replica.Proposals.cs";
-    private const string Safety = "src/HotStuff.Consensus/Safety/SafetyRules.cs";
     private const string Reservations = "src/HotStuff.Consensus/Safety/SafetyRules.Proposals.cs";
     private const string Commands = "src/HotStuff.Consensus/Replica.Commands.cs";
     private const string Replica = "src/HotStuff.Consensus/Replica.cs";

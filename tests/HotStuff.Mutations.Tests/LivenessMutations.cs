@@ -9,7 +9,6 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
     private const string Safety = "src/HotStuff.Consensus/Safety/SafetyRules.cs";
     private const string ViewChange = "src/HotStuff.Consensus/Replica.ViewChange.cs";
     private const string Pacemaker = "src/HotStuff.Consensus/Pacemaking/Pacemaker.cs";
-    private const string HotStuff2 = "src/HotStuff.Consensus/Rules/HotStuff2Rules.cs";
     private const string Certificates = "src/HotStuff.Consensus/Replica.Certificates.cs";
     private const string Commands = "src/HotStuff.Consensus/Replica.Commands.cs";
     private const string ViewTimer = "src/HotStuff.Consensus/Replica.ViewTimer.cs";
@@ -55,7 +54,7 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
         new(
             "complaints are not sent again",
             ViewChange,
-            "StartTimer(TimerKind.Complaint, _options.Pacemaker.ComplaintRetry);",
+            "_outbox.StartTimer(TimerKind.Complaint, _options.Pacemaker.ComplaintRetry);",
             "",
             ["worlds chained"],
             ["EventualCommit", "ViewSync", "SameState"]),
@@ -90,7 +89,7 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
         new(
             "missing blocks are not fetched",
             Certificates,
-            "Do(new Effect.FetchBlocks(head, _tree.Root.Height));",
+            "_outbox.Add(new Effect.FetchBlocks(head, _tree.Root.Height));",
             "",
             ["worlds chained"],
             ["EventualCommit", "ViewSync", "SameState"]),

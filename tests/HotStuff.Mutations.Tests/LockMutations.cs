@@ -127,9 +127,9 @@ public sealed class LockMutations(ITestOutputHelper output) : MutationTests(outp
             ["LockMonotone"]),
         new(
             "the lock is not in what is written",
-            Replica,
-            "new Effect.Persist(_safety.Record, block)",
-            "new Effect.Persist(_safety.Record with { Lock = Consensus.Block.GenesisCertificate(_committee.Chain) }, block)",
+            "src/HotStuff.Consensus/Outbox.cs",
+            "new Effect.Persist(safety.Record, block)",
+            "new Effect.Persist(safety.Record with { Lock = Consensus.Block.GenesisCertificate(committee.Chain) }, block)",
             ["turmoil chained mixed", "turmoil basic mixed", "turmoil hotstuff2 mixed"],
             ["LockMonotone"]),
         new(

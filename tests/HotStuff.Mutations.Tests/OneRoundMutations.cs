@@ -55,7 +55,7 @@ public sealed class OneRoundMutations(ITestOutputHelper output) : MutationTests(
         new(
             "nobody forwards the proposals that statuses name",
             Statuses,
-            "Do(new Effect.Send(to, new ForwardedProposal(_self, proposal)));",
+            "_outbox.Add(new Effect.Send(to, new ForwardedProposal(_self, proposal)));",
             "_ = proposal;",
             Hunts,
             ["EventualCommit"]),

@@ -44,7 +44,7 @@ public sealed class RedundantRuleTests
             "It gets no second vote. The rule counts the equivocation, and keeps the second block out of the tree."),
         new(
             "a timeout certificate is not shown by whoever formed it",
-            new Change(ViewChange, "Observe(certificate);\n        Do(new Effect.Broadcast(Certificates()));", "Observe(certificate);"),
+            new Change(ViewChange, "Observe(certificate);\n        _outbox.Add(new Effect.Broadcast(Certificates()));", "Observe(certificate);"),
             ["one dead of four", "two dead of seven"],
             "Complaints are sent again until everybody has heard everybody and formed it himself. With the broadcast a view change takes a linear number of messages."),
         new(

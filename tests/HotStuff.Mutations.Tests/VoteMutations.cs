@@ -11,7 +11,6 @@ public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(outp
     private const string Votes = "src/HotStuff.Consensus/Replica.Votes.cs";
     private const string Proposals = "src/HotStuff.Consensus/Replica.Proposals.cs";
     private const string ViewChange = "src/HotStuff.Consensus/Replica.ViewChange.cs";
-    private const string Replica = "src/HotStuff.Consensus/Replica.cs";
 
     internal static readonly Mutant[] Mutants =
     [
@@ -69,14 +68,14 @@ public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(outp
             "a vote leaves before its record is written",
             Votes,
             """
-                        Persist(block);
+                        _outbox.Persist(block);
                     }
 
                     SendVote(vote!, block);
             """,
             """
                         SendVote(vote!, block);
-                        Persist(block);
+                        _outbox.Persist(block);
                     }
             """,
             ["worlds chained"],
@@ -85,7 +84,7 @@ public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(outp
             "a vote whose record is not written",
             Votes,
             """
-                        Persist(block);
+                        _outbox.Persist(block);
                     }
 
                     SendVote(vote!, block);
@@ -101,12 +100,12 @@ public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(outp
             "basic: a later vote leaves before its record is written",
             Votes,
             """
-            Persist(written ? null : block);
+            _outbox.Persist(written ? null : block);
                     SendVote(vote, block);
             """,
             """
             SendVote(vote, block);
-                    Persist(written ? null : block);
+                    _outbox.Persist(written ? null : block);
             """,
             ["worlds basic"],
             ["RecordBeforeVote"]),
@@ -115,7 +114,7 @@ public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(outp
             ViewChange,
             """
             if (_safety.Record != before)
-                        Persist();
+                        _outbox.Persist();
             """,
             "_ = before;",
             ["worlds chained"],
@@ -129,16 +128,16 @@ public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(outp
             ["RecordBeforeVote"]),
         new(
             "the last vote is not in what is written",
-            Replica,
-            "new Effect.Persist(_safety.Record, block)",
-            "new Effect.Persist(_safety.Record with { LastVote = null }, block)",
+            "src/HotStuff.Consensus/Outbox.cs",
+            "new Effect.Persist(safety.Record, block)",
+            "new Effect.Persist(safety.Record with { LastVote = null }, block)",
             ["worlds chained"],
             ["RecordBeforeVote"]),
         new(
             "the highest certificate is not in what is written",
-            Replica,
-            "new Effect.Persist(_safety.Record, block)",
-            "new Effect.Persist(_safety.Record with { HighQc = Consensus.Block.GenesisCertificate(_committee.Chain) }, block)",
+            "src/HotStuff.Consensus/Outbox.cs",
+            "new Effect.Persist(safety.Record, block)",
+            "new Effect.Persist(safety.Record with { HighQc = Consensus.Block.GenesisCertificate(committee.Chain) }, block)",
             ["worlds chained"],
             ["EventualCommit", "ViewSync", "SameState", "VotesMonotone", "LockMonotone", "RecordBeforeVote"]),
     ];
