@@ -19,7 +19,7 @@ public sealed partial class Replica
         CommittedView = _tree.Root.View,
         IsRemembering = _recovery is not null,
         Floor = _safety.IsBelowFloor ? _safety.Record.Floor : null,
-        ClockDifference = _otherClocks.Difference,
+        ClockDifference = _clock.Difference,
     };
 
     /// <summary>Sizes of retained input.</summary>

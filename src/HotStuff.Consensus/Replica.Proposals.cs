@@ -68,7 +68,7 @@ public sealed partial class Replica
         _lastProposedView = view;
         var suspensions = _leaders.SuspensionsAfter(parent, view, _self, _rules.EndsView(justify));
         var block = Block.Create(
-            _committee.Chain, _committee.Epoch, view, parent.Height.Next, TimeAfter(parent), _self, justify, segments, suspensions);
+            _committee.Chain, _committee.Epoch, view, parent.Height.Next, _clock.TimeAfter(parent), _self, justify, segments, suspensions);
         // The view's opening certificate must be persisted first, unless the block carries it.
         var isReserved = _safety.HasReserved(view) && _rules.ViewOpenedBy(justify) == view;
         if (_safety.SignProposal(block) is not { } proposal)
@@ -197,7 +197,7 @@ public sealed partial class Replica
 
         _lastSeen = block;
         if (block.Time is { } time && block.Proposer != _self)
-            _otherClocks.Compare(block.Proposer, time, _clock);
+            _clock.Compare(block.Proposer, time);
         if (_tree.ParentOf(block) is null && block.Height > _tree.Root.Height)
         {
             _orphans.Add(proposal);

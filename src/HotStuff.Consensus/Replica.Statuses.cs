@@ -123,7 +123,7 @@ public sealed partial class Replica
         if (_tree.Find(voted.Block) is not { } block)
             return voted.View <= _tree.Root.View;
         return block.View == voted.View
-            && (block.View <= _safety.HighQc.View || block.View <= _tree.Root.View || !IsFromTheFuture(block, tolerances));
+            && (block.View <= _safety.HighQc.View || block.View <= _tree.Root.View || !_clock.IsFromTheFuture(block, tolerances));
     }
 
     /// <summary>Whether a block provably extends every possibly committed block.</summary>

@@ -20,7 +20,7 @@ public sealed partial class Replica
 
         var before = _safety.Record;
         Vote? vote = null;
-        var reason = IsFromTheFuture(block) ? Refusal.FromTheFuture
+        var reason = _clock.IsFromTheFuture(block) ? Refusal.FromTheFuture
             : _recovery is null ? SignVote(block, out vote) : Refusal.Remembering;
         if (reason is { } refusal)
         {
@@ -51,8 +51,7 @@ public sealed partial class Replica
             return refusal;
         if (_rules.CommitsInOneRound)
             _safety.NoteVoted(proposal!);
-        if (!(block.Time <= _latestVoted))
-            _latestVoted = block.Time;
+        _clock.NoteVoted(block);
         return null;
     }
 

@@ -21,6 +21,7 @@ public sealed partial class Replica
     private readonly ShareCollector<VoteStatement> _votes;
     private readonly ShareCollector<ComplaintStatement> _complaints;
     private readonly Outbox _outbox;
+    private readonly BlockClock _clock;
 
     /// <summary>Restores a replica. Send <see cref="ReplicaEvent.Started"/> first.</summary>
     public Replica(
@@ -45,7 +46,6 @@ public sealed partial class Replica
         _votes = new ShareCollector<VoteStatement>(committee.Quorum, steps, statement => statement.Step);
         _complaints = new ShareCollector<ComplaintStatement>(committee.Quorum, steps, statement => new Step(statement.View, Phase.Generic));
         _ends = new ShareCollector<EndStatement>(committee.Quorum, 1, _ => new Step(View.Genesis, Phase.Generic));
-        _otherClocks = new OtherClocks(committee.OneHonest, options.ClockTolerance);
         _nonce = recovered.Inquiry;
         _stoppedCleanly = recovered.StoppedCleanly;
         _ancestors = recovered.Ancestors;
@@ -56,8 +56,8 @@ public sealed partial class Replica
                 _tree.Add(block, _rules.CommitAfter(block.Justify, _tree)?.Height);
         }
 
-        _latestVoted = _safety.Record.LastVote is { } last ? _tree.Find(last.Statement.Block)?.Time : null;
         _outbox = new Outbox(committee, _safety, _pacemaker, recovered.Record);
+        _clock = new BlockClock(committee, options, _safety, _tree);
     }
 
     /// <summary>Own id.</summary>
@@ -90,7 +90,7 @@ public sealed partial class Replica
     /// <summary>Handles an event and returns its effects in execution order. The local clock may be wrong or jump back.</summary>
     public ImmutableArray<Effect> Advance(ReplicaEvent happened, DateTimeOffset clock)
     {
-        _clock = clock;
+        _clock.Now = clock;
         return Advance(happened);
     }
 

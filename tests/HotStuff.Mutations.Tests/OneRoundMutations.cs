@@ -75,9 +75,9 @@ public sealed class OneRoundMutations(ITestOutputHelper output) : MutationTests(
             ["EventualCommit"]),
         new(
             "a time that another honest replica voted for is refused",
-            "src/HotStuff.Consensus/Replica.Time.cs",
-            "(tolerances * _options.ClockTolerance)) || block.Time <= _latestVoted",
-            "_options.ClockTolerance)",
+            "src/HotStuff.Consensus/Pacemaking/BlockClock.cs",
+            "(tolerances * options.ClockTolerance)) || block.Time <= _latestVoted",
+            "options.ClockTolerance)",
             ["worlds of wrong clocks"],
             ["EventualCommit"]),
         new(

@@ -52,8 +52,8 @@ public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(outp
             ["VotesMonotone"]),
         new(
             "a vote for a block from the future",
-            "src/HotStuff.Consensus/Replica.Time.cs",
-            "block.Time > _clock + (tolerances * _options.ClockTolerance)",
+            "src/HotStuff.Consensus/Pacemaking/BlockClock.cs",
+            "block.Time > Now + (tolerances * options.ClockTolerance)",
             "false",
             ["worlds chained"],
             ["TimeGoesOn"]),
