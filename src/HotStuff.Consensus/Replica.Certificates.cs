@@ -66,7 +66,7 @@ public sealed partial class Replica
         foreach (var block in committed)
         {
             _mempool.Remove(block);
-            _hasCommittedCommands |= !block.IsEmpty;
+            _forwarding.NoteCommitted(block);
         }
 
         _mempool.Expire(_tree.Root.Height.Next);

@@ -64,7 +64,7 @@ public sealed partial class Replica
             _outbox.Add(new Effect.PassOn(NextProposer, [change]));
         }
 
-        EnsureForwardTimer();
+        _forwarding.EnsureTimer();
     }
 
     /// <summary>Broadcasts the end share until the next epoch begins.</summary>

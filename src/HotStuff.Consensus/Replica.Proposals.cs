@@ -207,7 +207,7 @@ public sealed partial class Replica
 
         if (!Accept(block))
             return;
-        ForwardMissed(block);
+        _forwarding.ForwardMissed(_leaders.LeaderAfter(block), block, _proposalCount);
         VoteFor(block);
     }
 

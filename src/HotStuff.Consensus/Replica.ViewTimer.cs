@@ -26,7 +26,7 @@ public sealed partial class Replica
             return;
         var next = NextProposer;
         if (!_mempool.IsEmpty && next != _self && !_disconnected.Contains(next) && _tree.Find(_safety.HighQc.Block) is { } tip)
-            ForwardWaiting(next, tip);
+            _forwarding.ForwardWaiting(next, tip, _proposalCount);
     }
 
     /// <summary>Updates a newly authenticated peer, which may have missed messages.</summary>

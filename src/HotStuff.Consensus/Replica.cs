@@ -22,6 +22,7 @@ public sealed partial class Replica
     private readonly ShareCollector<ComplaintStatement> _complaints;
     private readonly Outbox _outbox;
     private readonly BlockClock _clock;
+    private readonly Forwarding _forwarding;
 
     /// <summary>Restores a replica. Send <see cref="ReplicaEvent.Started"/> first.</summary>
     public Replica(
@@ -58,6 +59,7 @@ public sealed partial class Replica
 
         _outbox = new Outbox(committee, _safety, _pacemaker, recovered.Record);
         _clock = new BlockClock(committee, options, _safety, _tree);
+        _forwarding = new Forwarding(committee, _self, options, _mempool, _tree, _pacemaker, _outbox);
     }
 
     /// <summary>Own id.</summary>

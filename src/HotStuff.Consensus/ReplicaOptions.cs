@@ -26,6 +26,10 @@ public sealed record ReplicaOptions
 
     /// <summary>Uncommitted block count above which abandoned branches are pruned.</summary>
     public int UncommittedBlocks { get; init; } = 1_024;
+
+    internal int OwnBlockCommands => Math.Min(BatchCommands, Limits.MaxBlockCommands);
+
+    internal int OwnBlockBytes => Math.Min(BatchBytes, Limits.MaxBlockBytes);
 }
 
 /// <summary>Stored state at startup.</summary>

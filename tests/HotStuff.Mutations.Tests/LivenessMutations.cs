@@ -10,7 +10,6 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
     private const string ViewChange = "src/HotStuff.Consensus/Replica.ViewChange.cs";
     private const string Pacemaker = "src/HotStuff.Consensus/Pacemaking/Pacemaker.cs";
     private const string Certificates = "src/HotStuff.Consensus/Replica.Certificates.cs";
-    private const string Commands = "src/HotStuff.Consensus/Replica.Commands.cs";
     private const string ViewTimer = "src/HotStuff.Consensus/Replica.ViewTimer.cs";
     private const string Timeout = "src/HotStuff.Consensus/Pacemaking/ViewTimeout.cs";
 
@@ -228,7 +227,7 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
             ["EventualCommit", "ViewSync", "SameState"]),
         new(
             "commands that wait are not passed on",
-            Commands,
+            "src/HotStuff.Consensus/Commands/Forwarding.cs",
             "if (!overdue.IsEmpty)",
             "if (false)",
             ["one gateway"],

@@ -64,8 +64,8 @@ public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(o
             ["FairShare"]),
         new(
             "who alone knows of a command tells nobody",
-            Commands,
-            "else if (NextProposer != _self && !_pacemaker.Complaining)",
+            "src/HotStuff.Consensus/Commands/Forwarding.cs",
+            "else if (nextProposer != self && !pacemaker.Complaining)",
             "else if (false)",
             ["command for one alone"],
             ["EventualCommit"]),

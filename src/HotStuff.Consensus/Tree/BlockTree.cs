@@ -73,6 +73,10 @@ public sealed class BlockTree
             yield return current;
     }
 
+    /// <summary>The uncommitted client batches in the branch of <paramref name="tip"/>.</summary>
+    internal HashSet<SegmentKey> SegmentsUpTo(Block tip) =>
+        [.. Uncommitted(tip).SelectMany(ancestor => ancestor.Segments, (_, segment) => segment.Key)];
+
     /// <summary>
     /// Whether the block or an ancestor closes the epoch. Commands certified above it reopen the epoch: that quorum runs the first release,
     /// which ignores changes.

@@ -1,0 +1,130 @@
+using System.Collections.Immutable;
+
+namespace HotStuff.Consensus;
+
+/// <summary>Forwards pending commands to leaders, and overdue ones to all peers.</summary>
+/// <remarks>A <c>turn</c> is the number of own proposals. The mempool rotates its queues by it.</remarks>
+internal sealed class Forwarding(
+    Committee committee, ReplicaId self, ReplicaOptions options, Mempool mempool, BlockTree tree, Pacemaker pacemaker, Outbox outbox)
+{
+    private const int TicksInTimeout = 4;
+
+    private bool _timerRuns;
+
+    // Whether commands committed since the last forwarding tick.
+    private bool _hasCommittedCommands;
+
+    // Consecutive ticks that skipped forwarding.
+    private int _skippedTicks;
+
+    // Ticks in one view with only forwarded commands pending.
+    private (View View, int Ticks) _idle;
+
+    public void NoteCommitted(Block block) => _hasCommittedCommands |= !block.IsEmpty;
+
+    /// <summary>Forwards local commands that missed a block to the next leader, so they need not wait a rotation.</summary>
+    /// <remarks>
+    /// The block's free space limits the amount, since a backlog is normal under load. A full block without local commands suggests delay
+    /// or censorship: then this replica's fair share is forwarded. A leader that may go idle always gets pending commands.
+    /// </remarks>
+    public void ForwardMissed(ReplicaId next, Block block, long turn)
+    {
+        if (mempool.IsEmpty || next == self)
+            return;
+        if (tree.IsSettled(block))
+            ForwardWaiting(next, block, turn);
+        else if (PickOwnThatFitted(block) is { IsEmpty: false } missed)
+            outbox.Add(new Effect.PassOn(next, missed));
+    }
+
+    /// <summary>
+    /// Sends commands to a possibly idle leader. Peers' commands go only if no local ones wait, because they use this replica's quota.
+    /// </summary>
+    public void ForwardWaiting(ReplicaId leader, Block tip, long turn)
+    {
+        var taken = tree.SegmentsUpTo(tip);
+        var waiting = mempool.PickOwn(taken, options.OwnBlockCommands, options.OwnBlockBytes);
+        if (waiting.IsEmpty)
+            waiting = mempool.Pick(taken, options.OwnBlockCommands, options.OwnBlockBytes, turn: turn);
+        if (!waiting.IsEmpty)
+            outbox.Add(new Effect.PassOn(leader, waiting));
+    }
+
+    public void EnsureTimer()
+    {
+        if (_timerRuns)
+            return;
+        _timerRuns = true;
+        outbox.StartTimer(TimerKind.PassOn, pacemaker.Timeout / TicksInTimeout);
+    }
+
+    public void NoteTimerExpired() => _timerRuns = false;
+
+    /// <summary>
+    /// Broadcasts local commands after about half a timeout, so that a quorum times out a silent leader. If only forwarded commands wait,
+    /// sends them to the leader: a Byzantine peer may have told only this replica, to make it complain alone.
+    /// </summary>
+    public void ForwardOverdue(ReplicaId nextProposer, BlockId certified, long turn)
+    {
+        if (TrySkipBroadcast())
+        {
+            EnsureTimer();
+            return;
+        }
+
+        var overdue = mempool.Overdue(options.Limits.MaxBlockCommands, options.Limits.MaxBlockBytes);
+        if (!overdue.IsEmpty)
+        {
+            foreach (var replica in committee.Members.Where(replica => replica != self))
+                outbox.Add(new Effect.PassOn(replica, overdue));
+        }
+        else if (mempool is { IsEmpty: false, OwnCommands: 0 }
+            && tree.Find(certified) is { } tip && !tree.AwaitsCommit(tip.Id, pacemaker.View))
+        {
+            CountIdleTick();
+            if (_idle.Ticks > 2 * TicksInTimeout)
+                mempool.Clear();
+            else if (nextProposer != self && !pacemaker.Complaining)
+                ForwardWaiting(nextProposer, tip, turn);
+        }
+
+        if (!mempool.IsEmpty)
+            EnsureTimer();
+    }
+
+    private ImmutableArray<CommandSegment> PickOwnThatFitted(Block block)
+    {
+        var room = options.OwnBlockCommands - block.CommandCount;
+        var bytes = options.OwnBlockBytes - block.Segments.Sum(segment => segment.Encoded.Length);
+        var taken = tree.SegmentsUpTo(block);
+        if (room <= 0 || bytes <= 0)
+        {
+            return block.Segments.Any(segment => mempool.IsOwn(segment.Key))
+                ? []
+                : mempool.PickOwn(taken, options.OwnBlockCommands / committee.Size, options.OwnBlockBytes / committee.Size);
+        }
+
+        // The first batch may exceed the limits.
+        var missed = mempool.PickOwn(taken, room, bytes);
+        return missed is [var first] && (first.Count > room || first.Encoded.Length > bytes) ? [] : missed;
+    }
+
+    /// <summary>
+    /// Skips the costly broadcast while commands keep committing. Does so for one timeout at most, in case leaders censor.
+    /// </summary>
+    private bool TrySkipBroadcast()
+    {
+        var skips = _hasCommittedCommands && !mempool.IsEmpty && ++_skippedTicks < TicksInTimeout;
+        if (!skips)
+            _skippedTicks = 0;
+        _hasCommittedCommands = false;
+        return skips;
+    }
+
+    /// <summary>
+    /// Counts idle ticks. After two timeouts the forwarded commands are presumably in a fetched snapshot. Otherwise their origin forwards
+    /// them again.
+    /// </summary>
+    private void CountIdleTick() =>
+        _idle = _idle.View == pacemaker.View ? (_idle.View, _idle.Ticks + 1) : (pacemaker.View, 1);
+}
