@@ -37,11 +37,11 @@ public sealed partial class Replica
         if (IsClosed || EpochChange.NextOf(change) != _committee.Epoch.Next)
             return false;
         var salvage = EpochChange.SalvageOf(change);
-        if (_change is not null && _change.BodyDigest != change.BodyDigest && (salvage is null || salvage.View <= _salvage?.View))
+        if (_change is not null && _change.BodyDigest != change.BodyDigest && (salvage is null || salvage.View <= _salvage.Decision?.View))
             return false;
         if (_change?.BodyDigest == change.BodyDigest && (isForwarded || _isOwnChange))
             return true;
-        (_change, _isOwnChange, _salvage) = (change, !isForwarded, salvage);
+        (_change, _isOwnChange, _salvage.Decision) = (change, !isForwarded, salvage);
         ForwardChange();
         return true;
     }
@@ -54,7 +54,7 @@ public sealed partial class Replica
     {
         if (_change is not { } change || IsClosed)
             return;
-        if (_isOwnChange || _salvage is not null)
+        if (_isOwnChange || _salvage.Decision is not null)
         {
             foreach (var peer in _committee.Members.Where(peer => peer != _self))
                 _outbox.Add(new Effect.PassOn(peer, [change]));

@@ -29,4 +29,9 @@ public sealed partial class Replica
         OwnCommands = _mempool.OwnCommands,
         OwnBytes = _mempool.OwnBytes,
     };
+
+    /// <summary>
+    /// Highest QC with a locally available block: the salvage point if higher blocks are lost. May be null after a checkpoint.
+    /// </summary>
+    public QuorumCertificate? HighestCertified => _salvage.HighestCertified;
 }

@@ -42,12 +42,12 @@ public sealed partial class Replica
             justify = shown;
         }
 
-        if (IsSalvaged(view) && _deltaExpiredView == view && _tree.Find(justify.Block) is null)
-            justify = FallbackJustify ?? justify;
+        if (_salvage.Covers(view) && _deltaExpiredView == view && _tree.Find(justify.Block) is null)
+            justify = _salvage.FallbackJustify ?? justify;
         if (_tree.Find(justify.Block) is not { } parent)
         {
             NoteMissingBlock(justify);
-            if (IsSalvaged(view))
+            if (_salvage.Covers(view))
                 WaitDelta();
             return;
         }
@@ -141,7 +141,7 @@ public sealed partial class Replica
         var block = proposal.Block;
         var byCertificate = _rules.ViewOpenedBy(block.Justify) == block.View;
         // Forwarded proposals of past views carry no TC.
-        var isEarlier = (block.Justify.Statement.Phase == Phase.Status || BypassesStatuses(block)) && block.View < _pacemaker.View;
+        var isEarlier = (block.Justify.Statement.Phase == Phase.Status || _salvage.BypassesStatuses(block)) && block.View < _pacemaker.View;
         var byTimeout = proposal.EntryCertificate?.View.Next == block.View || isEarlier;
         if (!byCertificate && !byTimeout)
         {

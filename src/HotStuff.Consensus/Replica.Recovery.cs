@@ -114,7 +114,7 @@ public sealed partial class Replica
         _outbox.Add(new Effect.StopTimer(TimerKind.Recovery));
         if (round.HighestLostView > View.Genesis)
         {
-            RaiseFloor(round.HighestLostView);
+            _salvage.RaiseFloor(round.HighestLostView);
             _outbox.Persist();
             _outbox.Add(new Effect.RecordWasOld(_safety.Record.Floor));
         }
@@ -151,5 +151,30 @@ public sealed partial class Replica
         _outbox.Add(new Effect.TrustRecord(false));
         StartRecovery(_nonce!.Value + 1);
         _recovery!.NoteLost(forgotten);
+    }
+
+    /// <summary>
+    /// Applies the decision once recovery shows whether signatures were lost. The decision replaces lost locks (compare
+    /// <see cref="LostLock"/>).
+    /// </summary>
+    private void FollowSalvage()
+    {
+        if (_salvage.Decision is not { } salvage || IsClosed)
+            return;
+        if (_recovery is { } round)
+        {
+            if (!_salvage.EndsRecovery(round.HighestLostView, _pacemaker.View))
+                return;
+            CompleteRecovery(round);
+        }
+
+        if (!_salvage.TryApply())
+            return;
+        Observe(salvage.From);
+        if (_pacemaker.View >= salvage.View.Previous)
+            return;
+        _salvage.NoteSkippedTo(salvage.View);
+        EnterView(salvage.View.Previous, EntryReason.Decision);
+        Complain();
     }
 }

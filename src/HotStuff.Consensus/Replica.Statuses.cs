@@ -106,8 +106,8 @@ public sealed partial class Replica
         if (StatusCertificate.Choose(statuses, _committee, _leaders) is not { } choices)
             return null;
         var chosen = choices.Count == 0 ? View.Genesis : choices[0].View;
-        if (IsSalvaged(view) && (chosen <= _salvage!.From.View || chosen <= HighestCertified?.View))
-            return FallbackJustify;
+        if (_salvage.Covers(view) && (chosen <= _salvage.Decision!.From.View || chosen <= _salvage.HighestCertified?.View))
+            return _salvage.FallbackJustify;
         var parent = choices.Count == 0 ? _tree.Find(_safety.Lock.Block) : _tree.Find(choices[0].Block);
         return parent is null ? null : new StatusCertificate(view, statuses.DrainToImmutable()).Justify(parent);
     }
@@ -130,7 +130,7 @@ public sealed partial class Replica
     private bool IsJustified(Block block) =>
         !_rules.CommitsInOneRound
         || _rules.ViewOpenedBy(block.Justify) == block.View
-        || BypassesStatuses(block)
+        || _salvage.BypassesStatuses(block)
         || (StatusCertificate.TryRead(block.Justify) is { } statuses
             && statuses.View == block.View
             && statuses.Allows(block.Justify.Statement, _committee, _leaders));

@@ -32,7 +32,7 @@ public sealed partial class Replica
         if (complaint.LastVote is { } last)
             _heldSignatures.Note(last);
         var view = complaint.Statement.View;
-        if (_rules.ViewOpenedBy(complaint.HighQc) != view && complaint.EntryCertificate?.View.Next != view && !IsLastSkipped(view))
+        if (_rules.ViewOpenedBy(complaint.HighQc) != view && complaint.EntryCertificate?.View.Next != view && !_salvage.IsLastSkipped(view))
         {
             Refuse(Refusal.NoEntryCertificate, complaint.From, view);
             return;

@@ -45,7 +45,7 @@ public sealed partial class Replica
         var proposal = _latestProposals.GetValueOrDefault(block.Proposer);
         if (_rules.CommitsInOneRound && proposal?.Block.Id != block.Id)
             return Refusal.OldView;
-        if (ForksTooLow(block))
+        if (_salvage.ForksTooLow(block))
             return Refusal.ConflictsWithLock;
         if (_safety.SignVote(block, _tree, out vote) is { } refusal)
             return refusal;

@@ -23,6 +23,7 @@ public sealed partial class Replica
     private readonly Outbox _outbox;
     private readonly BlockClock _clock;
     private readonly Forwarding _forwarding;
+    private readonly SalvageRules _salvage;
 
     /// <summary>Restores a replica. Send <see cref="ReplicaEvent.Started"/> first.</summary>
     public Replica(
@@ -60,6 +61,7 @@ public sealed partial class Replica
         _outbox = new Outbox(committee, _safety, _pacemaker, recovered.Record);
         _clock = new BlockClock(committee, options, _safety, _tree);
         _forwarding = new Forwarding(committee, _self, options, _mempool, _tree, _pacemaker, _outbox);
+        _salvage = new SalvageRules(rules, _safety, _tree);
     }
 
     /// <summary>Own id.</summary>

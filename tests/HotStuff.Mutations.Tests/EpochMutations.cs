@@ -9,7 +9,6 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
     private const string Epochs = "src/HotStuff.Consensus/Replica.Epochs.cs";
     private const string Certificates = "src/HotStuff.Consensus/Replica.Certificates.cs";
     private const string Commands = "src/HotStuff.Consensus/Replica.Commands.cs";
-    private const string Salvage = "src/HotStuff.Consensus/Replica.Salvage.cs";
     private const string Succession = "src/HotStuff.Consensus/Epochs/Succession.cs";
     private const string Replica = "src/HotStuff.Consensus/Replica.cs";
     private const string Verifier = "src/HotStuff.Crypto/Verification/MessageVerifier.Epochs.cs";
@@ -102,8 +101,8 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
             ["Authentic"]),
         new(
             "the floor holds back what operators decide",
-            Salvage,
-            "_safety.ReplaceLostLock(salvage.From.View);",
+            "src/HotStuff.Consensus/Epochs/SalvageRules.cs",
+            "safety.ReplaceLostLock(salvage.From.View);",
             "_ = salvage;",
             ["decision of operators chained"],
             Standstill),
@@ -117,7 +116,7 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
         new(
             "a complaint about views that operators gave up is refused",
             "src/HotStuff.Consensus/Replica.ViewChange.cs",
-            " && !IsLastSkipped(view))",
+            " && !_salvage.IsLastSkipped(view))",
             ")",
             ["decision of operators chained"],
             Standstill),

@@ -62,14 +62,14 @@ public sealed class OneRoundMutations(ITestOutputHelper output) : MutationTests(
         new(
             "after a salvage statuses of replicas that forgot their votes choose less than what is certified",
             Statuses,
-            "if (IsSalvaged(view) &&",
+            "if (_salvage.Covers(view) &&",
             "if (false &&",
             ["decision of operators about what nobody remembers"],
             ["CommitsLinear", "EventualCommit", "NeverThrows"]),
         new(
             "what a leader extended after a salvage is not taken from others",
             "src/HotStuff.Consensus/Replica.Proposals.cs",
-            "|| BypassesStatuses(block)) && block.View",
+            "|| _salvage.BypassesStatuses(block)) && block.View",
             ") && block.View",
             ["worlds fast"],
             ["EventualCommit"]),

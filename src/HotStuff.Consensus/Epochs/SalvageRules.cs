@@ -1,0 +1,77 @@
+namespace HotStuff.Consensus;
+
+/// <summary>Rules during a <see cref="Salvage"/>: replicas skip to an ordinary view above all floors.</summary>
+internal sealed class SalvageRules(IProtocolRules rules, SafetyRules safety, BlockTree tree)
+{
+    // View of the last applied decision.
+    private View _applied;
+
+    // View of the decision that made this process skip views. The record covers all later signatures.
+    private View _skippedTo;
+
+    /// <summary>Decision in the pending epoch change.</summary>
+    public Salvage? Decision { get; set; }
+
+    /// <inheritdoc cref="Replica.HighestCertified"/>
+    public QuorumCertificate? HighestCertified =>
+        tree.Justifies.Append(safety.Lock).Append(safety.HighQc)
+            .Where(certificate => certificate.Statement.Phase != Phase.Status && tree.Find(certificate.Block) is not null)
+            .MaxBy(certificate => certificate.Step);
+
+    /// <summary>Fallback justify after a salvage, if the highest QC's block is lost.</summary>
+    public QuorumCertificate? FallbackJustify =>
+        HighestCertified is { } left && left.View >= Decision?.From.View ? left : null;
+
+    /// <summary>
+    /// Whether the decision ends a running recovery. Without losses, recovery ends by itself. Losses after the decision still need the
+    /// peers' responses.
+    /// </summary>
+    public bool EndsRecovery(View highestLost, View current) =>
+        Decision is { } salvage && highestLost != View.Genesis && highestLost < salvage.View.Previous
+        && (current < salvage.View.Previous || _skippedTo == salvage.View);
+
+    /// <summary>Applies a new decision to the lock; false if there is none.</summary>
+    public bool TryApply()
+    {
+        if (Decision is not { } salvage || salvage.View == _applied)
+            return false;
+        _applied = salvage.View;
+        ReplaceLockByDecision(salvage);
+        return true;
+    }
+
+    public void NoteSkippedTo(View view) => _skippedTo = view;
+
+    // Signatures lost before a salvage block no later view, because the record covers those views.
+    public void RaiseFloor(View highestLost)
+    {
+        var isBefore = Decision is { } followed && followed.View == _skippedTo && highestLost < followed.View.Previous;
+        safety.RaiseFloor(highestLost, atMost: isBefore ? Decision!.View.Previous : null);
+        if (Decision is { } salvage && salvage.View == _applied)
+            ReplaceLockByDecision(salvage);
+    }
+
+    /// <summary>Whether a salvage permits complaints without an entry certificate.</summary>
+    public bool IsLastSkipped(View view) => Decision is { } salvage && salvage.View == view.Next;
+
+    public bool Covers(View view) => Decision is { } salvage && salvage.View <= view;
+
+    /// <summary>Whether a block forks below the salvage point or, bypassing statuses, below this replica's last vote.</summary>
+    public bool ForksTooLow(Block block) =>
+        Covers(block.View)
+        && (block.Justify.View < Decision!.From.View
+            || (BypassesStatuses(block) && safety.Record.LastVote?.Statement.View > block.Justify.View));
+
+    /// <summary>
+    /// Whether a block bypasses statuses after a salvage. Statuses omit lost votes, so they may choose below a certified block.
+    /// </summary>
+    public bool BypassesStatuses(Block block) =>
+        rules.CommitsInOneRound && Covers(block.View)
+        && block.Justify.Statement.Phase != Phase.Status && rules.ViewOpenedBy(block.Justify) != block.View;
+
+    private void ReplaceLockByDecision(Salvage salvage)
+    {
+        if (safety.Record.Floor < salvage.View)
+            safety.ReplaceLostLock(salvage.From.View);
+    }
+}
