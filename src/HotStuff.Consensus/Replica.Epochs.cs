@@ -132,7 +132,7 @@ public sealed partial class Replica
             return false;
         _isOver = true;
         var waiting = _mempool.Clear();
-        _outbox.Add(new Effect.BeginEpoch(certificate, _tree.Root, waiting, IsValidator && _recovery is null));
+        _outbox.Add(new Effect.BeginEpoch(certificate, _tree.Root, waiting, IsValidator && !_recovery.IsRunning));
         return true;
     }
 }

@@ -17,7 +17,7 @@ public sealed partial class Replica
     {
         Epoch = _committee.Epoch,
         CommittedView = _tree.Root.View,
-        IsRemembering = _recovery is not null,
+        IsRemembering = _recovery.IsRunning,
         Floor = _safety.IsBelowFloor ? _safety.Record.Floor : null,
         ClockDifference = _clock.Difference,
     };

@@ -33,7 +33,7 @@ public sealed partial class Replica
         var view = _pacemaker.View;
         var justify = _safety.HighQc;
         // Pending echoes of own votes may change the proposal.
-        if (_outbox.AwaitsEchoes || _lastProposedView == view || _recovery is not null || _pacemaker.Complaining || justify.View >= view)
+        if (_outbox.AwaitsEchoes || _lastProposedView == view || _recovery.IsRunning || _pacemaker.Complaining || justify.View >= view)
             return;
         if (NeedsStatuses)
         {
@@ -56,7 +56,7 @@ public sealed partial class Replica
             return;
 
         var segments = PickCommands(parent);
-        if (segments.IsEmpty && !IsUpToFloor(parent.Justify) && StayIdleOrAnnounce(justify, parent))
+        if (segments.IsEmpty && !_recovery.IsUpToFloor(parent.Justify) && StayIdleOrAnnounce(justify, parent))
             return;
         if (_rules.ViewOpenedBy(justify) != view && (_rules.WaitsAfterTimeout || MayBeCertified(view.Previous))
             && _deltaExpiredView != view)
@@ -157,7 +157,7 @@ public sealed partial class Replica
             return;
         }
 
-        _heldSignatures.Note(proposal);
+        _recovery.Held.Note(proposal);
         if (proposal.EntryCertificate is { } entry)
             Observe(entry);
         if (block.Justify.Statement.Phase != Phase.Status)
@@ -266,7 +266,7 @@ public sealed partial class Replica
             return false;
         }
 
-        DetectLostProposal(block);
+        _recovery.DetectLostProposal(block);
         AddToTree(block);
         Apply(block.Justify);
         if (_executedByPeers?.Closing == block.Id)

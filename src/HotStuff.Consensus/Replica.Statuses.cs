@@ -24,7 +24,7 @@ public sealed partial class Replica
 
     private void SendStatus()
     {
-        if (!NeedsStatuses || !IsValidator || _recovery is not null)
+        if (!NeedsStatuses || !IsValidator || _recovery.IsRunning)
             return;
         var before = _safety.Record;
         if (_safety.SignStatus(_pacemaker.View) is not { } status)
@@ -68,7 +68,7 @@ public sealed partial class Replica
 
     private void OnStatus(ViewStatus status)
     {
-        _heldSignatures.Note(status.Complaint);
+        _recovery.Held.Note(status.Complaint);
         Observe(status.EntryCertificate);
         Collect(status);
     }

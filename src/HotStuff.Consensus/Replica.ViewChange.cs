@@ -28,9 +28,9 @@ public sealed partial class Replica
 
     private void OnComplaint(Complaint complaint)
     {
-        _heldSignatures.Note(complaint);
+        _recovery.Held.Note(complaint);
         if (complaint.LastVote is { } last)
-            _heldSignatures.Note(last);
+            _recovery.Held.Note(last);
         var view = complaint.Statement.View;
         if (_rules.ViewOpenedBy(complaint.HighQc) != view && complaint.EntryCertificate?.View.Next != view && !_salvage.IsLastSkipped(view))
         {

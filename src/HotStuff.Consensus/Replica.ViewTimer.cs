@@ -36,7 +36,7 @@ public sealed partial class Replica
         _pacemaker.TolerateLost(_disconnected.Count);
         SendCertificates(peer);
         if (IsValidator)
-            RequestUnlessAnswered(peer);
+            _recovery.RequestUnlessAnswered(peer);
         else
             RequestCertificates(peer);
     }
@@ -48,7 +48,7 @@ public sealed partial class Replica
             return;
         var busy = (!IsClosed && (!_mempool.IsEmpty || _change is not null)) || _tree.AwaitsCommit(_safety.HighQc.Block, _pacemaker.View)
             || IsPeerWaiting()
-            || IsUpToFloor(_safety.HighQc) || IsLeftOut();
+            || _recovery.IsUpToFloor(_safety.HighQc) || IsLeftOut();
         if (busy && !_pacemaker.Complaining)
         {
             var isShort = IsLeaderDisconnected;

@@ -21,7 +21,7 @@ public sealed partial class Replica
         var before = _safety.Record;
         Vote? vote = null;
         var reason = _clock.IsFromTheFuture(block) ? Refusal.FromTheFuture
-            : _recovery is null ? SignVote(block, out vote) : Refusal.Remembering;
+            : _recovery.IsRunning ? Refusal.Remembering : SignVote(block, out vote);
         if (reason is { } refusal)
         {
             Refuse(refusal, block.Proposer, block.View);
@@ -59,7 +59,7 @@ public sealed partial class Replica
     private void VoteForCertified()
     {
         var certified = _safety.HighQc;
-        if (_recovery is not null || !IsValidator || certified.View != _pacemaker.View || _tree.Find(certified.Block) is not { } block)
+        if (_recovery.IsRunning || !IsValidator || certified.View != _pacemaker.View || _tree.Find(certified.Block) is not { } block)
             return;
         var written = _safety.Record.LastVote?.Statement.Block == block.Id;
         if (_safety.SignNextVote(certified) is not { } vote)
@@ -143,7 +143,7 @@ public sealed partial class Replica
 
     private void OnVote(Vote vote)
     {
-        _heldSignatures.Note(vote);
+        _recovery.Held.Note(vote);
         var statement = vote.Statement;
         if (!_rules.Phases.Contains(statement.Phase))
             Refuse(Refusal.Malformed, vote.From, statement.View);

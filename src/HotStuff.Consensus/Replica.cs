@@ -24,6 +24,7 @@ public sealed partial class Replica
     private readonly BlockClock _clock;
     private readonly Forwarding _forwarding;
     private readonly SalvageRules _salvage;
+    private readonly Recovery _recovery;
 
     /// <summary>Restores a replica. Send <see cref="ReplicaEvent.Started"/> first.</summary>
     public Replica(
@@ -48,8 +49,6 @@ public sealed partial class Replica
         _votes = new ShareCollector<VoteStatement>(committee.Quorum, steps, statement => statement.Step);
         _complaints = new ShareCollector<ComplaintStatement>(committee.Quorum, steps, statement => new Step(statement.View, Phase.Generic));
         _ends = new ShareCollector<EndStatement>(committee.Quorum, 1, _ => new Step(View.Genesis, Phase.Generic));
-        _nonce = recovered.Inquiry;
-        _stoppedCleanly = recovered.StoppedCleanly;
         _ancestors = recovered.Ancestors;
         _tree = new BlockTree(recovered.LastCommitted);
         foreach (var block in recovered.Uncommitted)
@@ -62,6 +61,7 @@ public sealed partial class Replica
         _clock = new BlockClock(committee, options, _safety, _tree);
         _forwarding = new Forwarding(committee, _self, options, _mempool, _tree, _pacemaker, _outbox);
         _salvage = new SalvageRules(rules, _safety, _tree);
+        _recovery = new Recovery(committee, _self, rules, options.Pacemaker, _safety, _salvage, _outbox, recovered);
     }
 
     /// <summary>Own id.</summary>
@@ -207,8 +207,8 @@ public sealed partial class Replica
             foreach (var member in _committee.Members)
                 RequestCertificates(member);
         }
-        else if (_nonce is { } number)
-            StartRecovery(number);
+        else
+            _recovery.Start();
         BroadcastEndShare();
     }
 
@@ -243,14 +243,10 @@ public sealed partial class Replica
             case TimerKind.End:
                 BroadcastEndShare();
                 break;
-            case TimerKind.Inquiry when _recovery is { } round:
-                OnRequestTimer(round);
-                break;
-            case TimerKind.Inquiry:
-                AskToPassFloor();
-                break;
-            case TimerKind.Recovery when _recovery is { } round:
-                OnRecoveryTimer(round);
+            case TimerKind.Inquiry or TimerKind.Recovery:
+                _recovery.OnTimer(timer.Kind);
+                if (_recovery.CanComplete)
+                    CompleteRecovery();
                 break;
             default:
                 // Stale tick.

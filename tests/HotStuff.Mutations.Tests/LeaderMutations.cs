@@ -41,7 +41,7 @@ public sealed class LeaderMutations(ITestOutputHelper output) : MutationTests(ou
         new(
             "with nothing to do leaders propose all the same",
             Proposals,
-            "if (segments.IsEmpty && !IsUpToFloor(parent.Justify) && StayIdleOrAnnounce(justify, parent))",
+            "if (segments.IsEmpty && !_recovery.IsUpToFloor(parent.Justify) && StayIdleOrAnnounce(justify, parent))",
             "if (false)",
             ["unfit command"],
             ["Rest"]),

@@ -14,8 +14,8 @@ public sealed class RecoveryMutations(ITestOutputHelper output) : MutationTests(
         new(
             "a replica votes before it has heard what it signed",
             "src/HotStuff.Consensus/Replica.Votes.cs",
-            "_recovery is null ? SignVote",
-            "true ? SignVote",
+            "_recovery.IsRunning ? Refusal",
+            "false ? Refusal",
             ["restored copy chained"],
             ["VotesMonotone"]),
         new(
@@ -56,8 +56,8 @@ public sealed class RecoveryMutations(ITestOutputHelper output) : MutationTests(
             ["VotesMonotone"]),
         new(
             "a quorum's answers are enough soon after any stop",
-            "src/HotStuff.Consensus/Replica.Recovery.cs",
-            "_stoppedCleanly ? ",
+            "src/HotStuff.Consensus/Safety/Recovery.cs",
+            "_wasCleanStop ? ",
             "true ? ",
             ["late answer chained"],
             ["VotesMonotone"]),
@@ -79,7 +79,7 @@ public sealed class RecoveryMutations(ITestOutputHelper output) : MutationTests(
             "a replica that recovers does not complain",
             "src/HotStuff.Consensus/Replica.ViewChange.cs",
             "if (_safety.SignComplaint(_pacemaker.View) is not { } complaint)",
-            "if (_recovery is not null || _safety.SignComplaint(_pacemaker.View) is not { } complaint)",
+            "if (_recovery.IsRunning || _safety.SignComplaint(_pacemaker.View) is not { } complaint)",
             ["view change beside a recovery chained"],
             ["ViewSync"]),
     ];

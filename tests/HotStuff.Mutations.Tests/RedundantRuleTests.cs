@@ -102,7 +102,7 @@ public sealed class RedundantRuleTests
             "Each of its commands is recognized. As a whole it is answered without copying."),
         new(
             "a leader that has complained proposes",
-            new Change(Proposals, "_recovery is not null || _pacemaker.Complaining || justify", "_recovery is not null || justify"),
+            new Change(Proposals, "_recovery.IsRunning || _pacemaker.Complaining || justify", "_recovery.IsRunning || justify"),
             ["worlds chained"],
             "It does not vote for it, and those who have complained do not either. The rule spares a block that hardly can be certified."),
         new(
@@ -117,7 +117,7 @@ public sealed class RedundantRuleTests
             "It is fetched when it is certified. The rule spares a vote."),
         new(
             "nobody goes on for a replica below its floor",
-            new Change("src/HotStuff.Consensus/Replica.Floor.cs", "if (floor > _floorOfPeers)", "if (false)"),
+            new Change("src/HotStuff.Consensus/Safety/Recovery.cs", "if (floor > _floorOfPeers)", "if (false)"),
             ["a new disk chained"],
             "Its complaints bring the others to it. The rule spares a timeout."),
         new(

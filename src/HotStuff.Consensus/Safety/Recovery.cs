@@ -1,0 +1,204 @@
+namespace HotStuff.Consensus;
+
+/// <summary>Recovery: votes and proposals wait until peers report this replica's signatures, so a stale record is harmless.</summary>
+internal sealed class Recovery(
+    Committee committee,
+    ReplicaId self,
+    IProtocolRules rules,
+    PacemakerSettings settings,
+    SafetyRules safety,
+    SalvageRules salvage,
+    Outbox outbox,
+    RecoveredState recovered)
+{
+    // Nonce of this start; null skips recovery.
+    private readonly UInt128? _nonce = recovered.Inquiry;
+
+    private readonly bool _wasCleanStop = recovered.StoppedCleanly;
+
+    // Running recovery, if any.
+    private RecoveryRound? _running;
+
+    // Last completed recovery, kept for late responses.
+    private RecoveryRound? _completed;
+
+    // Highest floor that a peer asked the cluster to pass.
+    private View _floorOfPeers;
+
+    // Recovery responses collected to replace a lost lock.
+    private LostLock? _lostLock;
+
+    /// <summary>Peers' latest signatures, for their recovery.</summary>
+    public HeldSignatureTable Held { get; } = new();
+
+    public bool IsRunning => _running is not null;
+
+    /// <summary>Whether the running recovery has enough responses.</summary>
+    public bool CanComplete => _running is { IsComplete: true };
+
+    /// <summary>Highest view of a lost signature found by the running recovery, or 0.</summary>
+    public View HighestLostView => _running?.HighestLostView ?? View.Genesis;
+
+    private RecoveryRound? Latest => _running ?? _completed;
+
+    public void Start()
+    {
+        if (_nonce is { } nonce)
+            StartRound(nonce);
+    }
+
+    public void OnTimer(TimerKind kind)
+    {
+        if (kind == TimerKind.Recovery)
+            _running?.ExpireWait();
+        else if (_running is null)
+            AskToPassFloor();
+        else if (!_running.IsComplete)
+            RequestMissing();
+    }
+
+    /// <summary>Asks a newly connected peer, even after recovery completed.</summary>
+    public void RequestUnlessAnswered(ReplicaId peer)
+    {
+        if (committee.Contains(peer) && Latest is { } round && round.Awaits(peer))
+            Request(peer, round);
+    }
+
+    public void Respond(Inquiry request, View current)
+    {
+        if (request.Floor > View.Genesis)
+            ExtendToFloor(request.Floor, current);
+        var held = Held.Of(request.Sender);
+        outbox.Add(new Effect.Send(request.Sender, new Recollection(self, request.Number, held, safety.HighQc, safety.HighTc)
+        {
+            KnowsItsVotes = _running is null && !safety.IsBelowFloor,
+        }));
+    }
+
+    public bool Expects(Recollection response) => Latest is { } round && response.Number == round.Nonce && response.Held.Signer == self;
+
+    /// <summary>Counts an expected response. A late one with a lost signature restarts recovery.</summary>
+    public void Take(Recollection response)
+    {
+        var lost = safety.Forgotten(response.Held);
+        Latest!.Take(response.Sender, lost);
+        if (_running is null && lost is { } view)
+            Restart(view);
+    }
+
+    public void Complete()
+    {
+        var round = _running!;
+        (_running, _completed) = (null, round);
+        outbox.Add(new Effect.StopTimer(TimerKind.Inquiry));
+        outbox.Add(new Effect.StopTimer(TimerKind.Recovery));
+        if (round.HighestLostView > View.Genesis)
+        {
+            salvage.RaiseFloor(round.HighestLostView);
+            outbox.Persist();
+            outbox.Add(new Effect.RecordWasOld(safety.Record.Floor));
+        }
+
+        outbox.Add(new Effect.TrustRecord(true));
+        AskToPassFloor();
+    }
+
+    /// <summary>Detects a stale record by an own block that it does not cover.</summary>
+    public void DetectLostProposal(Block block)
+    {
+        if (_nonce is null || block.Proposer != self || Salvage.Proposes(block) || !safety.HasForgotten(block))
+            return;
+        if (_running is { } round)
+            round.NoteLost(block.View);
+        else
+            Restart(block.View);
+    }
+
+    /// <summary>Whether any replica needs a higher QC to pass its floor.</summary>
+    public bool IsUpToFloor(QuorumCertificate certificate) =>
+        (_floorOfPeers > View.Genesis && certificate.View <= _floorOfPeers)
+        || (safety.IsBelowFloor && certificate.View <= safety.Record.Floor);
+
+    // Needed when no QC above the floor can form without this replica.
+    public bool TryReplaceLostLock(Recollection response)
+    {
+        // The one-round protocol has no lock. Its statuses need the last vote, which no QC replaces.
+        if (rules.CommitsInOneRound || IsRunning || !safety.IsBelowFloor)
+            return false;
+        var floor = safety.Record.Floor;
+        if (_lostLock?.Floor != floor)
+            _lostLock = new LostLock(committee, floor);
+        var view = rules.ViewOpenedBy(response.HighQc);
+        if (response.HighTc is { } certificate && certificate.View.Next > view)
+            view = certificate.View.Next;
+        _lostLock.Take(response, view);
+        if (_lostLock.Replacement is not { } replacement)
+            return false;
+        safety.ReplaceLostLock(replacement);
+        return true;
+    }
+
+    private void StartRound(UInt128 nonce)
+    {
+        if (committee.Size == 1)
+        {
+            outbox.Add(new Effect.TrustRecord(true));
+            return;
+        }
+
+        _running = new RecoveryRound(committee, nonce);
+        // After a clean stop no lost signatures are expected, so wait briefly.
+        outbox.StartTimer(TimerKind.Recovery, _wasCleanStop ? settings.ComplaintRetry : settings.RecoveryTimeout);
+        RequestMissing();
+    }
+
+    /// <summary>Restarts recovery when a trusted record proves stale.</summary>
+    private void Restart(View lost)
+    {
+        if (committee.Size == 1)
+            return;
+        outbox.Add(new Effect.TrustRecord(false));
+        StartRound(_nonce!.Value + 1);
+        _running!.NoteLost(lost);
+    }
+
+    private void RequestMissing()
+    {
+        foreach (var peer in committee.Members)
+        {
+            if (peer != self && _running!.Awaits(peer))
+                Request(peer, _running);
+        }
+
+        outbox.StartTimer(TimerKind.Inquiry, settings.ComplaintRetry);
+    }
+
+    private void Request(ReplicaId peer, RecoveryRound round) =>
+        outbox.Add(new Effect.Send(peer, new Inquiry(self, round.Nonce) { InEpoch = committee.Epoch }));
+
+    private void AskToPassFloor()
+    {
+        if (_completed is null || !safety.IsBelowFloor)
+            return;
+        var floor = safety.Record.Floor;
+        foreach (var peer in committee.Members.Where(peer => peer != self))
+            outbox.Add(new Effect.Send(peer, new Inquiry(self, _completed.Nonce) { InEpoch = committee.Epoch, Floor = floor }));
+        outbox.StartTimer(TimerKind.Inquiry, settings.ComplaintRetry);
+    }
+
+    /// <summary>
+    /// Keeps views running past a peer's floor. Honest floors are at most two views above a certificate. The cap limits a false floor to
+    /// three empty blocks, the cost of any command.
+    /// </summary>
+    private void ExtendToFloor(View floor, View current)
+    {
+        var highest = current.Plus(1);
+        floor = floor < highest ? floor : highest;
+        if (floor > _floorOfPeers)
+            _floorOfPeers = floor;
+
+        // The response promises no votes below its views, so these must be durable.
+        if (outbox.Persisted != safety.Record)
+            outbox.Persist();
+    }
+}
