@@ -97,10 +97,7 @@ public sealed partial class Replica
         var (left, complained) = (_pacemaker.View, _pacemaker.Complaining);
         if (!_pacemaker.Enter(view, reason))
             return;
-        if (reason == EntryReason.TimeoutCertificate)
-            _failedLeaders.Add(_leaders.LeaderAfterTimeout(view.Previous));
-        else if (reason == EntryReason.QuorumCertificate)
-            _failedLeaders.Remove(_leaders.LeaderAfterTimeout(view.Previous));
+        _oneRound.NoteEntered(view, reason);
         if (complained)
             _outbox.Add(new Effect.StopTimer(TimerKind.Complaint));
         _complaints.Prune(new Step(view, Phase.Generic));

@@ -35,7 +35,7 @@ public sealed partial class Replica
         // Pending echoes of own votes may change the proposal.
         if (_outbox.AwaitsEchoes || _lastProposedView == view || _recovery.IsRunning || _pacemaker.Complaining || justify.View >= view)
             return;
-        if (NeedsStatuses)
+        if (_oneRound.NeedsStatuses)
         {
             if (Leader != _self || ChooseByStatuses(view) is not { } shown)
                 return;
@@ -80,12 +80,7 @@ public sealed partial class Replica
         _lastSeen = block;
         RecordProposal(proposal);
         AddToTree(block);
-        if (SignedIn(justify, parent) is { } uncertified)
-        {
-            foreach (var peer in _committee.Members.Where(peer => peer != _self))
-                SendUncertified(peer, parent, uncertified);
-        }
-
+        _oneRound.ForwardParent(justify, parent);
         if (isReserved)
             _outbox.Add(new Effect.Broadcast(proposal));
         SignVote(block, out var vote);
@@ -248,7 +243,7 @@ public sealed partial class Replica
         }
 
         // Statuses replace the lock in the one-round protocol, and share its refusal.
-        if (!isCertified && !IsJustified(block))
+        if (!isCertified && !_oneRound.IsJustified(block))
         {
             Refuse(Refusal.ConflictsWithLock, block.Proposer, block.View);
             return false;
@@ -286,6 +281,6 @@ public sealed partial class Replica
     {
         _tree.Add(block, _rules.CommitAfter(block.Justify, _tree)?.Height);
         if (_tree.Count > _options.UncommittedBlocks)
-            _tree.Trim(_pacemaker.View, [block.Id, _safety.HighQc.Block, _safety.Lock.Block, .. ExtendableBlocks]);
+            _tree.Trim(_pacemaker.View, [block.Id, _safety.HighQc.Block, _safety.Lock.Block, .. _oneRound.ExtendableBlocks]);
     }
 }

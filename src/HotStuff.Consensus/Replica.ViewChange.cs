@@ -95,4 +95,31 @@ public sealed partial class Replica
             _self,
             _safety.HighQc,
             _safety.HighTc is { } tc && (IsTakeover || tc.View.Next > _rules.ViewOpenedBy(_safety.HighQc)) ? tc : null);
+
+    private void SendStatus()
+    {
+        if (_oneRound.NeedsStatuses && IsValidator && !_recovery.IsRunning)
+            _oneRound.SendStatus(Leader);
+    }
+
+    private void OnStatus(ViewStatus status)
+    {
+        _recovery.Held.Note(status.Complaint);
+        Observe(status.EntryCertificate);
+        _oneRound.Collect(status);
+    }
+
+    /// <summary>The justify after a timeout; null while statuses or their blocks are missing.</summary>
+    private QuorumCertificate? ChooseByStatuses(View view)
+    {
+        if (_oneRound.JustifyByStatuses(tolerances: 1) is { } choice)
+            return choice;
+        if (_oneRound.JustifyByStatuses(tolerances: 2) is not { } late)
+            return null;
+        // Perhaps only Byzantine replicas name this future-dated block. Wait for more statuses.
+        if (_deltaExpiredView == view)
+            return late;
+        WaitDelta();
+        return null;
+    }
 }

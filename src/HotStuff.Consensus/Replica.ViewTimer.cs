@@ -56,7 +56,7 @@ public sealed partial class Replica
             if (starts > 0 && (_viewTimer.IsShort == isShort || starts == MaxStarts))
                 return;
             _viewTimer = (_pacemaker.View, isShort, starts + 1);
-            _outbox.StartTimer(TimerKind.View, isShort ? _pacemaker.TimeoutOfLost : TimeoutOfLeader);
+            _outbox.StartTimer(TimerKind.View, isShort ? _pacemaker.TimeoutOfLost : _oneRound.TimeoutOf(Leader));
         }
         else if (_viewTimer.Starts > 0)
         {
@@ -64,11 +64,6 @@ public sealed partial class Replica
             _outbox.Add(new Effect.StopTimer(TimerKind.View));
         }
     }
-
-    private TimeSpan TimeoutOfLeader =>
-        _rules.CommitsInOneRound
-            ? _failedLeaders.TimeoutOf(Leader, _pacemaker.View.Number / _committee.Size, _pacemaker.Timeout)
-            : _pacemaker.Timeout;
 
     /// <summary>
     /// Whether f+1 votes show that an honest replica is ahead. A Byzantine leader may have withheld the last block and QC before idling; a

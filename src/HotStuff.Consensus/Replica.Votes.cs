@@ -132,7 +132,7 @@ public sealed partial class Replica
                 Collect(complaint);
                 break;
             case ViewStatus status:
-                Collect(status);
+                _oneRound.Collect(status);
                 break;
         }
     }

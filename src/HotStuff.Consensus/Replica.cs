@@ -6,7 +6,9 @@ namespace HotStuff.Consensus;
 /// One replica for one epoch, as a deterministic state machine: <see cref="Advance(ReplicaEvent, DateTimeOffset)"/> turns events into
 /// effects. Uses no I/O, clock or randomness. Not thread-safe.
 /// </summary>
-/// <remarks>Each Replica.*.cs file covers one part of the protocol.</remarks>
+/// <remarks>
+/// Each Replica.*.cs file covers one part of the protocol. Parts with private state are objects that share the outbox.
+/// </remarks>
 public sealed partial class Replica
 {
     private readonly Committee _committee;
@@ -25,6 +27,7 @@ public sealed partial class Replica
     private readonly Forwarding _forwarding;
     private readonly SalvageRules _salvage;
     private readonly Recovery _recovery;
+    private readonly OneRoundViewChange _oneRound;
 
     /// <summary>Restores a replica. Send <see cref="ReplicaEvent.Started"/> first.</summary>
     public Replica(
@@ -49,7 +52,6 @@ public sealed partial class Replica
         _votes = new ShareCollector<VoteStatement>(committee.Quorum, steps, statement => statement.Step);
         _complaints = new ShareCollector<ComplaintStatement>(committee.Quorum, steps, statement => new Step(statement.View, Phase.Generic));
         _ends = new ShareCollector<EndStatement>(committee.Quorum, 1, _ => new Step(View.Genesis, Phase.Generic));
-        _ancestors = recovered.Ancestors;
         _tree = new BlockTree(recovered.LastCommitted);
         foreach (var block in recovered.Uncommitted)
         {
@@ -62,6 +64,8 @@ public sealed partial class Replica
         _forwarding = new Forwarding(committee, _self, options, _mempool, _tree, _pacemaker, _outbox);
         _salvage = new SalvageRules(rules, _safety, _tree);
         _recovery = new Recovery(committee, _self, rules, options.Pacemaker, _safety, _salvage, _outbox, recovered);
+        _oneRound = new OneRoundViewChange(
+            committee, _self, rules, leaders, _safety, _pacemaker, _tree, _clock, _salvage, _outbox, recovered.Ancestors);
     }
 
     /// <summary>Own id.</summary>
@@ -111,7 +115,7 @@ public sealed partial class Replica
             case ReplicaEvent.ProposalReceived received:
                 OnProposal(received.Proposal.Value);
                 if (received.ForwardedBy is { } sender && _tree.Find(received.Proposal.Value.Block.Id) is { } forwarded)
-                    _forwardedBlocks[sender] = forwarded.Id;
+                    _oneRound.NoteForwarded(sender, forwarded);
                 break;
             case ReplicaEvent.VoteReceived received:
                 OnVote(received.Vote.Value);

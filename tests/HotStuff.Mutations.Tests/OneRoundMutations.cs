@@ -7,7 +7,7 @@ namespace HotStuff.Mutations.Tests;
 public sealed class OneRoundMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {
     private const string Certificate = "src/HotStuff.Consensus/Values/StatusCertificate.cs";
-    private const string Statuses = "src/HotStuff.Consensus/Replica.Statuses.cs";
+    private const string Statuses = "src/HotStuff.Consensus/Rules/OneRoundViewChange.cs";
 
     private static readonly string[] Hunts = ["two blocks of a leader", "stale leader fast", "a block in another view", "twins fast", "worlds fast"];
 
@@ -39,7 +39,7 @@ public sealed class OneRoundMutations(ITestOutputHelper output) : MutationTests(
             Statuses,
             """
             && statuses.View == block.View
-                        && statuses.Allows(block.Justify.Statement, _committee, _leaders));
+                        && statuses.Allows(block.Justify.Statement, committee, leaders));
             """,
             "&& statuses.View == block.View);",
             Hunts,
@@ -55,14 +55,14 @@ public sealed class OneRoundMutations(ITestOutputHelper output) : MutationTests(
         new(
             "nobody forwards the proposals that statuses name",
             Statuses,
-            "_outbox.Add(new Effect.Send(to, new ForwardedProposal(_self, proposal)));",
+            "outbox.Add(new Effect.Send(to, new ForwardedProposal(self, proposal)));",
             "_ = proposal;",
             Hunts,
             ["EventualCommit"]),
         new(
             "after a salvage statuses of replicas that forgot their votes choose less than what is certified",
             Statuses,
-            "if (_salvage.Covers(view) &&",
+            "if (salvage.Covers(view) &&",
             "if (false &&",
             ["decision of operators about what nobody remembers"],
             ["CommitsLinear", "EventualCommit", "NeverThrows"]),
