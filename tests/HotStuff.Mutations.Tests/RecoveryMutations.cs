@@ -7,7 +7,7 @@ namespace HotStuff.Mutations.Tests;
 public sealed class RecoveryMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {
     private const string Safety = "src/HotStuff.Consensus/Safety/SafetyRules.cs";
-    private const string HeldSignatures = "src/HotStuff.Consensus/Safety/HeldSignatureTable.cs";
+    private const string Recovery = "src/HotStuff.Consensus/Safety/Recovery.cs";
 
     internal static readonly Mutant[] Mutants =
     [
@@ -35,7 +35,7 @@ public sealed class RecoveryMutations(ITestOutputHelper output) : MutationTests(
             ["VotesMonotone"]),
         new(
             "votes are not remembered for others",
-            HeldSignatures,
+            Recovery,
             "_held[vote.From] = held with { Vote = vote };",
             "_held[vote.From] = held;",
             ["restored copy chained"],
@@ -56,7 +56,7 @@ public sealed class RecoveryMutations(ITestOutputHelper output) : MutationTests(
             ["VotesMonotone"]),
         new(
             "a quorum's answers are enough soon after any stop",
-            "src/HotStuff.Consensus/Safety/Recovery.cs",
+            Recovery,
             "_wasCleanStop ? ",
             "true ? ",
             ["late answer chained"],
@@ -70,7 +70,7 @@ public sealed class RecoveryMutations(ITestOutputHelper output) : MutationTests(
             ["VotesMonotone"]),
         new(
             "nothing takes the place of a lost lock",
-            "src/HotStuff.Consensus/Safety/LostLock.cs",
+            Recovery,
             "if (view > floor)",
             "if (false)",
             ["two new disks chained"],

@@ -202,3 +202,72 @@ internal sealed class Recovery(
             outbox.Persist();
     }
 }
+
+/// <summary>Replaces a lost lock with the highest QC of all peers, once they have passed the floor.</summary>
+/// <remarks>
+/// <para>
+/// Otherwise two of four idle replicas with replaced disks would deadlock: both await a QC that needs one of them.
+/// </para>
+/// <para>
+/// Safety. Let block X be committed with a lost vote of view v, at most the floor. Take the voting round that saw the QC locking X.
+/// 1. Its quorum includes n-f-1 peers.
+/// 2. All peers responded from above the floor, so they no longer vote in v.
+/// 3. Unless all n-f-1 are Byzantine or lost votes, one reports the locking QC or a higher one.
+/// 4. So the highest reported QC certifies a block extending X, as do all later QCs.
+/// </para>
+/// <para>
+/// Limit. At most f peers may have lost votes too. With exactly f, only f-1 replicas may be Byzantine (none for n = 4). With more, commits
+/// may be lost, and the lock is not replaced.
+/// </para>
+/// </remarks>
+internal sealed class LostLock(Committee committee, View floor)
+{
+    private readonly Dictionary<ReplicaId, Recollection> _responses = [];
+
+    public View Floor => floor;
+
+    /// <summary>Highest reported QC view; null if responses are missing or too many peers lost votes.</summary>
+    public View? Replacement =>
+        _responses.Count == committee.Size - 1 && _responses.Values.Count(response => !response.KnowsItsVotes) <= committee.MaxFaulty
+            ? _responses.Values.Max(response => response.HighQc.View)
+            : null;
+
+    public void Take(Recollection response, View view)
+    {
+        if (view > floor)
+            _responses[response.Sender] = response;
+    }
+}
+
+/// <summary>
+/// Each peer's latest signature of each kind, for its recovery. Memory suffices: this covers one lost record, not all at once.
+/// </summary>
+internal sealed class HeldSignatureTable
+{
+    private readonly Dictionary<ReplicaId, HeldSignatures> _held = [];
+
+    public HeldSignatures Of(ReplicaId signer) => _held.GetValueOrDefault(signer) ?? new HeldSignatures(signer, null, null, null);
+
+    public void Note(Vote vote)
+    {
+        var held = Of(vote.From);
+        if (held.Vote is null || vote.Statement.Step > held.Vote.Statement.Step)
+            _held[vote.From] = held with { Vote = vote };
+    }
+
+    public void Note(Complaint complaint) => Note(new SignedComplaint(complaint.Statement, complaint.Share));
+
+    public void Note(SignedComplaint complaint)
+    {
+        var held = Of(complaint.Share.Signer);
+        if (held.Complaint is null || complaint.Statement.View > held.Complaint.Statement.View)
+            _held[complaint.Share.Signer] = held with { Complaint = complaint };
+    }
+
+    public void Note(Proposal proposal)
+    {
+        var held = Of(proposal.From);
+        if (held.Proposal is null || proposal.Block.View > held.Proposal.Statement.View)
+            _held[proposal.From] = held with { Proposal = proposal.Signed };
+    }
+}
