@@ -44,7 +44,7 @@ public sealed class RedundantRuleTests
             "It gets no second vote. The rule counts the equivocation, and keeps the second block out of the tree."),
         new(
             "a timeout certificate is not shown by whoever formed it",
-            new Change(ViewChange, "Observe(certificate);\n        _outbox.Add(new Effect.Broadcast(Certificates()));", "Observe(certificate);"),
+            new Change(ViewChange, "Observe(certificate); _outbox.Add(new Effect.Broadcast(Certificates()));", "Observe(certificate);"),
             ["one dead of four", "two dead of seven"],
             "Complaints are sent again until everybody has heard everybody and formed it himself. With the broadcast a view change takes a linear number of messages."),
         new(
@@ -112,7 +112,7 @@ public sealed class RedundantRuleTests
             "It is fetched. The rule spares that."),
         new(
             "a proposal whose parent is not here is forgotten",
-            new Change(Proposals, "_orphans.Add(proposal);\n            NoteMissingBlock(block.Justify);", "NoteMissingBlock(block.Justify);"),
+            new Change(Proposals, "_orphans.Add(proposal); NoteMissingBlock(block.Justify);", "NoteMissingBlock(block.Justify);"),
             ["worlds chained"],
             "It is fetched when it is certified. The rule spares a vote."),
         new(
