@@ -25,7 +25,6 @@ public sealed partial class ConsensusActor : UntypedActor
     private EffectInterpreter _interpreter;
     private readonly GroupCommit? _group;
     private readonly OperatedReplica _operated;
-    private ReplicaEvent? _checkpointAfterWrite;
     private bool _isInStep;
 
     /// <summary>Made by <see cref="Props"/>.</summary>
@@ -131,21 +130,11 @@ public sealed partial class ConsensusActor : UntypedActor
     /// <summary>Handles a local event. Fetched blocks are always acknowledged, even if their epoch is over.</summary>
     private void OnOwn(ReplicaEvent happened, IActorRef? sender)
     {
-        if (happened is ReplicaEvent.CheckpointFetched { Root.Value: var root } && root.Epoch > _setup.Replica.Epoch
+        if (happened is ReplicaEvent.CheckpointFetched fetched && fetched.Root.Value.Epoch > _setup.Replica.Epoch
             && _setup.Epochs is { } epochs)
-        {
-            // A write under way would put the old epoch's record over the new one.
-            if (_group is { IsEmpty: false })
-                _checkpointAfterWrite = happened;
-            else
-                Enter(epochs.GoOnFrom(root), []);
-            TakeFollowing();
-        }
+            EnterFrom(fetched, epochs);
         else if (happened.InEpoch is not { } epoch || epoch == _setup.Replica.Epoch)
-        {
             Advance(happened);
-        }
-
         if (happened is ReplicaEvent.BlocksFetched)
             sender!.Tell(SyncActor.ChunkTaken.Instance);
     }
@@ -188,32 +177,6 @@ public sealed partial class ConsensusActor : UntypedActor
             Take(following);
         if (_group?.NextWrite() is var (record, blocks))
             _setup.Writer.Tell(new WriterActor.Write(record, blocks));
-    }
-
-    /// <summary>Switches to the next epoch's replica if this epoch has ended.</summary>
-    private void BeginNext()
-    {
-        if (_interpreter.Next is not { } begin)
-            return;
-        var epochs = _setup.Epochs ?? throw new InvalidOperationException("the epoch ended where there is only one");
-        Enter(epochs.Begin(begin), begin.Waiting);
-    }
-
-    private void Enter((Replica Replica, Effect Executed) next, ImmutableArray<CommandSegment> waiting)
-    {
-        _setup.Executor.Tell(next.Executed);
-        _setup = _setup with
-        {
-            Replica = next.Replica,
-            Verifier = _setup.Epochs!.Verifier,
-            Filter = _setup.Misbehave?.Invoke(next.Replica)
-        };
-        _interpreter = new EffectInterpreter(_setup, Context.GetLogger()) { Peers = _interpreter.Peers };
-        _operated.Enter(_setup);
-        Take(new ReplicaEvent.Started());
-        TellWhoIsLost(except: PeersSnapshot.Empty);
-        if (!waiting.IsEmpty)
-            Take(new ReplicaEvent.CommandsArrived(waiting, PassedOn: false));
     }
 
     private void Take(ReplicaEvent happened)

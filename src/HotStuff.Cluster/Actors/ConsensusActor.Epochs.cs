@@ -1,0 +1,51 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Akka.Event;
+using HotStuff.Consensus;
+
+namespace HotStuff.Cluster;
+
+/// <content>Replaces the replica when the epoch changes.</content>
+public sealed partial class ConsensusActor
+{
+    private ReplicaEvent? _checkpointAfterWrite;
+
+    private void EnterFrom(ReplicaEvent.CheckpointFetched checkpoint, ReplicaEpochs epochs)
+    {
+        // A write under way would put the old epoch's record over the new one.
+        if (_group is { IsEmpty: false })
+        {
+            _checkpointAfterWrite = checkpoint;
+            return;
+        }
+
+        Enter(epochs.GoOnFrom(checkpoint.Root.Value), []);
+        TakeFollowing();
+    }
+
+    /// <summary>Switches to the next epoch's replica if this epoch has ended.</summary>
+    private void BeginNext()
+    {
+        if (_interpreter.Next is not { } begin)
+            return;
+        var epochs = _setup.Epochs ?? throw new InvalidOperationException("the epoch ended where there is only one");
+        Enter(epochs.Begin(begin), begin.Waiting);
+    }
+
+    private void Enter((Replica Replica, Effect Executed) next, ImmutableArray<CommandSegment> waiting)
+    {
+        _setup.Executor.Tell(next.Executed);
+        _setup = _setup with
+        {
+            Replica = next.Replica,
+            Verifier = _setup.Epochs!.Verifier,
+            Filter = _setup.Misbehave?.Invoke(next.Replica)
+        };
+        _interpreter = new EffectInterpreter(_setup, Context.GetLogger()) { Peers = _interpreter.Peers };
+        _operated.Enter(_setup);
+        Take(new ReplicaEvent.Started());
+        TellWhoIsLost(except: PeersSnapshot.Empty);
+        if (!waiting.IsEmpty)
+            Take(new ReplicaEvent.CommandsArrived(waiting, PassedOn: false));
+    }
+}
