@@ -16,7 +16,12 @@ internal sealed class ChildProcess : IDisposable
     public static ChildProcess Start(string what, string directory, Durability durability)
     {
         var command = CommandOf(what, directory, durability);
-        var start = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardInput = true, RedirectStandardOutput = true };
+        var start = new ProcessStartInfo(command[0], command[1..])
+        {
+            UseShellExecute = false,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        };
         return new ChildProcess(Process.Start(start)!);
     }
 

@@ -1,4 +1,3 @@
-using HotStuff.Consensus;
 using Xunit.Abstractions;
 using static HotStuff.Storage.Tests.Chains;
 

@@ -1,7 +1,4 @@
-using System.ComponentModel;
-using System.Text;
 using Akka.Actor;
-using Akka.Event;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;

@@ -5,7 +5,6 @@ using Akka.Event;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
-using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 

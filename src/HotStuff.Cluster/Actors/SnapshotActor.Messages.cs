@@ -1,7 +1,5 @@
 using System.Buffers;
-using System.ComponentModel;
 using Akka.Actor;
-using Akka.Event;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Storage;

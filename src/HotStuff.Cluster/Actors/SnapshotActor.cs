@@ -1,9 +1,7 @@
-using System.Buffers;
 using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;

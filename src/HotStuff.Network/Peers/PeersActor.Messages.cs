@@ -1,8 +1,5 @@
-using System.ComponentModel;
 using Akka.Actor;
-using Akka.Event;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;

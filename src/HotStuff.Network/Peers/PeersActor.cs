@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
