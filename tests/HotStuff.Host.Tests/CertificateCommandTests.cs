@@ -12,7 +12,7 @@ public sealed class CertificateCommandTests : IDisposable
     public async Task A_certificate_is_renewed_by_the_authority_that_signed_the_first_one()
     {
         var authority = _directory.File("ca.key");
-        Assert.Equal(0, (await RunAsync("a.example", "--ca", authority, "--out", _directory.File("first"))).ExitCode);
+        Assert.Equal(0, (await RunAsync("a.example", "--ca", authority, "--new-ca", "--out", _directory.File("first"))).ExitCode);
 
         Assert.Equal(0, (await RunAsync("a.example", "--ca", authority, "--out", _directory.File("second"))).ExitCode);
 
@@ -32,13 +32,26 @@ public sealed class CertificateCommandTests : IDisposable
     [Fact]
     public async Task A_certificate_that_is_there_stays()
     {
-        await RunAsync("alice", "--operator", "--ca", _directory.File("ca.key"), "--out", _directory.Path);
+        await RunAsync("alice", "--operator", "--ca", _directory.File("ca.key"), "--new-ca", "--out", _directory.Path);
         var first = await File.ReadAllTextAsync(_directory.File("alice.pem"));
 
         var again = await RunAsync("alice", "--operator", "--ca", _directory.File("ca.key"), "--out", _directory.Path);
 
         Assert.Contains("alice.pem exists", again.FailedWith(2), StringComparison.Ordinal);
         Assert.Equal(first, await File.ReadAllTextAsync(_directory.File("alice.pem")));
+    }
+
+    [Theory]
+    [InlineData("ca.key is missing")]
+    [InlineData("ca.pem exists", "--new-ca")]
+    public async Task An_authority_with_its_key_offline_is_not_replaced(string problem, params string[] options)
+    {
+        await File.WriteAllTextAsync(_directory.File("ca.pem"), "the trusted certificate");
+
+        var result = await RunAsync(["a.example", "--ca", _directory.File("ca.key"), "--out", _directory.File("renewed"), .. options]);
+
+        Assert.Contains(problem, result.FailedWith(2), StringComparison.Ordinal);
+        Assert.Single(Directory.GetFileSystemEntries(_directory.Path));
     }
 
     [Theory]

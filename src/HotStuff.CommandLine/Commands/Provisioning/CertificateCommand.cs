@@ -7,9 +7,8 @@ namespace HotStuff.CommandLine;
 internal sealed class CertificateCommand : HostCommand
 {
     private readonly Argument<string> _name = new("NAME") { Description = "The node's host name or address, or the operator's name" };
-    private readonly Option<string?> _ca = NewOption.OptionalText(
-        "--ca", "The private key of the certificate authority; a new one is made when there is no such file", "FILE");
-
+    private readonly Option<string?> _ca = NewOption.OptionalText("--ca", "The private key of the certificate authority", "FILE");
+    private readonly Option<bool> _newCa = NewOption.Flag("--new-ca", "Makes a new certificate authority first, in the file of --ca");
     private readonly Option<bool> _operator = NewOption.Flag("--operator", "For an operator, who gives commands to nodes");
     private readonly Option<int> _days = NewOption.Integer(
         "--days", "How many days the certificate is valid", 365, 1, CertificateIssuer.MaxDays);
@@ -21,13 +20,13 @@ internal sealed class CertificateCommand : HostCommand
     {
         Arguments.Add(_name);
         _ca.Required = true;
-        foreach (var option in (Option[])[_ca, _operator, _days, _out])
+        foreach (var option in (Option[])[_ca, _newCa, _operator, _days, _out])
             Options.Add(option);
     }
 
     public override IReadOnlyList<string> Examples =>
     [
-        "hotstuff certificate a.example --ca ca.key",
+        "hotstuff certificate a.example --ca ca.key --new-ca",
         "hotstuff certificate alice --operator --ca ca.key",
     ];
 
@@ -45,27 +44,36 @@ internal sealed class CertificateCommand : HostCommand
         if (Path.GetFileName(name) != name)
             throw ProblemException.Usage($"NAME is '{name}'; allowed is a name that a file can have, because the files are called so");
 
+        var (authority, isNew) = (arguments.GetRequiredValue(_ca)!, arguments.GetValue(_newCa));
+        CheckAuthority(authority, isNew);
         var directory = arguments.GetRequiredValue(_out);
         CommonOptions.MakeDirectory(_out.Name, directory);
         var path = Path.Combine(directory, name.Replace(':', '-'));
         if (new[] { $"{path}.pem", $"{path}.key" }.FirstOrDefault(File.Exists) is { } existing)
             throw ProblemException.Usage($"{existing} exists; {_out.Name} DIR writes elsewhere");
 
-        using var issuer = Issuer(arguments.GetRequiredValue(_ca)!);
+        using var issuer = isNew ? NewIssuer(authority) : CertificateIssuer.Load(authority);
         (forOperator ? issuer.ForOperator(name, days) : issuer.ForNode(name, days)).Save(path);
         Console.Out.WriteLine($"{path}.pem, {path}.key: valid until {TimeProvider.System.GetUtcNow().AddDays(days):yyyy-MM-dd}");
         return Task.FromResult(ExitCode.Ok);
     }
 
-    private static CertificateIssuer Issuer(string file)
+    /// <summary>A missing key is usually offline or misspelt, and no node would trust a new authority in its place.</summary>
+    private void CheckAuthority(string file, bool isNew)
     {
-        if (File.Exists(file))
-            return CertificateIssuer.Load(file);
+        if (!isNew && !File.Exists(file))
+            throw ProblemException.Usage($"{file} is missing: fetch the authority's key; if there is none yet, {_newCa.Name} makes one");
+        if (isNew && new[] { file, Path.ChangeExtension(file, "pem") }.FirstOrDefault(File.Exists) is { } existing)
+            throw ProblemException.Usage($"{existing} exists, and {_newCa.Name} replaces no authority");
+    }
+
+    private static CertificateIssuer NewIssuer(string file)
+    {
         var issuer = CertificateIssuer.Create("operators");
         issuer.Save(file);
         var certificate = Path.ChangeExtension(file, "pem");
         TextFiles.Create(certificate, issuer.Certificate);
-        Console.Out.WriteLine($"{file}: a new certificate authority, which trusts nobody yet: nodes and callers need {certificate}");
+        Console.Out.WriteLine($"{file}: a new certificate authority, which nobody trusts yet: nodes and callers need {certificate}");
         return issuer;
     }
 }
