@@ -33,6 +33,8 @@ public sealed class CommandSecurity : IDisposable
         trustedFile is null ? null : ReadTrusted(trustedFile),
         trustedFile);
 
+    internal CertificateFile? OwnFile => _own;
+
     /// <summary>A one-line problem with this side's certificate or the longest-lived trusted one, or null.</summary>
     internal string? Problem() => _own?.Problem()
         ?? (_trusted?.Select(CertificateDays.Of).MaxBy(days => days.Until).ProblemAt(TimeProvider.System.GetUtcNow()) is { } problem

@@ -62,6 +62,31 @@ public sealed class CertificateFileTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(-5, -2, "expired on")]
+    [InlineData(1, 5, "is not valid before")]
+    public async Task An_invalid_certificate_replaces_no_valid_one_and_is_logged_within_half_a_minute(int from, int until, string problem)
+    {
+        var (time, log) = (new ManualTime(Now), new List<string>());
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var old = Issue("CN=old", key);
+        using var invalid = RequestOf("CN=invalid", key).CreateSelfSigned(Now.AddDays(from), Now.AddDays(until));
+        using var renewed = Issue("CN=renewed", key);
+        Write(old.ExportCertificatePem(), key);
+        using var file = CertificateFile.Load(Certificate, Key, time);
+        file.Renewed = log.Add;
+        await using var watch = new CertificateWatch([file.Problem], log.Add, time);
+
+        Write(invalid.ExportCertificatePem(), key);
+        time.Advance(TimeSpan.FromSeconds(30));
+        Assert.Equal("CN=old", file.Present.TargetCertificate.Subject);
+        Assert.Contains(problem, Assert.Single(log), StringComparison.Ordinal);
+
+        Write(renewed.ExportCertificatePem(), key);
+        time.Advance(TimeSpan.FromSeconds(10));
+        Assert.Contains("the new certificate is in use", log[^1], StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Each_mistake_is_told_with_what_to_do()
     {

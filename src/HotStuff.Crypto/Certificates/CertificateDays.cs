@@ -11,6 +11,8 @@ internal readonly record struct CertificateDays(DateTimeOffset From, DateTimeOff
     public static CertificateDays Of(X509Certificate2 certificate) =>
         new(new DateTimeOffset(certificate.NotBefore.ToUniversalTime()), SelfMadeCertificate.ExpiryOf(certificate));
 
+    public bool Contains(DateTimeOffset time) => From <= time && time <= Until;
+
     /// <summary>Completes "the certificate ..." if it is invalid or expires soon; otherwise null.</summary>
     public string? ProblemAt(DateTimeOffset now)
     {
@@ -22,5 +24,5 @@ internal readonly record struct CertificateDays(DateTimeOffset From, DateTimeOff
             : null;
     }
 
-    private static string Written(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
+    public static string Written(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
 }

@@ -12,8 +12,8 @@ internal sealed class CertificateFile : IDisposable
     // Reading two files takes longer than most of a handshake.
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
 
-    // Far longer than a renewal takes to replace both files.
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    // Longer than a renewal takes to replace both files.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
 
     private readonly string _certificateFile;
     private readonly string _keyFile;
@@ -33,6 +33,9 @@ internal sealed class CertificateFile : IDisposable
         (_read, _looked) = (ReadFiles(), time.GetTimestamp());
         (_present, _days) = Parse(_read);
     }
+
+    /// <summary>Receives a log line for each renewal.</summary>
+    public Action<string>? Renewed { get; set; }
 
     /// <summary>The certificate for new connections.</summary>
     public SslStreamCertificateContext Present
@@ -90,7 +93,7 @@ internal sealed class CertificateFile : IDisposable
         {
             var files = ReadFiles();
             if (files != _read)
-                (_present, _days) = Parse(files);
+                Renew(files);
             (_read, _refused) = (files, null);
         }
         catch (ConfigurationProblemException problem)
@@ -98,6 +101,20 @@ internal sealed class CertificateFile : IDisposable
             // A renewal may have replaced only one file so far. The next poll retries.
             _refused = (_refused?.Since ?? _looked, problem.Message);
         }
+    }
+
+    private void Renew((string Certificates, string Key) files)
+    {
+        var (context, days) = Parse(files);
+        var now = _time.GetUtcNow();
+        if (_days.Contains(now) && !days.Contains(now))
+        {
+            context.TargetCertificate.Dispose();
+            throw new ConfigurationProblemException($"{_certificateFile}: the certificate {days.ProblemAt(now)}");
+        }
+
+        (_present, _days) = (context, days);
+        Renewed?.Invoke($"{_certificateFile}: the new certificate is in use, and ends on {CertificateDays.Written(days.Until)}");
     }
 
     private (string Certificates, string Key) ReadFiles() =>

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace HotStuff.Crypto;
 
 /// <summary>
@@ -5,13 +7,13 @@ namespace HotStuff.Crypto;
 /// </summary>
 internal sealed class CertificateWatch : IAsyncDisposable
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromHours(1);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Repetition = TimeSpan.FromDays(1);
 
     private readonly IReadOnlyList<Func<string?>> _certificates;
     private readonly Action<string> _log;
     private readonly TimeProvider _time;
-    private readonly Dictionary<string, long> _told = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, long> _told = new(StringComparer.Ordinal);
     private readonly ITimer _timer;
 
     /// <summary>Starts polling. Each function returns a one-line problem, or null.</summary>

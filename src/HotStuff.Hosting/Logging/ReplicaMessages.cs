@@ -41,4 +41,7 @@ internal static partial class ReplicaMessages
 
     [LoggerMessage(11, LogLevel.Warning, "{Line}")]
     public static partial void CertificateProblem(this ILogger log, string line);
+
+    [LoggerMessage(12, LogLevel.Information, "{Line}")]
+    public static partial void CertificateRenewed(this ILogger log, string line);
 }

@@ -32,7 +32,7 @@ internal sealed class NodeServices : IAsyncDisposable
         var services = new NodeServices(TraceExport.Start(settings.Traces, node.Self), log);
         try
         {
-            services._certificates = setup.Files.WatchCertificates(log.CertificateProblem);
+            services._certificates = setup.Files.WatchCertificates(log.CertificateProblem, log.CertificateRenewed);
             if (setup.Files.Http is { } files)
                 await services.StartWebAsync(node, settings.Http, files, cancellationToken);
             if (setup.Files.Commands is { } options)

@@ -16,9 +16,11 @@ internal sealed record ServiceFiles(HttpFiles? Http, CommandHostOptions? Command
         settings.Http.Enabled ? HttpFiles.Load(settings.Http) : null,
         settings.Commands.Enabled ? CommandHostOptions.From(settings.Commands, port: 0) : null);
 
-    /// <summary>Warns of expiring certificates until disposed.</summary>
-    public CertificateWatch WatchCertificates(Action<string> warn)
+    /// <summary>Logs renewals, and warns of expiring certificates until disposed.</summary>
+    public CertificateWatch WatchCertificates(Action<string> warn, Action<string> inform)
     {
+        Http?.Certificate?.Renewed = line => inform($"HTTP: {line}");
+        Commands?.Security?.OwnFile?.Renewed = line => inform($"operator commands: {line}");
         var certificates = new List<Func<string?>>();
         if (Http?.Certificate is { } web)
             certificates.Add(web.Problem);
