@@ -158,7 +158,7 @@ internal sealed class KvCommand : HostCommand
             var isHex = arguments.GetValue(_parent._hex);
             if (arguments.GetValue(_parent._json) is { } file)
                 await JsonReport.WriteAsync(file, Report(result, isHex), cancellationToken);
-            Print(result, isHex);
+            Print(result, isHex, hasReceipt: arguments.GetValue(_parent._receipt) is not null);
             return Problem(result, isHex) is { } problem ? throw new ProblemException(problem) : ExitCode.Ok;
         }
 
@@ -250,7 +250,7 @@ internal sealed class KvCommand : HostCommand
                 : Printable.Of(bytes.Span, keepsLines: true);
         }
 
-        private static void Print(KeyValueResult result, bool isHex)
+        private static void Print(KeyValueResult result, bool isHex, bool hasReceipt)
         {
             using var output = new ValueOutput(isHex);
             if (result.Status == KeyValueStatus.Ok)
@@ -259,8 +259,12 @@ internal sealed class KvCommand : HostCommand
                 output.Value(result.Value.Span);
             foreach (var entry in result.Entries)
                 output.Entry(entry.Key.Span, entry.Value.Span);
-            if (result.HasMore)
-                Console.Error.WriteLine("hotstuff: there are more; --from KEY goes on at a key, and --limit N shows more of them");
+            if (!result.HasMore)
+                return;
+            var bound = hasReceipt ? "a receipt covers at most --limit entries and 64 KiB"
+                : result.Entries.Count < KeyValueCommand.MaxScanEntries ? "--limit N shows more of them"
+                : "--limit is at its maximum";
+            Console.Error.WriteLine($"hotstuff: there are more; --from KEY goes on at a key, and {bound}");
         }
 
         private static string Shown(ReadOnlySpan<byte> value, bool isHex) => isHex ? Convert.ToHexStringLower(value) : Printable.Of(value);

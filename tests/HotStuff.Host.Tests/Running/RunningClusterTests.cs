@@ -28,6 +28,8 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
         var some = await cluster.RunAsync("kv", "scan", "scan/", "--from", "scan/2", "--limit", "2");
         Assert.Equal(string.Concat(entries[1..3]), some.Succeeded());
         Assert.Equal("hotstuff: there are more; --from KEY goes on at a key, and --limit N shows more of them", Assert.Single(some.ErrorLines));
+        var proven = await cluster.RunAsync("kv", "scan", "scan/", "--receipt", cluster.File("scan.json"));
+        Assert.EndsWith("a receipt covers at most --limit entries and 64 KiB", Assert.Single(proven.ErrorLines), StringComparison.Ordinal);
     }
 
     [Fact]
