@@ -70,6 +70,14 @@ public sealed partial class ReplicaNode : IEpochNode
     Task IEpochNode.AnnounceAsync(NextEpoch next, string file, CancellationToken cancellation) =>
         HotStuffClient.ProposeEpochAsync(ClientsOf(file), next.ToInvitation(Configuration), AnswerBound, cancellation);
 
+    /// <inheritdoc/>
+    Task<string?> IEpochNode.CheckNewKeysAsync(NextEpoch next, string file, CancellationToken cancellation) =>
+        NewKeysCheck.AskAsync(ClientsOf(file), Configuration, next, AnswerBound, cancellation);
+
+    /// <summary>An unavailable signer process is not asked, because the request would block.</summary>
+    private string? MissingKeys(NextEpoch next) =>
+        _signer?.Problem is not null || _epochs.FindsKeysOf(next.Configuration) ? null : NewKeysCheck.ProblemOf(Self);
+
     private ClientOptions ClientsOf(string file) => new() { Genesis = Genesis, EpochFile = file, Tls = _settings.Tls };
 
     /// <summary>Why this program cannot take part in an epoch; null when it can.</summary>

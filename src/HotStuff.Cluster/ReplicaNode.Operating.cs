@@ -140,6 +140,9 @@ public sealed partial class ReplicaNode : IOperatedNode
 
         if (next.Problem(present) is not { } problem)
         {
+            if (MissingKeys(next) is { } missing)
+                return missing;
+
             // Without its new validators connected, the epoch might have no quorum.
             var absent = next.Configuration.Validators
                 .Where(validator => present.Find(validator.Replica) is null && !IsHere(validator))
@@ -162,9 +165,10 @@ public sealed partial class ReplicaNode : IOperatedNode
             return null;
         }
 
-        if (next.MayFollow(present) && next.ApprovedBy(present).Count > 0)
-            _consensus.Tell(new Invite(next.Configuration));
-        return problem;
+        if (!next.MayFollow(present) || next.ApprovedBy(present).Count == 0)
+            return problem;
+        _consensus.Tell(new Invite(next.Configuration));
+        return MissingKeys(next) is { } keys ? $"{problem}; {keys}" : problem;
     }
 
     private bool IsHere(Validator joining) => ConsensusSystem.IsConnected(_system, AddressOf(joining));

@@ -132,6 +132,16 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     }
 
     [Fact]
+    public async Task No_epoch_is_proposed_while_a_replica_lacks_its_new_keys()
+    {
+        Save(Approve(Draft("hotstuff2"), 0, 1, 2));
+        Node.KeysProblem = "r3 cannot load its new keys";
+
+        Assert.Equal(Node.KeysProblem, await ProblemAsync("epoch submit epoch-1.json"));
+        Assert.Empty(Node.Done);
+    }
+
+    [Fact]
     public async Task No_epoch_is_proposed_while_a_replica_has_a_program_that_knows_none()
     {
         Save(Approve(Draft("hotstuff2"), 0, 1, 2));

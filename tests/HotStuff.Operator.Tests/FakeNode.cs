@@ -118,6 +118,10 @@ internal sealed class FakeNode : IEpochNode, IAsyncDisposable
         return Task.CompletedTask;
     }
 
+    public string? KeysProblem { get; set; }
+
+    public Task<string?> CheckNewKeysAsync(NextEpoch next, string file, CancellationToken cancellation) => Task.FromResult(KeysProblem);
+
     public void Kill() => _done.Add("kill");
 
     public async ValueTask DisposeAsync()

@@ -17,6 +17,7 @@ internal sealed class NodeEpochs
     private readonly EpochConfiguration? _next;
     private readonly ConcurrentDictionary<ReplicaId, IIdentityKeys> _replaced = new();
     private IReplicaSigner _signer;
+    private string? _keyProblem;
     private volatile EpochConfiguration _present;
     private volatile ImmutableDictionary<ReplicaId, IIdentityKeys> _identities = ImmutableDictionary<ReplicaId, IIdentityKeys>.Empty;
 
@@ -185,6 +186,27 @@ internal sealed class NodeEpochs
         NoteIdentities();
     }
 
+    /// <summary>Whether this replica finds the keys that it needs in a proposed epoch. No file changes.</summary>
+    public bool FindsKeysOf(EpochConfiguration next)
+    {
+        if (next.Find(_self) is not { } validator || _signer is not IEpochSigner own || own.HasKeysOf(validator))
+            return true;
+        try
+        {
+            var found = own.Find(next, validator, last: null);
+            // Remote signers share one link, which must stay open.
+            (found as KeyFileSigner)?.Dispose();
+            return found is not null;
+        }
+        catch (ConfigurationProblemException problem)
+        {
+            // Any client can repeat a proposal, and must not fill the log.
+            if (Interlocked.Exchange(ref _keyProblem, problem.Message) != problem.Message)
+                KeyFilesChanged?.Invoke(problem.Message, isProblem: true);
+            return false;
+        }
+    }
+
     private IEnumerable<ReplicaId> RenewedSince(EpochConfiguration before) => before.Validators
         .Where(old => _present.Find(old.Replica) is { } now && now.IdentityKey != old.IdentityKey)
         .Select(old => old.Replica);
@@ -234,7 +256,8 @@ internal sealed class NodeEpochs
 
         throw new ConfigurationProblemException(
             $"{own.Origin}: the keys are not those of {_self} in epoch {configuration.Epoch.Number}, and the key file with .next at its "
-            + "name's end does not have them either; if they are for a later epoch, name its file: hotstuff.next-epoch-file");
+            + $"name's end {(own is RemoteSigner ? "is unusable (see the signer's log) or " : "")}does not have them either; "
+            + "if they are for a later epoch, name its file: hotstuff.next-epoch-file");
     }
 
     /// <summary>The latest earlier epoch that lists these keys, if any.</summary>

@@ -27,6 +27,10 @@ internal interface IEpochNode : IOperatedNode
     /// <summary>Asks the other replicas to admit the next epoch's new validators as peers.</summary>
     /// <exception cref="HotStuffClientException">They serve another chain.</exception>
     Task AnnounceAsync(NextEpoch next, string file, CancellationToken cancellation);
+
+    /// <summary>Names the validators without their keys of the next epoch, in one line; null if none reports that.</summary>
+    /// <exception cref="HotStuffClientException">They serve another chain.</exception>
+    Task<string?> CheckNewKeysAsync(NextEpoch next, string file, CancellationToken cancellation);
 }
 
 /// <summary>Facts about the previous and the next epoch.</summary>

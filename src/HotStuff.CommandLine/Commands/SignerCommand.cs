@@ -47,7 +47,8 @@ internal sealed class SignerCommand : HostCommand
                 arguments.GetRequiredValue(_record),
                 address,
                 arguments.GetValue(_tokenFile)),
-            line => log.Warning("{Line:l}", line));
+            line => log.Warning("{Line:l}", line),
+            line => log.Information("{Line:l}", line));
         log.Information("ready: signs for {Owner:l} at {Address:l}, pid {Pid}", $"{server.Replica}", $"{address}", Environment.ProcessId);
         await Task.WhenAny(server.WhenFailed, Task.Delay(Timeout.Infinite, stop.Token));
         if (server.WhenFailed.Exception is { InnerException: { } problem })

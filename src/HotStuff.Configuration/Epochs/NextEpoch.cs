@@ -180,8 +180,9 @@ public sealed class NextEpoch
     /// <summary>Keeps one current validator's approval: enough to let new replicas follow, but not to begin the epoch.</summary>
     internal NextEpoch ToInvitation(EpochConfiguration present)
     {
-        var approved = ApprovedBy(present);
-        return new NextEpoch(Configuration, [.. Approvals.Where(approval => approved.Contains(approval.Signer)).Take(1)]);
+        // A replica with new keys has two approvals, and only one is valid in the present epoch.
+        var valid = Approvals.Where(approval => present.Identities.Verify(approval.Signer, Statement, approval.Signature));
+        return new NextEpoch(Configuration, [.. valid.Take(1)]);
     }
 
     private byte[] Statement => SignedBytes.Approval(Configuration.ChainId, Configuration.Epoch, Digest);

@@ -37,13 +37,13 @@ internal sealed class SignerServer : IDisposable
     /// <exception cref="ConfigurationProblemException">
     /// A file or the address is unusable, the key is locked, or a required token is missing.
     /// </exception>
-    public static SignerServer Start(SignerOptions options, Action<string> log)
+    public static SignerServer Start(SignerOptions options, Action<string> log, Action<string>? inform = null)
     {
         var tokenFile = options.TokenFile;
         if (tokenFile is null && options.Address is SignerAddress.Remote { IsOfThisMachine: true } port)
             tokenFile = SignerToken.MakeFile(options.KeyFile, port, log);
         var token = tokenFile is null ? "" : TokenFile.Load(tokenFile, SignerToken.MinLength);
-        var setup = SignerSetup.Load(options.Genesis, options.KeyFile, options.RecordDirectory, log);
+        var setup = SignerSetup.Load(options.Genesis, options.KeyFile, options.RecordDirectory, log, inform ?? log);
         try
         {
             var certificate = new OwnCertificate(options.Genesis.ChainId, () => setup.Signer, TimeProvider.System);

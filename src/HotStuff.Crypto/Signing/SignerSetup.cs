@@ -27,10 +27,10 @@ internal sealed class SignerSetup : IDisposable
 
     /// <summary>Loads the keys, and opens or creates the record. Several threads call <paramref name="log"/>.</summary>
     /// <exception cref="ConfigurationProblemException">A file cannot be used, or another process has the key.</exception>
-    public static SignerSetup Load(Genesis genesis, string keyFile, string recordDirectory, Action<string> log)
+    public static SignerSetup Load(Genesis genesis, string keyFile, string recordDirectory, Action<string> log, Action<string> inform)
     {
         var keys = ReplicaKeyFile.LoadOfAnyEpoch(keyFile, EpochConfiguration.Of(genesis));
-        var signer = new KeyFileSigner(keys, keyFile, (line, _) => log(line));
+        var signer = new KeyFileSigner(keys, keyFile, (line, isProblem) => (isProblem ? log : inform)(line));
         KeyLock? keyLock = null;
         try
         {

@@ -163,6 +163,8 @@ internal sealed class EpochPalette : ICommandPalette
         var chain = await node.AskChainAsync(file, cancellation);
         if (chain.WhyNoEpoch is { } tooOld)
             throw new CommandProblemException(tooOld);
+        if (await node.CheckNewKeysAsync(next, file, cancellation) is { } withoutKeys)
+            throw new CommandProblemException(withoutKeys);
         if (chain.Behind is { } behind)
         {
             // If it started before it was announced, its peers reject it.

@@ -29,6 +29,9 @@ public sealed class SignerEpochTests
             "r3 signs by a signer process, which approves nothing for a node: "
             + "run 'hotstuff epoch approve next.json --key FILE' where the key file is",
             refused.Message);
+        File.Move($"{keyFile}.next", $"{keyFile}.away");
+        Assert.StartsWith("r3 cannot load its new keys", node.Propose(next), StringComparison.Ordinal);
+        File.Move($"{keyFile}.away", $"{keyFile}.next");
         await Eventually.Holds(() => nodes.Nodes[1].Propose(next) is null);
         await Eventually.Holds(() => nodes.Nodes.Values.All(one => one.Configuration.Epoch == new Epoch(1)));
 

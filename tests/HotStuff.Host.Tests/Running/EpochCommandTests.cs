@@ -34,6 +34,10 @@ public sealed class EpochCommandTests
             Assert.Equal(
                 "hotstuff: epoch 1 has begun with another change, and this one did not begin: draft it again",
                 (await cluster.RunAsync("epoch", "submit", second)).FailedWith(1));
+            Assert.Empty((await cluster.RunAsync("epoch", "status", "--epoch", first)).ErrorLines);
+            Assert.Equal(
+                $"hotstuff: epoch 1 has begun with another change than {second}",
+                Assert.Single((await cluster.RunAsync("epoch", "status", "--epoch", second)).ErrorLines));
         }
         finally
         {

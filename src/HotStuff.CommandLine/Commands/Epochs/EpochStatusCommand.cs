@@ -68,6 +68,12 @@ internal sealed class EpochStatusCommand : HostCommand
                 : (FormattableString)$"{left} must stay for now: the others may need blocks that only they have.");
         }
 
+        if (_present.Read(arguments).EpochFile is { } named && !ConfigurationFile.IsPipe(named) && NextEpoch.Load(named) is var draft
+            && status.Epochs?.Find(draft.Configuration.Epoch) is { } begun && !draft.Describes(begun))
+        {
+            Console.Error.WriteLine($"hotstuff: epoch {begun.Epoch.Number} has begun with another change than {named}");
+        }
+
         return ExitCode.Ok;
     }
 

@@ -11,6 +11,9 @@ internal sealed class EpochSubmitCommand : HostCommand
     private readonly PresentReplicas _present = new();
     private readonly Option<double> _wait = NewOption.Seconds("--wait", "How long the next epoch may take to begin", 60, 1, 3600);
 
+    // Without it, a lying replica could prevent every change of its keys.
+    private readonly Option<bool> _force = NewOption.Flag("--force", "Begins the epoch even if replicas lack their new keys; those stop");
+
     public EpochSubmitCommand()
         : base(
             "submit", "Begins the next epoch once enough replicas have approved it. Before that, lets its new replicas follow the chain.")
@@ -18,6 +21,7 @@ internal sealed class EpochSubmitCommand : HostCommand
         Add(_file);
         _present.AddTo(this);
         Add(_wait);
+        Add(_force);
     }
 
     public override IReadOnlyList<string> Examples => ["hotstuff epoch submit epoch-1.json --genesis genesis.json"];
@@ -45,13 +49,20 @@ internal sealed class EpochSubmitCommand : HostCommand
                 + "submit again when it has caught up");
         }
 
-        var answers = await HotStuffClient.ProposeEpochAsync(
-            _present.Read(arguments), next, PresentReplicas.AnswerBound, cancellationToken);
+        var options = _present.Read(arguments);
+        if (!arguments.GetValue(_force)
+            && next.Problem(present.Configuration) is null
+            && await NewKeysCheck.AskAsync(options, present.Configuration, next, PresentReplicas.AnswerBound, cancellationToken) is { } why)
+        {
+            throw new ProblemException(why);
+        }
+
+        var answers = await HotStuffClient.ProposeEpochAsync(options, next, PresentReplicas.AnswerBound, cancellationToken);
+        foreach (var answer in answers.Where(answer => !answer.IsReached))
+            Console.Out.WriteLine($"{answer.Replica} cannot be reached");
         var invited = next.Configuration.Committee.Members.Except(present.Configuration.Committee.Members).ToList();
         if (answers.All(answer => !answer.IsReached || answer.Problem is not null))
         {
-            foreach (var answer in answers.Where(answer => !answer.IsReached))
-                Console.Out.WriteLine($"{answer.Replica} cannot be reached");
             var problem = answers.FirstOrDefault(answer => answer.IsReached)?.Problem ?? "no replica answers";
             if (invited.Count > 0 && next.MayFollow(present.Configuration) && next.ApprovedBy(present.Configuration).Count > 0)
                 Console.Out.WriteLine(

@@ -1,0 +1,36 @@
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+
+namespace HotStuff.Client;
+
+/// <summary>Asks validators for their new keys before an epoch begins, because a validator without them stops.</summary>
+internal static class NewKeysCheck
+{
+    // Part of the answer to a proposal. Programs of other versions look for these words.
+    private const string Marker = "cannot load its new keys";
+
+    public static string ProblemOf(ReplicaId replica) =>
+        $"{replica} {Marker}: the .next file beside its key file is missing, of another draft, "
+        + "or unusable (see the log of its node or signer)";
+
+    /// <summary>Names the validators without their new keys, in one line; null if none reports that.</summary>
+    public static async Task<string?> AskAsync(
+        ClientOptions options, EpochConfiguration present, NextEpoch next, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var renewed = present.Validators
+            .Where(old => next.Configuration.Find(old.Replica) is { } now && PublicKeys.Of(now) != PublicKeys.Of(old))
+            .Select(old => old.Replica)
+            .ToList();
+        // An invitation could begin the epoch of a single validator, and that validator checks the proposal itself.
+        if (renewed.Count == 0 || present.Committee.Quorum == 1)
+            return null;
+        var answers = await HotStuffClient.ProposeEpochAsync(options, next.ToInvitation(present), timeout, cancellation);
+        var lacking = answers
+            .Where(answer => renewed.Contains(answer.Replica) && answer.Problem?.Contains(Marker, StringComparison.Ordinal) == true)
+            .Select(answer => answer.Replica)
+            .ToList();
+        return lacking.Count == 0 ? null
+            : $"{ProblemOf(lacking[0])}{string.Concat(lacking.Skip(1).Select(other => $"; nor can {other}"))}; "
+                + "such a replica would stop, so the epoch begins only with hotstuff epoch submit --force";
+    }
+}
