@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Storage;
@@ -11,6 +12,8 @@ namespace HotStuff.Cluster;
 /// </summary>
 internal sealed class NodeEpochs
 {
+    private static readonly TimeSpan LookBound = TimeSpan.FromSeconds(10);
+
     private readonly ReplicaId _self;
     private readonly NodeSettings _settings;
     private readonly IReplicaStore _store;
@@ -18,6 +21,7 @@ internal sealed class NodeEpochs
     private readonly ConcurrentDictionary<ReplicaId, IIdentityKeys> _replaced = new();
     private IReplicaSigner _signer;
     private string? _keyProblem;
+    private EpochChain? _proven;
     private volatile EpochConfiguration _present;
     private volatile ImmutableDictionary<ReplicaId, IIdentityKeys> _identities = ImmutableDictionary<ReplicaId, IIdentityKeys>.Empty;
 
@@ -143,6 +147,28 @@ internal sealed class NodeEpochs
         return epochs;
     }
 
+    /// <summary>
+    /// Asks the other replicas for the latest epoch at startup, if this replica's keys are in doubt. Peers refuse replaced keys, so with an
+    /// empty or old store it could not learn that epoch from its links. Without an answer, the store decides.
+    /// </summary>
+    public async Task LookAheadAsync(Genesis genesis, CancellationToken cancellation)
+    {
+        if (!HasOtherKeys(_present) && !(_next?.Epoch > _present.Epoch && HasOtherKeys(_next)))
+            return;
+        try
+        {
+            var options = new ClientOptions { Genesis = genesis, EpochFile = _settings.NextEpochFile, Tls = _settings.Tls };
+            _proven = (await HotStuffClient.AskStatusAsync(options, includeDigest: false, LookBound, cancellation: cancellation)).Epochs;
+            NoteIdentities();
+        }
+        catch (HotStuffClientException)
+        {
+            // Another chain may have the addresses of former validators.
+        }
+
+        bool HasOtherKeys(EpochConfiguration epoch) => epoch.Find(_self) is { } self && _signer is IEpochSigner own && !own.HasKeysOf(self);
+    }
+
     /// <summary>Signs a notice of this replica's address.</summary>
     public AddressNotice Notice() => Notice(Self.Address);
 
@@ -232,6 +258,8 @@ internal sealed class NodeEpochs
         // A joining replica's peers may have changed keys since the last epoch it knows.
         if (_next is not null && _present.Find(_self) is null)
             Note(_next);
+        if (_proven?.Latest.Epoch > _present.Epoch)
+            Note(_proven.Latest);
         _identities = identities.ToImmutable();
 
         void Note(EpochConfiguration configuration)
@@ -246,6 +274,9 @@ internal sealed class NodeEpochs
     /// </summary>
     private IReplicaSigner SignerIn(EpochConfiguration configuration)
     {
+        // An ended epoch needs no more signatures, and peers accept only the latest keys.
+        if (_proven?.Latest is { } latest && latest.Epoch > configuration.Epoch && latest.Find(_self) is not null)
+            configuration = latest;
         if (configuration.Find(_self) is not { } validator || _signer is not IEpochSigner own || own.HasKeysOf(validator))
             return _signer;
         // With an empty disk the replica starts in a past epoch. Until peers update it, its signatures count nowhere.
@@ -265,8 +296,9 @@ internal sealed class NodeEpochs
     {
         for (var number = before.Number - 1; number >= 0; number--)
         {
-            if (Known.Chain.Find(new Epoch(number))?.Find(_self) is { } validator && keys.HasKeysOf(validator))
-                return new Epoch(number);
+            var epoch = new Epoch(number);
+            if ((Known.Chain.Find(epoch) ?? _proven?.Find(epoch))?.Find(_self) is { } validator && keys.HasKeysOf(validator))
+                return epoch;
         }
 
         return null;

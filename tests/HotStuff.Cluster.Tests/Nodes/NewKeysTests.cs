@@ -26,4 +26,40 @@ public sealed class NewKeysTests
 
         Task<string?> AskAsync() => NewKeysCheck.AskAsync(nodes.ClientOptions, node.Configuration, next, TimeSpan.FromSeconds(30), default);
     }
+
+    [Fact]
+    public async Task A_replica_with_a_store_from_before_its_new_keys_starts_with_those_or_says_that_they_are_missing()
+    {
+        await using var nodes = new TestNodes(4) { Tls = TlsMode.Required };
+        for (var i = 0; i < 4; i++)
+            await nodes.StartAsync(i, Settings);
+        var keyFile = nodes.SaveKeys(3);
+        var next = nodes.Rotate(nodes.Nodes[0].Configuration, 3);
+        var file = Path.Combine(nodes.Directory, "present.json");
+        next.Save(file);
+        var withFile = $"{Settings}, next-epoch-file = \"{file}\"";
+        Assert.Null(nodes.Nodes[1].Propose(next));
+        await StopInNewEpochAsync();
+
+        // The retired key file fits the store, but the peers refuse its keys.
+        await nodes.StartAsync(3, Settings, signer: _ => ReplicaKeyFile.Load(keyFile, next.Configuration));
+        await StopInNewEpochAsync();
+
+        File.Move(keyFile, $"{keyFile}.away");
+        File.Move($"{keyFile}.epoch-0", keyFile);
+        var refused = await Assert.ThrowsAsync<ConfigurationProblemException>(() => nodes.StartAsync(3, withFile));
+        Assert.Contains("the keys are not those of r3 in epoch 1", refused.Message, StringComparison.Ordinal);
+
+        File.Move($"{keyFile}.away", $"{keyFile}.next");
+        await nodes.StartAsync(3, withFile);
+        await StopInNewEpochAsync();
+        ReplicaKeyFile.Load(keyFile, next.Configuration).Dispose();
+
+        async Task StopInNewEpochAsync()
+        {
+            await Eventually.Holds(() => nodes.Nodes.Values.All(node => node.Configuration.Epoch == new Epoch(1)));
+            await Eventually.Holds(async () => (await nodes.Nodes[3].PeersAsync(default)).Links.All(link => link.Proven));
+            await nodes.Nodes[3].StopAsync();
+        }
+    }
 }
