@@ -10,7 +10,8 @@ internal delegate void KeyFileLog(string line, bool isProblem);
 /// </summary>
 internal static class RenewedKeyFile
 {
-    public const string WhatToDo = "its replica takes the file when it runs in the epoch of these keys; delete it if that never began";
+    public const string WhatToDo =
+        "if the epoch of these keys never began, delete the file; otherwise move it to your backup once the replica's key file has them";
 
     private const string Retired = ".epoch-";
 
