@@ -187,7 +187,9 @@ internal sealed class NodeEpochs
             return true;
         }
 
-        return _replaced.TryGetValue(replica, out var keys) && keys.Verify(replica, message.Span, signature);
+        // The operator's epoch file may be ahead of the store, or its epoch may not have begun, so the keys of both count.
+        return (_replaced.TryGetValue(replica, out var keys) && keys.Verify(replica, message.Span, signature))
+            || (_next?.Epoch > _present.Epoch && _next.Identities.Verify(replica, message.Span, signature));
     }
 
     /// <summary>Whether a replica has a new key in this epoch, and has not used it yet.</summary>

@@ -10,6 +10,33 @@ public sealed class NewKeysTests
     private const string Settings = "view-timeout.base = 150 ms";
 
     [Fact]
+    public async Task A_replica_with_an_empty_store_comes_back_after_all_others_got_new_keys()
+    {
+        await using var nodes = new TestNodes(4) { Tls = TlsMode.Required };
+        for (var i = 0; i < 4; i++)
+            await nodes.StartAsync(i, Settings);
+        var present = nodes.Nodes[0].Configuration;
+        var renewed = present.Committee.Members.Take(3).Select(replica => ReplicaKeys.Create(present, replica)).ToList();
+        var next = nodes.Approve(NextEpoch.Draft(
+            present, [.. renewed.Zip(present.Validators, (keys, old) => keys.Describe(old.Address)), present.Validators[3]]));
+        foreach (var keys in renewed)
+        {
+            ReplicaKeyFile.Save(RenewedKeyFile.NameOf(nodes.SaveKeys(keys.Replica.Index)), keys);
+            next = next.Approve(keys.CreateSigner());
+        }
+
+        var file = Path.Combine(nodes.Directory, "present.json");
+        next.Save(file);
+        Assert.Null(nodes.Nodes[1].Propose(next));
+        await Eventually.Holds(() => nodes.Nodes.Values.All(node => node.Configuration.Epoch == new Epoch(1)));
+        await nodes.Nodes[3].StopAsync();
+
+        var back = await nodes.StartAsync(3, $"{Settings}, next-epoch-file = \"{file}\"");
+
+        await Eventually.Holds(() => back.Configuration.Epoch == new Epoch(1));
+    }
+
+    [Fact]
     public async Task A_missing_or_unusable_file_of_new_keys_is_found_before_the_epoch_begins()
     {
         await using var nodes = new TestNodes(4);
