@@ -8,8 +8,8 @@ internal sealed class SignerKeys(KeyFileSigner present, ChainId chain, string si
     // Old keys stay, because the node may still use them during an epoch change.
     private readonly List<(PublicKeys Public, KeyFileSigner Signer)> _known = [(PublicKeys.Of(present.Keys), present)];
 
-    /// <summary>The public keys of the key file.</summary>
-    public PublicKeys Present => _known[0].Public;
+    /// <summary>The keys of the key file, or their successors once the node has entered that epoch.</summary>
+    public ReplicaSigner Present { get; private set; } = present.Keys;
 
     /// <summary>
     /// Finds keys; null if unknown. <paramref name="last"/> is the final epoch of the keys that they replace, if any, as claimed by the
@@ -24,6 +24,8 @@ internal sealed class SignerKeys(KeyFileSigner present, ChainId chain, string si
         try
         {
             var read = present.Find(found => PublicKeys.Of(found).Name.Span.SequenceEqual(wanted), chain, signatures, last);
+            if (read is not null && last is not null)
+                Present = known ?? read.Keys;
             if (known is not null || read is null)
             {
                 read?.Dispose();

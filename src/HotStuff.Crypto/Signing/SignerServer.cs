@@ -46,7 +46,7 @@ internal sealed class SignerServer : IDisposable
         var setup = SignerSetup.Load(options.Genesis, options.KeyFile, options.RecordDirectory, log, inform ?? log);
         try
         {
-            var certificate = new OwnCertificate(options.Genesis.ChainId, () => setup.Signer, TimeProvider.System);
+            var certificate = new OwnCertificate(options.Genesis.ChainId, () => setup.Keys.Present, TimeProvider.System);
             return new SignerServer(setup, SignerListener.Start(options.Address, certificate, token), tokenFile);
         }
         catch

@@ -1,25 +1,25 @@
+using HotStuff.Consensus;
+
 namespace HotStuff.Crypto;
 
 /// <summary>A signer's state: the replica's keys, locked against other processes, and the signing record.</summary>
 internal sealed class SignerSetup : IDisposable
 {
     private readonly KeyLock _keyLock;
+    private readonly ChainId _chain;
 
     private SignerSetup(KeyLock keyLock, KeyFileSigner signer, SigningRecordFile record, Genesis genesis, Action<string> log)
     {
         _keyLock = keyLock;
-        Signer = signer;
         Log = new CountedLog(log);
         Keys = new SignerKeys(signer, genesis.ChainId, genesis.Signatures, Log);
-        Greeting = new SignerGreeting(genesis.ChainId, signer.Replica, Keys.Present);
+        _chain = genesis.ChainId;
         Desk = new SigningDesk(genesis.ChainId, record, Log);
     }
 
-    public KeyFileSigner Signer { get; }
-
     public SignerKeys Keys { get; }
 
-    public SignerGreeting Greeting { get; }
+    public SignerGreeting Greeting => new(_chain, Keys.Present.Replica, PublicKeys.Of(Keys.Present));
 
     public SigningDesk Desk { get; }
 

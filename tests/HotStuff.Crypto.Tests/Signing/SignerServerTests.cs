@@ -147,6 +147,25 @@ public sealed class SignerServerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_restarted_node_is_greeted_with_the_adopted_keys()
+    {
+        // Over TCP the signer's certificate must have them, too.
+        var access = new SignerAccess(FreePort(), _chain.Id, Token: "") { Files = [KeyFile] };
+        _server = Serve(access.Address);
+        _signer = await OpenAsync(access);
+        var epoch = EpochConfiguration.Of(_chain.Genesis);
+        var renewed = ReplicaKeys.Create(epoch, new ReplicaId(2));
+        var validator = renewed.Describe(_chain.Genesis.Validators[2].Address);
+        ReplicaKeyFile.Save(RenewedKeyFile.NameOf(KeyFile), renewed);
+        Assert.NotNull(_signer.Find(epoch, validator, last: Epoch.Genesis));
+        _signer.Dispose();
+
+        _signer = await OpenAsync(access);
+
+        Assert.True(_signer.HasKeysOf(validator));
+    }
+
+    [Fact]
     public async Task One_node_is_served_at_a_time()
     {
         await ConnectAsync();
