@@ -279,6 +279,15 @@ public sealed class HotStuffClient : IHotStuffClient
 
         // Leave half of the time for the request, even if a connection hangs.
         await session.WaitForAllAsync(timeout / 2, cancellation);
+        // On a busy machine all handshakes are slow. A quorum is worth most of the time, and a first connection all of it.
+        for (var tenths = 5; tenths < 10 && session.Hopeless is null; tenths++)
+        {
+            var replicas = session.Links.Latest;
+            if (replicas.All.Count(link => link.IsUp) >= (tenths < 8 ? replicas.Committee.Quorum : 1))
+                break;
+            await session.WaitForAllAsync(timeout / 10, cancellation);
+        }
+
         if (session.Hopeless is { } reason)
             throw reason;
         var left = timeout - time.GetElapsedTime(start);

@@ -16,6 +16,19 @@ public sealed class UnsignedConnectTests() : ConnectTests(isSigned: false);
 public abstract class ConnectTests(bool isSigned)
 {
     [Fact]
+    public async Task A_status_request_waits_its_whole_time_for_a_first_handshake()
+    {
+        var (genesis, _) = KeyGenerator.Generate("silent", 1, PortPlan.From(FreePorts.BasePort(1)).Local);
+        using var silent = new TcpListener(IPAddress.Loopback, genesis.Validators[0].Address.Ports.Client);
+        silent.Start();
+        var (timeout, start) = (TimeSpan.FromSeconds(2), TimeProvider.System.GetTimestamp());
+
+        Assert.Null(Assert.Single(await HotStuffClient.AskStatusAsync(genesis, includeDigest: false, timeout).Soon()));
+
+        Assert.True(TimeProvider.System.GetElapsedTime(start) > timeout * 0.9);
+    }
+
+    [Fact]
     public async Task Another_chain_is_one_clear_line()
     {
         await using var cluster = await StartAsync("one");

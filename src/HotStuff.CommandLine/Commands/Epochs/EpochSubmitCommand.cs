@@ -90,7 +90,9 @@ internal sealed class EpochSubmitCommand : HostCommand
         var bound = TimeSpan.FromSeconds(arguments.GetValue(_wait));
         while (TimeProvider.System.GetElapsedTime(started) < bound)
         {
-            var status = await _present.AskAsync(arguments, cancellationToken);
+            // The change is under way, so one round without answers is no failure.
+            var status = await HotStuffClient.AskStatusAsync(
+                _present.Read(arguments), includeDigest: false, PresentReplicas.AnswerBound, cancellation: cancellationToken);
             var epoch = next.Configuration.Epoch;
             if (HasBegun(next, status) && status.Replicas.Count(replica => replica?.Epoch >= epoch) >= next.Configuration.Committee.Quorum)
             {
