@@ -1,6 +1,7 @@
 using System.Collections;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
+using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
@@ -52,26 +53,26 @@ public static class NodeConfiguration
         return config;
     }
 
-    /// <summary>Finds the log file even if another setting is invalid; null if unset or undeterminable.</summary>
+    /// <summary>Finds the log file even if another setting is invalid; null if unset, refused or undeterminable.</summary>
     internal static string? FindLogFile(string? file, IDictionary environment, IReadOnlyDictionary<string, string> commandLine)
     {
         const string Key = $"{Root}.log-file.path";
-        var path = commandLine.GetValueOrDefault(Key)
-            ?? EnvironmentKeys.In(environment, [Key]).LastOrDefault(variable => variable.Key == Key).Value
-            ?? InFile();
-        return string.IsNullOrEmpty(path) ? null : path;
-
-        string? InFile()
+        try
         {
-            try
-            {
-                return file is null ? null : HoconFile.Read(file, Reference, name => environment[name] as string).GetString(Key);
-            }
-            catch (SettingsException)
-            {
-                return null;
-            }
+            var path = commandLine.GetValueOrDefault(Key) ?? InEnvironment() ?? InFile();
+            // Logging would create a refused path, and the next start would accept it because it exists.
+            return string.IsNullOrEmpty(path) || PathNames.Problem(path) is not null ? null : path;
         }
+        catch (SettingsException)
+        {
+            return null;
+        }
+
+        string? InEnvironment() => EnvironmentKeys.In(environment, [Key]).LastOrDefault(variable => variable.Key == Key).Value is { } value
+            ? WithoutComment(value, Key)
+            : null;
+
+        string? InFile() => file is null ? null : HoconFile.Read(file, Reference, name => environment[name] as string).GetString(Key);
     }
 
     /// <summary>The key that an environment variable sets: two underscores are a dot, one is a dash.</summary>

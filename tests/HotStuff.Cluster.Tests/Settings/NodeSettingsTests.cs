@@ -73,6 +73,13 @@ public sealed class NodeSettingsTests : IDisposable
     }
 
     [Theory]
+    [InlineData("~/node.log")]
+    [InlineData("$LOGS/node.log")]
+    [InlineData("node.log # the log")]
+    public void A_refused_log_path_is_not_used_to_log_its_refusal(string path) => Assert.Null(
+        NodeConfiguration.FindLogFile(null, new Hashtable { ["HOTSTUFF__LOG_FILE__PATH"] = path }, new Dictionary<string, string>()));
+
+    [Theory]
     [InlineData("ops.host = 0.0.0.0", null, "0.0.0.0")]
     [InlineData("ops { host = \"::\", bind-host = 10.0.0.1 }", null, "10.0.0.1")]
     [InlineData("ops { host = a.example, bind-host = 0.0.0.0 }", "a.example", "0.0.0.0")]
