@@ -6,6 +6,9 @@ namespace HotStuff.Crypto;
 /// <summary>A replica's JSON key file, created with mode 0600. It names its chain and replica to prevent mix-ups.</summary>
 public static class ReplicaKeyFile
 {
+    internal const string IfRenewed =
+        "a replica with new keys and no data needs the file of 'hotstuff epoch status --out' as --epoch or hotstuff.next-epoch-file";
+
     /// <summary>File format version.</summary>
     public const int FileVersion = 1;
 
@@ -31,7 +34,11 @@ public static class ReplicaKeyFile
         ArgumentNullException.ThrowIfNull(genesis);
         var (fields, signer) = Read(path, genesis.ChainId, genesis.Signatures, genesis.Validators.Length - 1);
         return RequireKeys(
-            fields, signer, genesis.Validators[signer.Replica.Index], $"validators[{signer.Replica.Index}]", "the genesis file");
+            fields,
+            signer,
+            genesis.Validators[signer.Replica.Index],
+            $"validators[{signer.Replica.Index}]",
+            $"the genesis file; {IfRenewed}");
     }
 
     /// <summary>Loads the keys of an epoch's validator.</summary>

@@ -65,6 +65,6 @@ internal sealed class ReplicaIdentity : IDisposable
             return new ReplicaIdentity(genesis, signer, keyLock: null);
         signer.Dispose();
         throw new ConfigurationProblemException(
-            $"{access.Address}: the signer's keys are not those of {signer.Replica} in the genesis file");
+            $"{access.Address}: the signer's keys are not those of {signer.Replica} in the genesis file; {ReplicaKeyFile.IfRenewed}");
     }
 }
