@@ -19,7 +19,13 @@ internal sealed class LastingCluster
 
     public Genesis Genesis { get; }
 
-    public static LastingCluster Create(ClusterDirectory directory, ClusterSpec spec) => new(directory, spec.CreateFiles(directory));
+    public static LastingCluster Create(ClusterDirectory directory, ClusterSpec spec)
+    {
+        // Only now can the ports still be moved.
+        for (var i = 0; i < spec.Replicas; i++)
+            PortProbe.RequireFree(spec.Ports.Of(i), new ReplicaId(i).ToString());
+        return new(directory, spec.CreateFiles(directory));
+    }
 
     public static LastingCluster Open(ClusterDirectory directory) => new(directory, directory.LoadGenesis());
 
@@ -32,13 +38,19 @@ internal sealed class LastingCluster
         TimeSpan bound, CancellationToken cancellationToken)
     {
         var missing = Genesis.Committee.Members.Where(id => ProcessId(id) is null).ToArray();
-        foreach (var id in missing)
-            PortProbe.RequireFree(Genesis.Validators[id.Index].Address.Ports, id.ToString(), Genesis.Validators[id.Index].Address.Host);
-
         var (started, broken) = (new Dictionary<ReplicaId, Process>(), new Dictionary<ReplicaId, string>());
+        foreach (var id in missing)
+        {
+            var address = Genesis.Validators[id.Index].Address;
+            if (PortProbe.Problem(address.Ports, id.ToString(), address.Host) is { } busy)
+                broken[id] = busy;
+        }
+
+        if (broken.Count > Genesis.Committee.MaxFaulty)
+            throw ProblemException.Usage(broken.Values.First());
         try
         {
-            foreach (var id in missing)
+            foreach (var id in missing.Except(broken.Keys))
                 started[id] = Start(id);
             do
             {
@@ -76,7 +88,9 @@ internal sealed class LastingCluster
 
         string? Problem(ReplicaId id)
         {
-            if (!broken.ContainsKey(id) && started.TryGetValue(id, out var process) && process.HasExited)
+            if (broken.TryGetValue(id, out var known))
+                return known;
+            if (started.TryGetValue(id, out var process) && process.HasExited)
                 broken[id] = $"replica {id} stopped: {LastLine(process.StandardError)} (log: {Directory.LogFile(id)})";
             else if (!started.ContainsKey(id) && ProcessId(id) is null)
                 started[id] = Start(id);

@@ -7,15 +7,17 @@ namespace HotStuff.Laboratory;
 /// <summary>Probes local ports, to report a busy one clearly before anything starts.</summary>
 internal static class PortProbe
 {
-    public static void RequireFree(ReplicaPorts ports, string replica, string host = "127.0.0.1")
+    public static void RequireFree(ReplicaPorts ports, string replica)
     {
-        foreach (var (use, port) in Uses(ports))
-        {
-            if (!IsFree(port, host))
-                throw ProblemException.Usage(
-                    $"port {port} ({use} of {replica}) is in use; stop what uses it, or move all ports with --base-port");
-        }
+        if (Problem(ports, replica, "127.0.0.1") is { } problem)
+            throw ProblemException.Usage($"{problem}, or move all ports with --base-port");
     }
+
+    /// <summary>Names the first busy port; null if all are free.</summary>
+    public static string? Problem(ReplicaPorts ports, string replica, string host) => Uses(ports)
+        .Where(one => !IsFree(one.Port, host))
+        .Select(one => $"port {one.Port} ({one.Use} of {replica}) is in use; stop what uses it")
+        .FirstOrDefault();
 
     public static bool IsFree(int port) => IsFree(port, "127.0.0.1");
 

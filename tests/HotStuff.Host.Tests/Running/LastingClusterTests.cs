@@ -52,6 +52,18 @@ public sealed class LastingClusterTests(PlainClusterUnderTest cluster) : IClassF
     }
 
     [Fact]
+    public async Task A_busy_port_of_one_replica_keeps_no_others_from_running()
+    {
+        (await cluster.RunAsync("down")).Succeeded();
+        var port = Crypto.Genesis.Load(cluster.File("genesis.json")).Validators[3].Address.Ports.Http;
+        using var busy = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, port);
+        busy.Start();
+
+        Assert.Contains($"port {port} (HTTP of r3) is in use", (await cluster.UpAsync()).FailedWith(1), StringComparison.Ordinal);
+        (await cluster.RunAsync("kv", "put", "three", "run")).Succeeded();
+    }
+
+    [Fact]
     public async Task Replicas_that_cannot_start_keep_no_others_from_running_unless_they_are_more_than_f()
     {
         (await cluster.RunAsync("down")).Succeeded();
