@@ -51,7 +51,9 @@ public sealed class ReplicaKeyFileTests : IDisposable
         File.SetUnixFileMode(FilePath, OwnerOnly | extra);
 
         Assert.Equal(
-            $"{FilePath}: the file mode is {shown}; allowed: 0600 or 0400, because the file holds a secret (chmod 600)", ProblemOfLoading());
+            $"{FilePath}: the file mode is {shown}; allowed: 0600 or 0400, because the file holds a secret (chmod 600), "
+            + "or 0440 if root owns it and the program runs as another user",
+            ProblemOfLoading());
     }
 
     [Fact]

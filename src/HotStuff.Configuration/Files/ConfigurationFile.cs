@@ -176,7 +176,10 @@ internal static class ConfigurationFile
         {
             var given = Convert.ToString((int)mode, toBase: 8).PadLeft(4, '0');
             throw ConfigurationProblemException.Of(
-                path, "the file mode", given, "0600 or 0400, because the file holds a secret (chmod 600)");
+                path,
+                "the file mode",
+                given,
+                "0600 or 0400, because the file holds a secret (chmod 600), or 0440 if root owns it and the program runs as another user");
         }
     }
 
