@@ -133,7 +133,11 @@ public static class NodeConfiguration
     private static bool IsMisplaced(string section) =>
         section is not (Root or AkkaRoot)
         && (Spelling.Distance(section, Root) <= 2 || Spelling.Distance(section, AkkaRoot) == 1
-            || Keys.Any(key => key.Split('.')[1].Equals(section, StringComparison.OrdinalIgnoreCase)));
+            || Keys.Any(key => Resembles(section, key.Split('.')[1])));
+
+    // Short names are one letter away from too many ordinary words.
+    private static bool Resembles(string section, string key) =>
+        Spelling.Distance(section.ToLowerInvariant(), key) <= (key.Length > 8 ? 1 : 0);
 
     private static string Suggestion(string key)
     {

@@ -12,7 +12,8 @@ internal static class PathNames
         var problem = path is "~" or ['~', '/' or '\\', ..] ? "whose ~ only a shell replaces"
             : path.Split('/', '\\').Any(IsVariable) ? "whose variable only a shell replaces"
             : IsQuoted(path) ? "whose quotes would be part of the name"
-            : path.EndsWith(';') ? "whose semicolon would be part of the name"
+            : path.EndsWith(';') || path.Contains(" ;", StringComparison.Ordinal) || path.Contains("; ", StringComparison.Ordinal)
+                ? "whose semicolon would be part of the name"
             : path.FirstOrDefault(char.IsControl) is var control and not '\0'
                 ? $"which has the control character {NameOf(control)} (\\\\ in quotes is a backslash)"
             : path.Contains('\uFFFD', StringComparison.Ordinal) ? "which is not UTF-8"

@@ -176,6 +176,7 @@ public sealed class HoconFileTests : IDisposable
 
     [Theory]
     [InlineData("/srv//r0", '/')]
+    [InlineData("data//r0", '/')]
     [InlineData("./disk#1/r0", '#')]
     [InlineData("${DATA_DIR}//r0", '/')]
     public void A_path_is_not_cut_where_a_comment_would_begin(string path, char sign) => Assert.EndsWith(

@@ -217,6 +217,7 @@ public sealed class NodeSettingsTests : IDisposable
 
     [Theory]
     [InlineData("hotstuf { durability = os }", "there is no section hotstuf; allowed: hotstuff, akka, and names unlike these and their keys")]
+    [InlineData("durabilty = os", "there is no section durabilty; allowed: hotstuff, akka, and names unlike these and their keys")]
     [InlineData("durability = os", "there is no section durability; allowed: hotstuff, akka, and names unlike these and their keys")]
     [InlineData("hotstuff = 3", "hotstuff is a value; allowed: a section hotstuff { }")]
     public void What_stands_outside_the_sections_is_refused_rather_than_ignored(string text, string problem)

@@ -90,6 +90,7 @@ public sealed class WrittenValueTests
     [InlineData("COMMANDS__TOKEN_FILE", "${HOME}/token", ", whose variable only a shell replaces; allowed: a path in full")]
     [InlineData("KEY_FILE", "\"/etc/replica.key\"", ", whose quotes would be part of the name; allowed: a path in full")]
     [InlineData("DATA_DIRECTORY", "\u201c./data\u201d", ", whose quotes would be part of the name; allowed: a path in full")]
+    [InlineData("DATA_DIRECTORY", "r0 ; the disk", ", whose semicolon would be part of the name; allowed: a path in full")]
     [InlineData("DATA_DIRECTORY", "/srv/r0;", ", whose semicolon would be part of the name; allowed: a path in full")]
     [InlineData("KEY_FILE", "C:\node", ", which has the control character \\n (\\\\ in quotes is a backslash); allowed: a path in full")]
     [InlineData("DATA_DIRECTORY", "/srv/caf\uFFFD", ", which is not UTF-8; allowed: a path in full")]

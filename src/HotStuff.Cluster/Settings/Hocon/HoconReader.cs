@@ -329,7 +329,13 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
     {
         var after = _at + (Current == '#' ? 1 : 2);
         return _at > start && text[_at - 1] is not ('"' or ']') && after < text.Length && !char.IsWhiteSpace(text[after])
-            && text.AsSpan(start.._at).ContainsAny('/', '$');
+            && (text.AsSpan(start.._at).ContainsAny('/', '$') || FollowsPathKey(start));
+    }
+
+    private bool FollowsPathKey(int start)
+    {
+        var key = text.AsSpan(..start).TrimEnd(" \t=:\"");
+        return key.EndsWith("-directory") || key.EndsWith("-file") || key.EndsWith("path");
     }
 
     private bool AtComment() => Current == '#' || text.AsSpan(_at).StartsWith("//");
