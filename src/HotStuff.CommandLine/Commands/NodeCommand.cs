@@ -78,6 +78,8 @@ internal sealed class NodeCommand : HostCommand
 
     private async Task<int> RunAsync(NodeSettings settings, ParseResult arguments, CancellationToken stop)
     {
+        if (OpenFileLimit.Warning() is { } warning)
+            NodeLog.Note(settings.LogFile.Path, warning);
         var files = ServiceFiles.Load(settings);
         using var identity = await ReplicaIdentity.LoadAsync(settings, line => NodeLog.Note(settings.LogFile.Path, line), stop);
         var control = new LogControl(settings.LogLevel);

@@ -1,0 +1,26 @@
+using System.Globalization;
+
+namespace HotStuff.CommandLine;
+
+/// <summary>Warns of a low limit on open files, because .NET reports its exhaustion as a missing assembly.</summary>
+internal static class OpenFileLimit
+{
+    private const string Limits = "/proc/self/limits";
+    private const int Least = 1024;
+
+    public static string? Warning() => File.Exists(Limits) ? WarningOf(File.ReadLines(Limits)) : null;
+
+    public static string? WarningOf(IEnumerable<string> limits)
+    {
+        foreach (var line in limits)
+        {
+            if (line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is ["Max", "open", "files", var soft, ..]
+                && int.TryParse(soft, CultureInfo.InvariantCulture, out var limit) && limit < Least)
+            {
+                return $"the node may open only {limit} files, and can fail with misleading errors: raise ulimit -n to {Least} or more";
+            }
+        }
+
+        return null;
+    }
+}
