@@ -24,6 +24,19 @@ public sealed class ProvisionTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    public async Task Services_are_put_into_the_one_namespace_of_their_hosts()
+    {
+        foreach (var hosts in (string[])["a.one.svc,b.two.svc,c,d", "a.one.svc,a,c,d"])
+            Assert.Contains("different Services of one namespace", (await MakeAsync(hosts)).FailedWith(2), StringComparison.Ordinal);
+
+        (await MakeAsync("a,b.prod.svc,c.prod.svc,d.prod.svc")).Succeeded();
+
+        Assert.Contains("namespace: \"prod\"", await File.ReadAllLinesAsync(Path.Combine(Out, "kustomization.yaml")));
+
+        Task<ProcessResult> MakeAsync(string hosts) => InProcess.RunAsync(["provision", "--kubernetes", "--hosts", hosts, "--out", Out]);
+    }
+
+    [Fact]
     public async Task The_settings_of_each_machine_encrypt_everything_and_name_files_that_are_there()
     {
         await ProvisionAsync("--signers");

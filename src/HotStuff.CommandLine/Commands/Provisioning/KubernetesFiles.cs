@@ -18,13 +18,18 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
             && labels[0].All(character => char.IsAsciiLetterLower(character) || char.IsAsciiDigit(character) || character == '-');
     }
 
+    public static string ServiceOf(string host) => host.Split('.')[0];
+
+    /// <summary>Null for a host in the namespace of kubectl's context.</summary>
+    public static string? NamespaceOf(string host) => host.Split('.').ElementAtOrDefault(1);
+
     public void Write(string folder)
     {
         TextFiles.Create(Path.Combine(folder, Manifest), string.Join("---\n", [Budget(), .. machines.Select(Replica)]));
         TextFiles.Create(Path.Combine(folder, "kustomization.yaml"), Kustomization(folder));
     }
 
-    private static string ServiceOf(ReplicaMachine machine) => machine.Validator.Address.Host.Split('.')[0];
+    private static string ServiceOf(ReplicaMachine machine) => ServiceOf(machine.Validator.Address.Host);
 
     private string Kustomization(string folder)
     {
@@ -38,8 +43,10 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
                 {string.Join('\n', files.Select(file => $"  - {machine.Name}/{role}/{Path.GetFileName(file)}"))}
 
                 """;
+        var name = machines.Select(machine => NamespaceOf(machine.Validator.Address.Host)).OfType<string>().FirstOrDefault();
+        var place = name is not null ? $"namespace: \"{name}\"\n" : "";
         return $"""
-            resources:
+            {place}resources:
             - {Manifest}
             # The image of docker/Dockerfile, under the name by which the cluster finds it.
             images:

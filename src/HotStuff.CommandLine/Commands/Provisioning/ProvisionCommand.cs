@@ -149,6 +149,13 @@ internal sealed class ProvisionCommand : HostCommand
             throw ProblemException.Usage(
                 $"{_hosts.Name} has '{other}'; allowed with {_kubernetes.Name} are names of Services: NAME, or NAME.NAMESPACE.svc");
         }
+
+        if (areServices
+            && (hosts.Select(KubernetesFiles.NamespaceOf).OfType<string>().Distinct(StringComparer.Ordinal).Skip(1).Any()
+                || hosts.DistinctBy(KubernetesFiles.ServiceOf, StringComparer.Ordinal).Count() < hosts.Length))
+        {
+            throw ProblemException.Usage($"with {_kubernetes.Name}, {_hosts.Name} must name different Services of one namespace");
+        }
     }
 
     private static void GrantFirstClient(Genesis genesis, ClientKey authority, int days, string path)
@@ -188,7 +195,8 @@ internal sealed class ProvisionCommand : HostCommand
         {
             return
             [
-                $"scp -r {folder} root@{HostNames.InAddress(host)}:{SystemdFiles.Home}",
+                $"ssh root@{host} mkdir -p {SystemdFiles.Home}",
+                $"scp -r {folder}/* root@{HostNames.InAddress(host)}:{SystemdFiles.Home}",
                 $"ssh root@{host} sh {SystemdFiles.Home}/install",
             ];
         }
