@@ -47,9 +47,12 @@ public sealed partial class ReplicaNode
 
         var announcer = new AddressAnnouncer(
             new ClientOptions { Genesis = genesis, EpochFile = settings.NextEpochFile, Tls = settings.Tls },
-            () => _epochs.Peers.All(peer => ConsensusSystem.IsConnected(_system, peer)),
+            () => _epochs.Peers.All(peer => _epochs.HasVerifiedPeer && ConsensusSystem.IsConnected(_system, peer)),
             _epochs.Notice,
-            addresses);
+            addresses)
+        {
+            EpochProven = _epochs.AdmitKeysOf,
+        };
         var readiness = new ReadinessLog(new NodeObserver(this, TimeProvider.System), _system.Log, TimeProvider.System);
         _background = Task.WhenAll(announcer.RunAsync(_ending.Token), readiness.RunAsync(_ending.Token));
         JoinOps();

@@ -13,6 +13,9 @@ internal sealed class AddressAnnouncer(ClientOptions options, Func<bool> isConne
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
 
+    /// <summary>Receives the latest epoch that an exchange has verified from the genesis file on.</summary>
+    public Action<EpochConfiguration>? EpochProven { get; init; }
+
     public async Task RunAsync(CancellationToken cancellation)
     {
         var pause = FirstPause;
@@ -36,7 +39,9 @@ internal sealed class AddressAnnouncer(ClientOptions options, Func<bool> isConne
     {
         try
         {
-            foreach (var notice in await HotStuffClient.ExchangeAddressesAsync(options, [own()], AnswerBound, cancellation))
+            var (notices, latest) = await HotStuffClient.ExchangeAddressesAsync(options, [own()], AnswerBound, cancellation);
+            EpochProven?.Invoke(latest);
+            foreach (var notice in notices)
                 addresses.Take(notice);
         }
         catch (Exception exception) when (exception is HotStuffException or OperationCanceledException)

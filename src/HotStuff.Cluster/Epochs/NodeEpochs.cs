@@ -22,6 +22,8 @@ internal sealed class NodeEpochs
     private IReplicaSigner _signer;
     private string? _keyProblem;
     private EpochChain? _proven;
+    private volatile EpochConfiguration? _ahead;
+    private volatile bool _hasVerifiedPeer;
     private volatile EpochConfiguration _present;
     private volatile ImmutableDictionary<ReplicaId, IIdentityKeys> _identities = ImmutableDictionary<ReplicaId, IIdentityKeys>.Empty;
 
@@ -159,7 +161,7 @@ internal sealed class NodeEpochs
         {
             var options = new ClientOptions { Genesis = genesis, EpochFile = _settings.NextEpochFile, Tls = _settings.Tls };
             _proven = (await HotStuffClient.AskStatusAsync(options, includeDigest: false, LookBound, cancellation: cancellation)).Epochs;
-            NoteIdentities();
+            _ahead = _proven?.Latest;
         }
         catch (HotStuffClientException)
         {
@@ -184,12 +186,27 @@ internal sealed class NodeEpochs
         if (_identities.GetValueOrDefault(replica)?.Verify(replica, message.Span, signature) == true)
         {
             _replaced.TryRemove(replica, out _);
+            if (replica != _self)
+                _hasVerifiedPeer = true;
             return true;
         }
 
         // The operator's epoch file may be ahead of the store, or its epoch may not have begun, so the keys of both count.
         return (_replaced.TryGetValue(replica, out var keys) && keys.Verify(replica, message.Span, signature))
-            || (_next?.Epoch > _present.Epoch && _next.Identities.Verify(replica, message.Span, signature));
+            || IsValidIn(_next) || IsValidIn(_ahead);
+
+        bool IsValidIn(EpochConfiguration? later) =>
+            later?.Epoch > _present.Epoch && later.Identities.Verify(replica, message.Span, signature);
+    }
+
+    /// <summary>False until a peer signs with a key of the present epoch. All of them may have new keys.</summary>
+    public bool HasVerifiedPeer => _hasVerifiedPeer;
+
+    /// <summary>Accepts the identity keys of a proven epoch until this replica reaches it. Any thread may call.</summary>
+    public void AdmitKeysOf(EpochConfiguration proven)
+    {
+        if (proven.Epoch > (_ahead ?? _present).Epoch)
+            _ahead = proven;
     }
 
     /// <summary>Whether a replica has a new key in this epoch, and has not used it yet.</summary>
@@ -260,8 +277,6 @@ internal sealed class NodeEpochs
         // A joining replica's peers may have changed keys since the last epoch it knows.
         if (_next is not null && _present.Find(_self) is null)
             Note(_next);
-        if (_proven?.Latest.Epoch > _present.Epoch)
-            Note(_proven.Latest);
         _identities = identities.ToImmutable();
 
         void Note(EpochConfiguration configuration)

@@ -9,10 +9,12 @@ public sealed class NewKeysTests
 {
     private const string Settings = "view-timeout.base = 150 ms";
 
-    [Fact]
-    public async Task A_replica_with_an_empty_store_comes_back_after_all_others_got_new_keys()
+    [Theory]
+    [InlineData(TlsMode.Required)]
+    [InlineData(TlsMode.Off)]
+    public async Task A_replica_with_an_empty_store_comes_back_after_all_others_got_new_keys(TlsMode tls)
     {
-        await using var nodes = new TestNodes(4) { Tls = TlsMode.Required };
+        await using var nodes = new TestNodes(4) { Tls = tls };
         for (var i = 0; i < 4; i++)
             await nodes.StartAsync(i, Settings);
         var present = nodes.Nodes[0].Configuration;
@@ -29,11 +31,13 @@ public sealed class NewKeysTests
         next.Save(file);
         Assert.Null(nodes.Nodes[1].Propose(next));
         await Eventually.Holds(() => nodes.Nodes.Values.All(node => node.Configuration.Epoch == new Epoch(1)));
-        await nodes.Nodes[3].StopAsync();
 
-        var back = await nodes.StartAsync(3, $"{Settings}, next-epoch-file = \"{file}\"");
-
-        await Eventually.Holds(() => back.Configuration.Epoch == new Epoch(1));
+        foreach (var named in (string[])[file, ""])
+        {
+            await nodes.Nodes[3].StopAsync();
+            var back = await nodes.StartAsync(3, $"{Settings}, next-epoch-file = \"{named}\"");
+            await Eventually.Holds(() => back.Configuration.Epoch == new Epoch(1));
+        }
     }
 
     [Fact]
