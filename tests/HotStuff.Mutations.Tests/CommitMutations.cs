@@ -68,14 +68,14 @@ public sealed class CommitMutations(ITestOutputHelper output) : MutationTests(ou
             Tree,
             "        return path;",
             "        return [.. path.Reverse()];",
-            ["worlds chained"],
+            ["worlds of honest replicas"],
             ["CommitOldestFirst"]),
         new(
             "ancestors do not commit",
             Tree,
             "        return path;",
             "        return [path[^1]];",
-            ["worlds chained"],
+            ["worlds of honest replicas"],
             ["CommitOldestFirst"]),
         new(
             "a block need not be one higher than its parent",

@@ -19,6 +19,8 @@ internal static class Worlds
                 ($"worlds {protocol}", Plans(new WorldSpec { Protocol = protocol }).Take(Seeds)),
                 ($"worlds of one epoch {protocol}", Plans(new WorldSpec { Protocol = protocol, Faults = OfOneEpoch }).Take(Seeds)),
             })
+            // Invariants do not watch a Byzantine replica, so its mutated core may throw before they see anything.
+            .Append((Name: "worlds of honest replicas", Plans: Plans(new WorldSpec { Faults = ["loss", "partition", "crash"] }).Take(20)))
             .Append((Name: "worlds of wrong clocks", Plans: FastWith(
                 fault => fault is Fault.Byzantine { Behaviour: WrongClock.Name }, fault => fault is Fault.ShortViews)))
             .Append((Name: "worlds of slow networks", Plans: FastWith(
