@@ -9,6 +9,8 @@ public sealed partial class ReplicaNode : IEpochNode
 {
     private const string InventedSalvage = "its salvage holds no certificate of this chain: write it again with hotstuff epoch salvage";
 
+    private static readonly TimeSpan LookAheadBound = TimeSpan.FromSeconds(10);
+
     /// <inheritdoc/>
     string IEpochNode.KeyFile =>
         _signer is null && !ConfigurationFile.IsPipe(_settings.KeyFile) ? _settings.KeyFile : _settings.GenesisFile;
@@ -77,6 +79,20 @@ public sealed partial class ReplicaNode : IEpochNode
     /// <summary>An unavailable signer process is not asked, because the request would block.</summary>
     private string? MissingKeys(NextEpoch next) =>
         _signer?.Problem is not null || _epochs.FindsKeysOf(next.Configuration) ? null : NewKeysCheck.ProblemOf(Self);
+
+    private static async Task<EpochChain?> AskEpochsAsync(NodeSettings settings, Genesis genesis, CancellationToken cancellation)
+    {
+        try
+        {
+            var options = new ClientOptions { Genesis = genesis, EpochFile = settings.NextEpochFile, Tls = settings.Tls };
+            return (await HotStuffClient.AskStatusAsync(options, includeDigest: false, LookAheadBound, cancellation: cancellation)).Epochs;
+        }
+        catch (HotStuffClientException)
+        {
+            // Another chain may have the addresses of former validators.
+            return null;
+        }
+    }
 
     private ClientOptions ClientsOf(string file) => new() { Genesis = Genesis, EpochFile = file, Tls = _settings.Tls };
 

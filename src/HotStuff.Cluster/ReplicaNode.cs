@@ -105,7 +105,7 @@ public sealed partial class ReplicaNode : IAsyncDisposable
             recorder = settings.RecordFile is { } recordFile ? new StepRecorder(recordFile) : null;
             epochs = NodeEpochs.Open(settings, genesis, signer, store, next?.Configuration, stateMachine.LatestVersion);
             RequireKnownAddress(settings.Consensus, AddressOf(epochs.Self));
-            await epochs.LookAheadAsync(genesis, cancellation);
+            await epochs.LookAheadAsync(() => AskEpochsAsync(settings, genesis, cancellation));
             system = ConsensusSystem.Start(
                 settings,
                 AddressOf(epochs.Self),

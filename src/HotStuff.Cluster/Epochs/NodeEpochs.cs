@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Storage;
@@ -12,8 +11,6 @@ namespace HotStuff.Cluster;
 /// </summary>
 internal sealed class NodeEpochs
 {
-    private static readonly TimeSpan LookBound = TimeSpan.FromSeconds(10);
-
     private readonly ReplicaId _self;
     private readonly NodeSettings _settings;
     private readonly IReplicaStore _store;
@@ -153,20 +150,12 @@ internal sealed class NodeEpochs
     /// Asks the other replicas for the latest epoch at startup, if this replica's keys are in doubt. Peers refuse replaced keys, so with an
     /// empty or old store it could not learn that epoch from its links. Without an answer, the store decides.
     /// </summary>
-    public async Task LookAheadAsync(Genesis genesis, CancellationToken cancellation)
+    public async Task LookAheadAsync(Func<Task<EpochChain?>> askPeers)
     {
         if (!HasOtherKeys(_present) && !(_next?.Epoch > _present.Epoch && HasOtherKeys(_next)))
             return;
-        try
-        {
-            var options = new ClientOptions { Genesis = genesis, EpochFile = _settings.NextEpochFile, Tls = _settings.Tls };
-            _proven = (await HotStuffClient.AskStatusAsync(options, includeDigest: false, LookBound, cancellation: cancellation)).Epochs;
-            _ahead = _proven?.Latest;
-        }
-        catch (HotStuffClientException)
-        {
-            // Another chain may have the addresses of former validators.
-        }
+        _proven = await askPeers();
+        _ahead = _proven?.Latest;
 
         bool HasOtherKeys(EpochConfiguration epoch) => epoch.Find(_self) is { } self && _signer is IEpochSigner own && !own.HasKeysOf(self);
     }
