@@ -81,6 +81,12 @@ public class WorldTests(ITestOutputHelper output)
         Assert.Null(World.Run(Planner.Draw((ulong)seed, spec)).Violation);
     }
 
+    [Theory]
+    [InlineData("chained")]
+    [InlineData("hotstuff2")]
+    public void Small_steps_of_one_clock_do_not_add_up_to_one_more_faulty_replica(string protocol) =>
+        Assert.Null(World.Run(Planner.Draw(15348, new WorldSpec { Protocol = protocol })).Violation);
+
     [Fact]
     public void Without_faults_nothing_goes_wrong()
     {

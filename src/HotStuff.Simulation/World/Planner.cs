@@ -145,7 +145,12 @@ public static class Planner
                     var by = dice.Chance(500) ? dice.Between(tolerated, TimeSpan.Zero)
                         : dice.Chance(500) ? dice.Between(-20 * Second, 20 * Second)
                         : dice.Between(-86_400 * Second, 86_400 * Second);
-                    faults.Add(new Fault.ClockSet(Start(), dice.Next(), dice.Below(spec.Replicas), by));
+                    var set = new Fault.ClockSet(Start(), dice.Next(), dice.Below(spec.Replicas), by);
+                    // Tolerated steps of one clock add up. Their sum must not make a replica faulty that is counted as honest.
+                    var sum = faults.OfType<Fault.ClockSet>().Where(other => other.Replica == set.Replica && other.IsTolerated)
+                        .Aggregate(by, (total, other) => total + other.By);
+                    if (!set.IsTolerated || sum >= tolerated)
+                        faults.Add(set);
                 }
 
                 break;
