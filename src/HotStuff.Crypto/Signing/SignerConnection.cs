@@ -94,6 +94,8 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningDe
         var rest = frame.Content[PublicKeys.NameSize..];
         var last = frame.Kind == SignerFrameKind.Find ? SignerFrame.DecodeEpoch(rest.Span) : null;
         var found = keys.Find(frame.Content.Span[..PublicKeys.NameSize], last);
+        if (frame.Kind == SignerFrameKind.Find && found is not null && !keys.AreStored(found))
+            found = null;
         if (found is null || frame.Kind == SignerFrameKind.Find)
         {
             Answer(frame.Id, Signature.None, found is null ? SigningRefusal.UnknownKeys : null);

@@ -43,6 +43,23 @@ internal sealed class SignerKeys(KeyFileSigner present, ChainId chain, string si
         }
     }
 
+    /// <summary>Whether the keys would survive a restart. Their file may have been removed since they were loaded.</summary>
+    public bool AreStored(ReplicaSigner keys)
+    {
+        if (keys == Present)
+            return true;
+        try
+        {
+            using var read = present.Find(found => PublicKeys.Of(found) == PublicKeys.Of(keys), chain, signatures, last: null);
+            return read is not null;
+        }
+        catch (ConfigurationProblemException problem)
+        {
+            log.Note(problem.Message);
+            return false;
+        }
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {

@@ -166,6 +166,23 @@ public sealed class SignerServerTests : IDisposable
     }
 
     [Fact]
+    public async Task New_keys_are_not_found_any_more_when_their_file_is_gone()
+    {
+        var access = new SignerAccess(FreePort(), _chain.Id, Token: "") { Files = [KeyFile] };
+        _server = Serve(access.Address);
+        _signer = await OpenAsync(access);
+        var epoch = EpochConfiguration.Of(_chain.Genesis);
+        var renewed = ReplicaKeys.Create(epoch, new ReplicaId(2));
+        var validator = renewed.Describe(_chain.Genesis.Validators[2].Address);
+        ReplicaKeyFile.Save(RenewedKeyFile.NameOf(KeyFile), renewed);
+        Assert.NotNull(_signer.Find(epoch, validator, last: null));
+
+        File.Delete(RenewedKeyFile.NameOf(KeyFile));
+
+        Assert.Null(_signer.Find(epoch, validator, last: null));
+    }
+
+    [Fact]
     public async Task One_node_is_served_at_a_time()
     {
         await ConnectAsync();
