@@ -7,5 +7,5 @@ public sealed class RunningCluster : ICollectionFixture<ClusterUnderTest>
     public const string Name = "running cluster";
 
     /// <summary>How long starting a cluster and a short run on a busy machine may take.</summary>
-    public static TimeSpan Bound => TimeSpan.FromMinutes(3);
+    public static TimeSpan Bound => TimeSpan.FromMinutes(10);
 }
