@@ -147,7 +147,7 @@ public sealed class SignerServerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_restarted_node_is_greeted_with_the_adopted_keys()
+    public async Task New_keys_count_only_while_their_file_exists_and_greet_a_restarted_node_once_adopted()
     {
         // Over TCP the signer's certificate must have them, too.
         var access = new SignerAccess(FreePort(), _chain.Id, Token: "") { Files = [KeyFile] };
@@ -157,29 +157,17 @@ public sealed class SignerServerTests : IDisposable
         var renewed = ReplicaKeys.Create(epoch, new ReplicaId(2));
         var validator = renewed.Describe(_chain.Genesis.Validators[2].Address);
         ReplicaKeyFile.Save(RenewedKeyFile.NameOf(KeyFile), renewed);
+        Assert.NotNull(_signer.Find(epoch, validator, last: null));
+        File.Delete(RenewedKeyFile.NameOf(KeyFile));
+        Assert.Null(_signer.Find(epoch, validator, last: null));
+
+        ReplicaKeyFile.Save(RenewedKeyFile.NameOf(KeyFile), renewed);
         Assert.NotNull(_signer.Find(epoch, validator, last: Epoch.Genesis));
         _signer.Dispose();
 
         _signer = await OpenAsync(access);
 
         Assert.True(_signer.HasKeysOf(validator));
-    }
-
-    [Fact]
-    public async Task New_keys_are_not_found_any_more_when_their_file_is_gone()
-    {
-        var access = new SignerAccess(FreePort(), _chain.Id, Token: "") { Files = [KeyFile] };
-        _server = Serve(access.Address);
-        _signer = await OpenAsync(access);
-        var epoch = EpochConfiguration.Of(_chain.Genesis);
-        var renewed = ReplicaKeys.Create(epoch, new ReplicaId(2));
-        var validator = renewed.Describe(_chain.Genesis.Validators[2].Address);
-        ReplicaKeyFile.Save(RenewedKeyFile.NameOf(KeyFile), renewed);
-        Assert.NotNull(_signer.Find(epoch, validator, last: null));
-
-        File.Delete(RenewedKeyFile.NameOf(KeyFile));
-
-        Assert.Null(_signer.Find(epoch, validator, last: null));
     }
 
     [Fact]
