@@ -158,6 +158,7 @@ internal sealed class Recovery(
         if (committee.Size == 1)
             return;
         outbox.Add(new Effect.TrustRecord(false));
+        // Restarts share a nonce: it only has to show that a response was made after this start.
         StartRound(_nonce!.Value + 1);
         _running!.NoteLost(lost);
     }
