@@ -28,6 +28,20 @@ public sealed class MessageLabels(IProtocolRules rules)
         _ => message.GetType().Name,
     };
 
+    /// <summary>The class by which faults select a message.</summary>
+    internal static MessageKind KindOf(object message) => message switch
+    {
+        Proposal or ForwardedProposal => MessageKind.Proposal,
+        Vote => MessageKind.Vote,
+        Complaint or ViewStatus => MessageKind.Complaint,
+        NextView => MessageKind.NextView,
+        Effect.FetchBlocks => MessageKind.Fetch,
+        Inquiry => MessageKind.Inquiry,
+        Recollection => MessageKind.Recollection,
+        EndShare or EpochEnd => MessageKind.End,
+        _ => MessageKind.Commands,
+    };
+
     internal static string Of(CommandSegment segment) => EpochChange.IsChange(segment)
         ? $"change to {EpochChange.NextOf(segment)}"
         : $"{(segment.Client.Value <= int.MaxValue ? $"c{segment.Client.Value}" : segment.Client)}:{segment.FirstSequence}"

@@ -57,19 +57,6 @@ internal sealed class WorldNetwork
 
     private bool IsSynchronous => _cluster.Now >= _plan.Gst;
 
-    public static MessageKind KindOf(object message) => message switch
-    {
-        Proposal or ForwardedProposal => MessageKind.Proposal,
-        Vote => MessageKind.Vote,
-        Complaint or ViewStatus => MessageKind.Complaint,
-        NextView => MessageKind.NextView,
-        Effect.FetchBlocks => MessageKind.Fetch,
-        Inquiry => MessageKind.Inquiry,
-        Recollection => MessageKind.Recollection,
-        EndShare or EpochEnd => MessageKind.End,
-        _ => MessageKind.Commands,
-    };
-
     /// <summary>Draws random loss, for client messages too.</summary>
     public bool Loses()
     {
@@ -106,7 +93,7 @@ internal sealed class WorldNetwork
     {
         foreach (var restore in _restores)
         {
-            if (restore.Delays(envelope.FromNode, envelope.ToNode, KindOf(envelope.Message)))
+            if (restore.Delays(envelope.FromNode, envelope.ToNode, MessageLabels.KindOf(envelope.Message)))
                 return restore.Late;
         }
 
@@ -117,7 +104,7 @@ internal sealed class WorldNetwork
     {
         if (IsSynchronous)
             return true;
-        var kind = KindOf(envelope.Message);
+        var kind = MessageLabels.KindOf(envelope.Message);
         foreach (var partition in _partitions)
         {
             if (IsOn(partition) && partition.Cuts(envelope.FromNode, envelope.ToNode))
