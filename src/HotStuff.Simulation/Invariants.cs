@@ -20,6 +20,7 @@ public sealed class Invariants
     private readonly List<long> _distinct = [0];
     private readonly HashSet<(ClientId, long)> _ordered = [];
     private readonly Dictionary<ClientId, Dictionary<SegmentKey, Digest>> _given = [];
+    private readonly Dictionary<Epoch, MempoolBounds> _bounds = [];
     private readonly Memory[] _memories;
     private readonly ModelChecker _model;
     private DateTimeOffset? _time;
@@ -146,10 +147,11 @@ public sealed class Invariants
 
     private bool IsBounded(Holdings holdings, SimulatedEpoch epoch)
     {
-        var (committee, options) = (epoch.Committee, _cluster.Options with { Limits = epoch.Limits });
+        var committee = epoch.Committee;
         var peers = committee.Size - 1;
-        var mempool = MempoolBounds.Of(options, committee);
-        return holdings.Blocks <= options.UncommittedBlocks
+        if (!_bounds.TryGetValue(committee.Epoch, out var mempool))
+            _bounds.Add(committee.Epoch, mempool = MempoolBounds.Of(_cluster.Options with { Limits = epoch.Limits }, committee));
+        return holdings.Blocks <= _cluster.Options.UncommittedBlocks
             && holdings.OwnCommands <= mempool.OwnCommands
             && holdings.OwnBytes <= mempool.OwnBytes
             && holdings.Commands <= mempool.OwnCommands + (peers * (long)mempool.PeerCommands)

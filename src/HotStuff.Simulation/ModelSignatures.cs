@@ -20,7 +20,7 @@ public sealed class ModelScheme(Committee committee) : IQuorumScheme
 
     /// <inheritdoc/>
     public bool VerifyShare(ReadOnlySpan<byte> statement, SignatureShare share) =>
-        committee.Contains(share.Signer) && share.Signature == Sign(share.Signer, statement);
+        committee.Contains(share.Signer) && IsSignature(share.Signer, statement, share.Signature.Bytes.Span);
 
     /// <inheritdoc/>
     public bool ProvesShare(ReadOnlySpan<byte> statement, SignatureShare share) => VerifyShare(statement, share);
@@ -43,7 +43,7 @@ public sealed class ModelScheme(Committee committee) : IQuorumScheme
         for (var i = 0; i < signers.Count; i++)
         {
             combined[i * (1 + ShareSize)] = (byte)signers[i].Index;
-            Sign(signers[i], statement).Bytes.Span.CopyTo(combined.AsSpan((i * (1 + ShareSize)) + 1));
+            BinaryPrimitives.WriteUInt64LittleEndian(combined.AsSpan((i * (1 + ShareSize)) + 1), Hash(signers[i], statement));
         }
 
         return new CombineResult.Combined(new Signature(combined));
@@ -58,12 +58,8 @@ public sealed class ModelScheme(Committee committee) : IQuorumScheme
         for (var previous = -1; !rest.IsEmpty; rest = rest[(1 + ShareSize)..])
         {
             var signer = new ReplicaId(rest[0]);
-            if (signer.Index <= previous || !committee.Contains(signer)
-                || !rest.Slice(1, ShareSize).SequenceEqual(Sign(signer, statement).Bytes.Span))
-            {
+            if (signer.Index <= previous || !committee.Contains(signer) || !IsSignature(signer, statement, rest.Slice(1, ShareSize)))
                 return false;
-            }
-
             previous = signer.Index;
         }
 
@@ -76,9 +72,15 @@ public sealed class ModelScheme(Committee committee) : IQuorumScheme
     internal static Signature Sign(ReplicaId signer, ReadOnlySpan<byte> statement)
     {
         var signature = new byte[ShareSize];
-        BinaryPrimitives.WriteUInt64LittleEndian(signature, Mix(((ulong)(uint)signer.Index << 32) | (uint)statement.Length, statement));
+        BinaryPrimitives.WriteUInt64LittleEndian(signature, Hash(signer, statement));
         return new Signature(signature);
     }
+
+    internal static bool IsSignature(ReplicaId signer, ReadOnlySpan<byte> statement, ReadOnlySpan<byte> signature) =>
+        signature.Length == ShareSize && BinaryPrimitives.ReadUInt64LittleEndian(signature) == Hash(signer, statement);
+
+    private static ulong Hash(ReplicaId signer, ReadOnlySpan<byte> statement) =>
+        Mix(((ulong)(uint)signer.Index << 32) | (uint)statement.Length, statement);
 
     internal static ulong Mix(ulong seed, ReadOnlySpan<byte> statement)
     {
@@ -111,5 +113,5 @@ public sealed class ModelIdentityKeys : IIdentityKeys
 {
     /// <inheritdoc/>
     public bool Verify(ReplicaId replica, ReadOnlySpan<byte> message, Signature signature) =>
-        signature == ModelScheme.Sign(replica, message);
+        ModelScheme.IsSignature(replica, message, signature.Bytes.Span);
 }

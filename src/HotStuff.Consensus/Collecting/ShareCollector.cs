@@ -32,7 +32,7 @@ public sealed class ShareCollector<TStatement>(int quorum, int stepsPerSigner, F
     private readonly Dictionary<TStatement, Pending> _byStatement = [];
 
     /// <summary>Number of retained shares.</summary>
-    public int Count => _bySigner.Values.Sum(statements => statements.Count);
+    public int Count { get; private set; }
 
     /// <summary>Counts a verified share.</summary>
     public Collected Add(TStatement statement, SignatureShare share)
@@ -47,10 +47,11 @@ public sealed class ShareCollector<TStatement>(int quorum, int stepsPerSigner, F
             if (step < signed.Keys[0])
                 return Collected.TooOld;
             RemoveShare(share.Signer, signed.Values[0]);
-            signed.RemoveAt(0);
+            RemoveOldest(signed);
         }
 
         signed.Add(step, statement);
+        Count++;
         if (!_byStatement.TryGetValue(statement, out var pending))
             _byStatement.Add(statement, pending = new Pending());
         pending.Shares.Add(share.Signer, share);
@@ -101,11 +102,20 @@ public sealed class ShareCollector<TStatement>(int quorum, int stepsPerSigner, F
         foreach (var signed in _bySigner.Values)
         {
             while (signed.Count > 0 && signed.Keys[0] < step)
-                signed.RemoveAt(0);
+                RemoveOldest(signed);
         }
 
-        foreach (var statement in _byStatement.Keys.Where(statement => stepOf(statement) < step).ToList())
-            _byStatement.Remove(statement);
+        foreach (var statement in _byStatement.Keys)
+        {
+            if (stepOf(statement) < step)
+                _byStatement.Remove(statement);
+        }
+    }
+
+    private void RemoveOldest(SortedList<Step, TStatement> signed)
+    {
+        signed.RemoveAt(0);
+        Count--;
     }
 
     private Collected TakeQuorum(Pending pending)

@@ -43,8 +43,13 @@ public sealed class Reputation(Committee committee) : ILeaderElection
         var view = tip.View.Next;
         if (tip.Suspensions.IsEmpty)
             return LeaderAfterTimeout(view);
-        var leading = committee.Members
-            .Except(tip.Suspensions.Where(suspension => suspension.Until >= view).Select(suspension => suspension.Replica)).ToList();
+        var leading = committee.Members.ToList();
+        foreach (var suspension in tip.Suspensions)
+        {
+            if (suspension.Until >= view)
+                leading.Remove(suspension.Replica);
+        }
+
         return leading[(int)(view.Number % leading.Count)];
     }
 

@@ -28,6 +28,8 @@ internal sealed class ModelChecker
 
     private void Observe(SimulatedReplica replica, ReplicaEvent happened, ImmutableArray<Effect> effects)
     {
+        if (IsOver || replica.Behaviour is not null)
+            return;
         if (happened is ReplicaEvent.Started)
             Take(replica, replica.Replica.StartFrom(replica.Disk.Recover().Record));
         foreach (var step in SafetySteps.In(happened))
@@ -36,6 +38,8 @@ internal sealed class ModelChecker
 
     private void Do(SimulatedReplica replica, Effect effect)
     {
+        if (IsOver || replica.Behaviour is not null)
+            return;
         if (replica.IsUp && replica.Replica.HasReplacedLock)
             Take(replica, new SafetyStep.LockReplaced(replica.Epoch.Committee.Epoch));
         foreach (var step in SafetySteps.In(effect, replica.Id))
@@ -44,8 +48,6 @@ internal sealed class ModelChecker
 
     private void Take(SimulatedReplica replica, SafetyStep step)
     {
-        if (replica.Behaviour is not null)
-            return;
         if (step.LeavesModel)
             End();
         if (IsOver || ModelOf(step.Epoch) is not { } model)
