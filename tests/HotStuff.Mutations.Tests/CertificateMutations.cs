@@ -30,40 +30,22 @@ public sealed class CertificateMutations(ITestOutputHelper output) : MutationTes
         new(
             "votes are not bound to the chain",
             Signed,
-            """
-            writer.Tag("hotstuff/vote/1"u8);
-                    writer.Digest(chain.Hash);
-            """,
-            """
-            writer.Tag("hotstuff/vote/1"u8);
-                    writer.Digest(default);
-            """,
+            "\"hotstuff/vote/1\"u8, chain);",
+            "\"hotstuff/vote/1\"u8, default);",
             ["forgeries ed25519"],
             ["Authentic"]),
         new(
             "complaints are not bound to the chain",
             Signed,
-            """
-            writer.Tag("hotstuff/complaint/1"u8);
-                    writer.Digest(chain.Hash);
-            """,
-            """
-            writer.Tag("hotstuff/complaint/1"u8);
-                    writer.Digest(default);
-            """,
+            "\"hotstuff/complaint/1\"u8, chain);",
+            "\"hotstuff/complaint/1\"u8, default);",
             ["forgeries ed25519"],
             ["Authentic"]),
         new(
             "proposals are not bound to the chain",
             Signed,
-            """
-            writer.Tag("hotstuff/proposal/1"u8);
-                    writer.Digest(chain.Hash);
-            """,
-            """
-            writer.Tag("hotstuff/proposal/1"u8);
-                    writer.Digest(default);
-            """,
+            "\"hotstuff/proposal/1\"u8, chain);",
+            "\"hotstuff/proposal/1\"u8, default);",
             ["forgeries ed25519"],
             ["Authentic"]),
         new(
@@ -84,31 +66,15 @@ public sealed class CertificateMutations(ITestOutputHelper output) : MutationTes
         new(
             "complaints are not bound to the epoch",
             Signed,
-            """
-            writer.Tag("hotstuff/complaint/1"u8);
-                    writer.Digest(chain.Hash);
-                    writer.Int64(statement.Epoch.Number);
-            """,
-            """
-            writer.Tag("hotstuff/complaint/1"u8);
-                    writer.Digest(chain.Hash);
-                    writer.Int64(0);
-            """,
+            "\"hotstuff/complaint/1\"u8, chain); writer.Int64(statement.Epoch.Number);",
+            "\"hotstuff/complaint/1\"u8, chain); writer.Int64(0);",
             ["forgeries ed25519"],
             ["Authentic"]),
         new(
             "proposals are not bound to the epoch",
             Signed,
-            """
-            writer.Tag("hotstuff/proposal/1"u8);
-                    writer.Digest(chain.Hash);
-                    writer.Int64(epoch.Number);
-            """,
-            """
-            writer.Tag("hotstuff/proposal/1"u8);
-                    writer.Digest(chain.Hash);
-                    writer.Int64(0);
-            """,
+            "\"hotstuff/proposal/1\"u8, chain); writer.Int64(epoch.Number);",
+            "\"hotstuff/proposal/1\"u8, chain); writer.Int64(0);",
             ["forgeries ed25519"],
             ["Authentic"]),
         new(

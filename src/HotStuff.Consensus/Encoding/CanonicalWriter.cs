@@ -20,6 +20,8 @@ public ref struct CanonicalWriter
     /// <summary>Bytes written so far.</summary>
     public readonly int Length => _position;
 
+    internal readonly ReadOnlySpan<byte> Written => _buffer[.._position];
+
     /// <summary>Writes one byte.</summary>
     public void Byte(byte value) => _buffer[_position++] = value;
 

@@ -19,6 +19,6 @@ public sealed partial class StatementKindTests
             StatementKind.All.Select(kind => kind.Tag).Order(StringComparer.Ordinal));
     }
 
-    [GeneratedRegex("""Tag\("(?<tag>[^"]+)"u8\)""", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex("\"(?<tag>hotstuff/[^\"]+)\"u8", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Tag();
 }
