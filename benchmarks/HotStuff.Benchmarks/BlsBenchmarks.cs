@@ -1,9 +1,6 @@
 using BenchmarkDotNet.Attributes;
 using HotStuff.Bls12381;
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
-using HotStuff.Bls12381.Pairing;
-using HotStuff.Bls12381.Threshold;
+using HotStuff.Curves;
 
 namespace HotStuff.Benchmarks;
 

@@ -1,5 +1,4 @@
 using System.CommandLine.Parsing;
-using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using HotStuff.Cluster;
-using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 

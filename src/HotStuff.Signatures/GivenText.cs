@@ -1,4 +1,4 @@
-namespace HotStuff.Crypto;
+namespace HotStuff.Signatures;
 
 /// <summary>Shortens input for one-line error messages.</summary>
 internal static class GivenText

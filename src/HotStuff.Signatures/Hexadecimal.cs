@@ -1,4 +1,4 @@
-namespace HotStuff.Crypto;
+namespace HotStuff.Signatures;
 
 /// <summary>Parses hex strings of an exact length in bytes.</summary>
 internal static class Hexadecimal

@@ -92,10 +92,11 @@ internal static class MutantCompiler
             .Select(file => switched.TryGetValue(file, out var several) ? several.ToString() : Checkout.Read(file));
         var friends = definition.Descendants("InternalsVisibleTo")
             .Select(friend => $"[assembly: System.Runtime.CompilerServices.InternalsVisibleTo(\"{friend.Attribute("Include")!.Value}\")]");
+        var usings = definition.Descendants("Using").Select(used => $"global using {used.Attribute("Include")!.Value};");
         var version = $"[assembly: System.Reflection.AssemblyVersion(\"{AssemblyName.GetAssemblyName(Built[project]).Version}\")]";
         return CSharpCompilation.Create(
             project,
-            files.Append($"{Usings}\n{version}\n{string.Join('\n', friends)}")
+            files.Append($"{Usings}\n{string.Join('\n', usings)}\n{version}\n{string.Join('\n', friends)}")
                 .Select(text => CSharpSyntaxTree.ParseText(text, SwitchedFile.Options)),
             References.Value.Where(reference => reference.Key != project).Select(reference => reference.Value),
             // The build has looked for nulls already.

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 
 namespace HotStuff.Client;
 

@@ -4,7 +4,6 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.Configuration;
-using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 

@@ -4,7 +4,6 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 

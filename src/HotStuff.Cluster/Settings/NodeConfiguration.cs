@@ -1,7 +1,6 @@
 using System.Collections;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
-using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 

@@ -1,7 +1,6 @@
 using System.Collections;
 using System.CommandLine;
 using HotStuff.Cluster;
-using HotStuff.Crypto;
 using HotStuff.Hosting;
 using HotStuff.Operator;
 

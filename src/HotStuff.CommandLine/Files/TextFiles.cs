@@ -1,5 +1,4 @@
 using System.Text;
-using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 

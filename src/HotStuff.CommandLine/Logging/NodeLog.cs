@@ -1,7 +1,6 @@
 using System.Collections;
 using System.Globalization;
 using HotStuff.Cluster;
-using HotStuff.Crypto;
 using HotStuff.Hosting;
 using Serilog;
 using Serilog.Core;

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>Parses and formats hosts. IPv6 addresses have brackets only before a port.</summary>
 internal static class HostNames

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using HotStuff.Bls12381;
 using HotStuff.Consensus;
+using HotStuff.Curves;
 
 namespace HotStuff.Crypto;
 

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>
 /// Strict, versioned JSON format of messages. Signatures cover a canonical re-encoding (fixed key order, no white space, no signature), so

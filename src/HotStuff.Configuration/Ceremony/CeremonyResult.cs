@@ -1,7 +1,7 @@
 using HotStuff.Bls12381;
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>The computed genesis or next epoch, and its confirmation.</summary>
 internal sealed class CeremonyResult

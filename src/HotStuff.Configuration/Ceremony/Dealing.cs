@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using HotStuff.Bls12381;
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>Creates and verifies deals.</summary>
 internal static class Dealing

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>
 /// The next epoch before its key ceremony. It lacks share keys, approvals and new replicas' identity keys. If it has the current

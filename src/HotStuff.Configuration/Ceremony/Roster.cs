@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>All enrolments of a ceremony. Immutable.</summary>
 internal sealed class Roster

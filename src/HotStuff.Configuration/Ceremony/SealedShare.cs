@@ -3,7 +3,7 @@ using HotStuff.Bls12381;
 using HotStuff.Consensus;
 using NSec.Cryptography;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>
 /// Encrypts shares with ChaCha20-Poly1305. The key derives from X25519 by HKDF-SHA-256, with session, dealer and receiver as context.

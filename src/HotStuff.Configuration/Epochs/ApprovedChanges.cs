@@ -1,6 +1,6 @@
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>
 /// Accepts epoch changes that pass <see cref="NextEpoch.Problem"/> and need at most state machine version <paramref name="latestVersion"/>.

@@ -1,6 +1,6 @@
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>The members of a next epoch, before it is approved.</summary>
 /// <param name="Keys">Their keys; null if unchanged.</param>

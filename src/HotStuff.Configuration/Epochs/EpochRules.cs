@@ -1,6 +1,6 @@
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>Validates epoch configurations and transitions.</summary>
 internal static class EpochRules

@@ -1,7 +1,7 @@
 using System.Globalization;
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>Membership changes as comma-separated option values. Errors use the option names, which all programs share.</summary>
 internal sealed record MemberChanges

@@ -1,6 +1,6 @@
 using HotStuff.Storage;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>Reads and writes small files, with one-line errors.</summary>
 internal static class ConfigurationFile

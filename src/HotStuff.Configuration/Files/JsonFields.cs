@@ -1,7 +1,7 @@
 using System.Text.Json;
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>
 /// Validating reader for a JSON object. <see cref="NoOthers"/> rejects unread fields, so misspelt keys are never ignored.

@@ -1,4 +1,4 @@
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>Detects shell syntax and stray characters in paths, which would name unintended files.</summary>
 internal static class PathNames

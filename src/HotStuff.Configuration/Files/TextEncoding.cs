@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>Detects UTF-8, and the UTF-16 and UTF-32 of Windows tools, by byte-order mark or a zero byte in the first character.</summary>
 internal static class TextEncoding

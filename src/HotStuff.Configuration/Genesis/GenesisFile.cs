@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>Versioned JSON format of the genesis file. Missing and unknown keys are errors.</summary>
 internal static class GenesisFile

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>Validates a genesis and computes its chain id.</summary>
 internal static class GenesisRules

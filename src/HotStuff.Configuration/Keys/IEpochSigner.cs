@@ -1,6 +1,6 @@
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>A local or remote signer that supports key changes between epochs.</summary>
 internal interface IEpochSigner : IReplicaSigner

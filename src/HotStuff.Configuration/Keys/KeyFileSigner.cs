@@ -1,6 +1,6 @@
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>In-process signer backed by a key file. The next epoch's keys are in a sibling file.</summary>
 internal sealed class KeyFileSigner(ReplicaSigner keys, string keyFile, KeyFileLog log) : IEpochSigner, IDisposable

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>The next epoch's validators, with centrally generated keys.</summary>
 /// <param name="Validators">All of them.</param>

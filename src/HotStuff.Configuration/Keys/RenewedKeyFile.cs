@@ -1,6 +1,6 @@
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>Logs a key file event. Problems require operator action.</summary>
 internal delegate void KeyFileLog(string line, bool isProblem);

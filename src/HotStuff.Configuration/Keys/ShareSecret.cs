@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Configuration;
 
 /// <summary>A dealt 32-byte private share key, for a replica that keeps its identity key.</summary>
 internal sealed record ShareSecret(ChainId Chain, ReplicaId Replica, byte[] Secret)

@@ -1,5 +1,3 @@
-using HotStuff.Bls12381.Fields;
-
 namespace HotStuff.Curves;
 
 /// <summary>The inverse.</summary>

@@ -2,7 +2,6 @@ using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 

@@ -8,7 +8,6 @@ using Akka.Remote;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 

@@ -1,7 +1,6 @@
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 using static HotStuff.Operator.OperatorPalettes;
 
 namespace HotStuff.Operator;

@@ -1,6 +1,6 @@
 using NSec.Cryptography;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Signatures;
 
 /// <summary>Imports Ed25519 secrets and formats their public keys.</summary>
 internal static class Ed25519Keys

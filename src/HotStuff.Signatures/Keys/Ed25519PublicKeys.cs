@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 using HotStuff.Curves;
 using NSec.Cryptography;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Signatures;
 
 /// <summary>One precomputed Ed25519 verifier per validator.</summary>
 internal sealed class Ed25519PublicKeys

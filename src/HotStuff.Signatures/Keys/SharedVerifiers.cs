@@ -1,7 +1,7 @@
 using HotStuff.Consensus;
 using HotStuff.Curves;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Signatures;
 
 /// <summary>Process-wide verifier cache. Many clients use the same validator keys, and each table costs 52 KiB and 0.25 ms.</summary>
 internal static class SharedVerifiers

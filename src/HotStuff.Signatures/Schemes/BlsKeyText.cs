@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using HotStuff.Bls12381;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Signatures;
 
 /// <summary>BLS12-381 keys in files: public keys have 96 bytes and secrets 32, in lower-case hex.</summary>
 internal static class BlsKeyText

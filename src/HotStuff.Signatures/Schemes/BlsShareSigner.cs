@@ -1,7 +1,7 @@
 using HotStuff.Bls12381;
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Signatures;
 
 /// <summary>Signs shares uncompressed, which saves the combiner a square root each. Owns the key.</summary>
 internal sealed class BlsShareSigner(BlsSecretKey key, Func<BlsSecretKey, string> shareKey, Func<ReadOnlySpan<byte>, HashedMessage> hash)

@@ -1,7 +1,7 @@
 using System.Buffers;
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Signatures;
 
 /// <summary>
 /// A bounded digest set. It evicts the older of two generations, which is cheaper than tracking ages. An entry survives at least capacity/2

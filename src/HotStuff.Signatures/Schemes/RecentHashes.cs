@@ -1,6 +1,6 @@
 using HotStuff.Bls12381;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Signatures;
 
 /// <summary>
 /// Thread-safe hash-to-curve cache. Signing, combining and verifying each spend a tenth of their time hashing the same statement.

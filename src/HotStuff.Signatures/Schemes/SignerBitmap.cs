@@ -1,6 +1,6 @@
 using HotStuff.Consensus;
 
-namespace HotStuff.Crypto;
+namespace HotStuff.Signatures;
 
 /// <summary>
 /// A signer set in ceil(n/8) bytes. Bit i, least significant first, is validator position i. Exactly a quorum of bits is set, all below n.

@@ -1,9 +1,8 @@
 using System.Numerics;
 using CsCheck;
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
 using HotStuff.Bls12381.Tests.Fields;
 using HotStuff.Bls12381.Tests.Vectors;
+using HotStuff.Curves;
 
 namespace HotStuff.Bls12381.Tests.Curves;
 

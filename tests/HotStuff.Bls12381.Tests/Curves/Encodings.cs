@@ -1,5 +1,4 @@
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
+using HotStuff.Curves;
 
 namespace HotStuff.Bls12381.Tests.Curves;
 

@@ -1,6 +1,6 @@
 using System.Numerics;
 using CsCheck;
-using HotStuff.Bls12381.Fields;
+using HotStuff.Curves;
 using static HotStuff.Bls12381.Tests.Fields.Numbers;
 
 namespace HotStuff.Bls12381.Tests.Fields;

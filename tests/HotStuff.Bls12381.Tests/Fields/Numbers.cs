@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 using CsCheck;
-using HotStuff.Bls12381.Fields;
+using HotStuff.Curves;
 
 namespace HotStuff.Bls12381.Tests.Fields;
 

@@ -1,9 +1,7 @@
 using System.Text;
 using System.Text.Json;
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
-using HotStuff.Bls12381.Hashing;
 using HotStuff.Bls12381.Tests.Vectors;
+using HotStuff.Curves;
 
 namespace HotStuff.Bls12381.Tests.Hashing;
 

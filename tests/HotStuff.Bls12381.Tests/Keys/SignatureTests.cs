@@ -1,11 +1,10 @@
 using System.Buffers.Binary;
 using System.Numerics;
 using System.Security.Cryptography;
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
 using HotStuff.Bls12381.Tests.Curves;
 using HotStuff.Bls12381.Tests.Fields;
 using HotStuff.Bls12381.Tests.Vectors;
+using HotStuff.Curves;
 
 namespace HotStuff.Bls12381.Tests.Keys;
 

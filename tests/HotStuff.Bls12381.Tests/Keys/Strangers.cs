@@ -1,8 +1,7 @@
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
 using HotStuff.Bls12381.Tests.Curves;
 using HotStuff.Bls12381.Tests.Fields;
 using HotStuff.Bls12381.Tests.Vectors;
+using HotStuff.Curves;
 
 namespace HotStuff.Bls12381.Tests.Keys;
 

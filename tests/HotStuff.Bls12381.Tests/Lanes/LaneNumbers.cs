@@ -1,7 +1,7 @@
 using System.Numerics;
 using System.Runtime.Intrinsics;
 using CsCheck;
-using HotStuff.Bls12381.Lanes;
+using HotStuff.Curves;
 
 namespace HotStuff.Bls12381.Tests.Lanes;
 

@@ -1,4 +1,4 @@
-using HotStuff.Bls12381.Lanes;
+using HotStuff.Curves;
 
 namespace HotStuff.Bls12381.Tests.Lanes;
 

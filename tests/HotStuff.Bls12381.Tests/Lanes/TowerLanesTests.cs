@@ -1,7 +1,6 @@
 using CsCheck;
-using HotStuff.Bls12381.Fields;
-using HotStuff.Bls12381.Lanes;
 using HotStuff.Bls12381.Tests.Fields;
+using HotStuff.Curves;
 using static HotStuff.Bls12381.Tests.Lanes.LaneNumbers;
 
 namespace HotStuff.Bls12381.Tests.Lanes;

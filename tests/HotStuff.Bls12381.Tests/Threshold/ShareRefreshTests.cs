@@ -1,3 +1,5 @@
+using HotStuff.Curves;
+
 namespace HotStuff.Bls12381.Tests.Threshold;
 
 public sealed class ShareRefreshTests

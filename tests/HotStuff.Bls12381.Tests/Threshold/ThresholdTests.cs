@@ -1,8 +1,7 @@
 using System.Numerics;
 using CsCheck;
-using HotStuff.Bls12381.Fields;
 using HotStuff.Bls12381.Tests.Keys;
-using HotStuff.Bls12381.Threshold;
+using HotStuff.Curves;
 
 namespace HotStuff.Bls12381.Tests.Threshold;
 

@@ -231,13 +231,13 @@ public sealed class EpochTests
         await using var nodes = new TestNodes(1, signatures: "bls") { Tls = TlsMode.Required };
         await nodes.StartAsync(0, Settings);
         IEpochNode node = nodes.Nodes[0];
-        var renewed = Crypto.RenewedKeyFile.NameOf(nodes.SaveKeys(0));
+        var renewed = RenewedKeyFile.NameOf(nodes.SaveKeys(0));
         var file = Path.Combine(nodes.Directory, "next.json");
-        var members = Crypto.MemberKeys.Make(node.Configuration, node.Configuration.Validators, []);
+        var members = MemberKeys.Make(node.Configuration, node.Configuration.Validators, []);
         var next = Crypto.NextEpoch.Draft(node.Configuration, members.Validators, commitments: members.Commitments);
 
         Assert.Contains("r0 has a new share key in epoch 1", NotApproved(node, next, file), StringComparison.Ordinal);
-        members.Shares[0].Save(Crypto.RenewedKeyFile.ShareFileOf(file, node.Self));
+        members.Shares[0].Save(RenewedKeyFile.ShareFileOf(file, node.Self));
 
         var (approved, made) = node.Approve(next, file);
         Assert.Equal([node.Self], approved.ApprovedBy(node.Configuration));

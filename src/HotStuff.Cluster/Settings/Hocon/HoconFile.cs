@@ -1,6 +1,5 @@
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
-using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 

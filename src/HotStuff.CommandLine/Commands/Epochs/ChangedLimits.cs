@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 

@@ -1,6 +1,4 @@
-using HotStuff.Bls12381.Fields;
-
-namespace HotStuff.Bls12381.Curves;
+namespace HotStuff.Curves;
 
 /// <summary>The curve parameter x = -0xd201000000010000, which determines p, r and the cofactors.</summary>
 internal static class Curve

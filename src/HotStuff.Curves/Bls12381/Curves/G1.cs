@@ -1,6 +1,4 @@
-using HotStuff.Bls12381.Fields;
-
-namespace HotStuff.Bls12381.Curves;
+namespace HotStuff.Curves;
 
 /// <summary>The group of signatures: points of order r on y^2 = x^3 + 4 over Fp.</summary>
 internal static class G1

@@ -1,6 +1,4 @@
-using HotStuff.Bls12381.Fields;
-
-namespace HotStuff.Bls12381.Curves;
+namespace HotStuff.Curves;
 
 /// <summary>The group of public keys: points of order r on y^2 = x^3 + 4 (1 + u) over Fp2.</summary>
 internal static class G2

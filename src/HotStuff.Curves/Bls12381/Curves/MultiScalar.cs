@@ -1,8 +1,7 @@
 using System.Buffers;
 using System.Numerics;
-using HotStuff.Bls12381.Fields;
 
-namespace HotStuff.Bls12381.Curves;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// Multi-scalar multiplication for a few points and public scalars: shared doublings (Straus), signed digits, tables of odd multiples.

@@ -1,6 +1,4 @@
-using HotStuff.Bls12381.Fields;
-
-namespace HotStuff.Bls12381.Curves;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// A point of y^2 = x^3 + b over <typeparamref name="T"/>, as (X : Y : Z) with x = X / Z and y = Y / Z; infinity has Z = 0.

@@ -1,4 +1,4 @@
-namespace HotStuff.Bls12381.Curves;
+namespace HotStuff.Curves;
 
 /// <summary>First-byte flags of the ZCash point encoding.</summary>
 /// <remarks>

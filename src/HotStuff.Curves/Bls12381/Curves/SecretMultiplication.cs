@@ -1,9 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using HotStuff.Bls12381.Fields;
 
-namespace HotStuff.Bls12381.Curves;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// Multiplication by secret scalars, with a fixed sequence of operations and memory addresses. It uses four-bit windows. Each lookup reads

@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// Inversion modulo a prime by division steps (Bernstein and Yang, 2019), several times as fast as exponentiation. Thirty steps run on

@@ -1,4 +1,4 @@
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>Constants of the extension tower, computed from their definitions.</summary>
 internal static class FieldConstants

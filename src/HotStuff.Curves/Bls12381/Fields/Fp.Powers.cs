@@ -1,4 +1,4 @@
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>Powers with fixed exponents: the inverse and the square root.</summary>
 internal readonly partial struct Fp

@@ -1,4 +1,4 @@
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>The inverse of a public number.</summary>
 internal readonly partial struct Fp

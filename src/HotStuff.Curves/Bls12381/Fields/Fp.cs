@@ -1,8 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
-using HotStuff.Bls12381.Hashing;
 
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>An element of the base field, modulo the 381-bit prime p.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>Frobenius maps, and squaring in the subgroup of order p^4 - p^2 + 1, for the final exponentiation.</summary>
 internal partial struct Fp12

@@ -1,4 +1,4 @@
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>The pairing's target field: c0 + c1 w with w^2 = v.</summary>
 internal partial struct Fp12

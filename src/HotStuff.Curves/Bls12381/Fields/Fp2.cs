@@ -1,6 +1,4 @@
-using HotStuff.Bls12381.Hashing;
-
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>c0 + c1 u with u^2 = -1.</summary>
 /// <remarks>

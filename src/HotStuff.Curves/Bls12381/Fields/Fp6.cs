@@ -1,4 +1,4 @@
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>c0 + c1 v + c2 v^2 with v^3 = 1 + u.</summary>
 internal struct Fp6

@@ -1,4 +1,4 @@
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>An unreduced <see cref="Fp6"/>.</summary>
 internal struct Fp6Wide

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// Worst-case bound: value below <see cref="Value"/> * p, limbs below <see cref="Limb"/> * 2^56. Only debug builds track and check it. It

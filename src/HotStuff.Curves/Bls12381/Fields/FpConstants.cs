@@ -1,4 +1,4 @@
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>Base field constants.</summary>
 internal static class FpConstants

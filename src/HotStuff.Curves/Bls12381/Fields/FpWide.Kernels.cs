@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using static HotStuff.Bls12381.Fields.Fp;
+using static HotStuff.Curves.Fp;
 
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>Multiplication and reduction, by columns as in <see cref="Fp"/>.</summary>
 internal partial struct FpWide

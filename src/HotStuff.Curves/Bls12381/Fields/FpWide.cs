@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics;
 
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>An unreduced sum of <see cref="Fp"/> products, which share one reduction.</summary>
 /// <remarks>Fourteen signed 56-bit limbs with headroom, plus two of vector padding. The number may be negative.</remarks>

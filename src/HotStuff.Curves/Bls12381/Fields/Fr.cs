@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// A number modulo r, the prime order of the groups: secret keys, shares and coefficients.

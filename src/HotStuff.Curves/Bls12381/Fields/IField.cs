@@ -1,4 +1,4 @@
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// Field operations for the group law: <see cref="Fp"/> for G1, <see cref="Fp2"/> for G2. Results may alias operands. Bounds are as in

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>Group constants for public computations.</summary>
 internal static class Scalars

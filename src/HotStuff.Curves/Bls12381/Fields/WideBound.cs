@@ -1,4 +1,4 @@
-namespace HotStuff.Bls12381.Fields;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// Bound of an unreduced value: <see cref="Low"/> to <see cref="High"/> times p^2, with limb magnitudes at most <see cref="Limb"/> * 2^56.

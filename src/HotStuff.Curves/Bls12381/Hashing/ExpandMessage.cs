@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 
-namespace HotStuff.Bls12381.Hashing;
+namespace HotStuff.Curves;
 
 /// <summary>expand_message_xmd of RFC 9380, section 5.3.1, with SHA-256: uniform bytes from a message and a tag.</summary>
 internal static class ExpandMessage

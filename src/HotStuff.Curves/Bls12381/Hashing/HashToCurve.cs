@@ -1,7 +1,4 @@
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
-
-namespace HotStuff.Bls12381.Hashing;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// RFC 9380 suites BLS12381G1_XMD:SHA-256_SSWU_RO_ and BLS12381G2_XMD:SHA-256_SSWU_RO_, and their NU_ variants. Signatures need only G1. G2

@@ -1,6 +1,4 @@
-using HotStuff.Bls12381.Fields;
-
-namespace HotStuff.Bls12381.Hashing;
+namespace HotStuff.Curves;
 
 /// <summary>Additional field operations for <see cref="SwuMap{T}"/>.</summary>
 internal interface IMapField<T> : IField<T>

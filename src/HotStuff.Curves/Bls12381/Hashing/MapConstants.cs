@@ -1,6 +1,4 @@
-using HotStuff.Bls12381.Fields;
-
-namespace HotStuff.Bls12381.Hashing;
+namespace HotStuff.Curves;
 
 /// <summary>The isogenous curves and the isogenies: RFC 9380, sections 8.8.1 and 8.8.2, appendices E.2 and E.3.</summary>
 internal static class MapConstants

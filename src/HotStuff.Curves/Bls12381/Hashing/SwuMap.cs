@@ -1,6 +1,4 @@
-using HotStuff.Bls12381.Curves;
-
-namespace HotStuff.Bls12381.Hashing;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// The simplified SWU map (RFC 9380, 6.6.3; straight-line in F.2) onto y^2 = x^3 + A x + B, followed by the isogeny. It keeps numerators

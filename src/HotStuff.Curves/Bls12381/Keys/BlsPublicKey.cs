@@ -1,7 +1,3 @@
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
-using HotStuff.Bls12381.Pairing;
-
 namespace HotStuff.Bls12381;
 
 /// <summary>A public key: a G2 point of order r. Caches its pairing lines (about 17 KB) on first use. Immutable and thread-safe.</summary>

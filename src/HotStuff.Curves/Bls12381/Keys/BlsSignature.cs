@@ -1,6 +1,3 @@
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
-
 namespace HotStuff.Bls12381;
 
 /// <summary>Signatures are G1 points: 48 bytes compressed, or 96 uncompressed, which saves the reader a square root.</summary>

@@ -1,7 +1,3 @@
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
-using HotStuff.Bls12381.Hashing;
-
 namespace HotStuff.Bls12381;
 
 /// <summary>A message hashed to G1. Reuse it for all shares and certificates.</summary>

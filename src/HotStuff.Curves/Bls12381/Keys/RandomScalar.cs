@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
-using HotStuff.Bls12381.Fields;
 
-namespace HotStuff.Bls12381;
+namespace HotStuff.Curves;
 
 /// <summary>Uniform numbers modulo r.</summary>
 internal static class RandomScalar

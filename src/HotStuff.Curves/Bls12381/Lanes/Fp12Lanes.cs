@@ -1,8 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics;
-using HotStuff.Bls12381.Fields;
 
-namespace HotStuff.Bls12381.Lanes;
+namespace HotStuff.Curves;
 
 /// <summary>An element of <see cref="Fp12"/>: lane i has the coefficient of w^i, with w^6 = 1 + u. Lanes 6 and 7 are zero.</summary>
 internal struct Fp12Lanes

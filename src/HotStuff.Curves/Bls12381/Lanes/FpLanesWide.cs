@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
 using System.Runtime.Intrinsics.X86;
 
-namespace HotStuff.Bls12381.Lanes;
+namespace HotStuff.Curves;
 
 /// <summary>Unreduced sums of <see cref="FpLanes"/> products, which share one reduction.</summary>
 /// <remarks>Sixteen 48-bit columns in signed 64-bit integers, so sums and differences need no carry.</remarks>

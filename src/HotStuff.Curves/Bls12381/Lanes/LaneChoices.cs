@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
-namespace HotStuff.Bls12381.Lanes;
+namespace HotStuff.Curves;
 
 /// <summary>Lane permutations for the products of <see cref="TowerLanes"/>.</summary>
 /// <remarks>

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics;
 using System.Runtime.Intrinsics.X86;
 
-namespace HotStuff.Bls12381.Lanes;
+namespace HotStuff.Curves;
 
 /// <summary>A factor of eight lanes, selected by <see cref="LaneChoices"/> from two vectors (indices 0 to 7 and 8 to 15).</summary>
 internal readonly ref struct LaneFactor(ref readonly FpLanes first, ref readonly FpLanes second, ref readonly long choice)

@@ -1,8 +1,4 @@
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
-using HotStuff.Bls12381.Pairing;
-
-namespace HotStuff.Bls12381.Lanes;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// The pairing in eight lanes: the same values as <see cref="AtePairing.MillerLoop"/> and <see cref="FinalExponentiation"/>, several times

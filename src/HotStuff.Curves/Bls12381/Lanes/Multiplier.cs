@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics;
 
-namespace HotStuff.Bls12381.Lanes;
+namespace HotStuff.Curves;
 
 /// <summary>A right factor b0 + b1 u for <see cref="TowerLanes"/>, with b0 + b1 and the doubles of all three.</summary>
 internal struct Multiplier

@@ -1,9 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics;
 using System.Runtime.Intrinsics.X86;
-using HotStuff.Curves;
 
-namespace HotStuff.Bls12381.Lanes;
+namespace HotStuff.Curves;
 
 /// <summary>An in-place <see cref="Fp12Lanes"/> accumulator with its scratch memory.</summary>
 /// <remarks>Comments state limb bounds other than 1, as defined by <see cref="FpLanesWide.AddProduct"/>.</remarks>

@@ -1,8 +1,4 @@
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
-using HotStuff.Bls12381.Lanes;
-
-namespace HotStuff.Bls12381.Pairing;
+namespace HotStuff.Curves;
 
 /// <summary>The optimal ate pairing, to the power of 3 as in most libraries.</summary>
 internal static class AtePairing

@@ -1,7 +1,4 @@
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
-
-namespace HotStuff.Bls12381.Pairing;
+namespace HotStuff.Curves;
 
 /// <summary>The power 3 (p^12 - 1) / r, which makes values of Miller loops comparable.</summary>
 internal static class FinalExponentiation

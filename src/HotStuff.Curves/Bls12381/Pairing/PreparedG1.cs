@@ -1,7 +1,4 @@
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
-
-namespace HotStuff.Bls12381.Pairing;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// A G1 point as 1 / y and x / y, for Miller loops. Both are zero for infinity, which pairs to 1 because the final exponentiation removes

@@ -1,9 +1,6 @@
 using System.Runtime.Intrinsics;
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
-using HotStuff.Bls12381.Lanes;
 
-namespace HotStuff.Bls12381.Pairing;
+namespace HotStuff.Curves;
 
 /// <summary>Precomputed Miller loop lines of a G2 point: about 17 KB per key.</summary>
 /// <remarks>

@@ -1,8 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using HotStuff.Bls12381.Curves;
 
-namespace HotStuff.Bls12381.Quorums;
+namespace HotStuff.Curves;
 
 /// <summary>Unpredictable weights for batch verification. Weighted errors cancel with probability about 2^-63.</summary>
 internal static class RandomWeights

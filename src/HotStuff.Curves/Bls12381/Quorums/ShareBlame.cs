@@ -1,8 +1,4 @@
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
-using HotStuff.Bls12381.Pairing;
-
-namespace HotStuff.Bls12381.Quorums;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// Finds invalid shares by bisection, at logarithmic cost for each. A range is checked as e(sum of w_i s_i, generator) = e(h, sum of w_i

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace HotStuff.Bls12381.Quorums;
+namespace HotStuff.Curves;
 
 /// <summary>Bounded, thread-safe cache by signer set. In steady state, the same quorums recur.</summary>
 internal sealed class SignerSetCache<T>(Func<ReadOnlySpan<int>, T> compute)

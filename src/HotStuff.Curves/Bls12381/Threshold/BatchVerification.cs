@@ -1,9 +1,6 @@
 using System.Buffers;
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
-using HotStuff.Bls12381.Quorums;
 
-namespace HotStuff.Bls12381.Threshold;
+namespace HotStuff.Curves;
 
 /// <summary>Verifies one key's signatures over several messages: e(sum of w_i s_i, generator) = e(sum of w_i h_i, key).</summary>
 internal static class BatchVerification

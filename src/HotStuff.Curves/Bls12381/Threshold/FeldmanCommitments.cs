@@ -1,6 +1,3 @@
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
-
 namespace HotStuff.Bls12381;
 
 /// <summary>

@@ -1,8 +1,6 @@
 using System.Numerics;
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
 
-namespace HotStuff.Bls12381.Threshold;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// Lagrange interpolation for one signer set: f(0) = sum of lambda_i f(i). For participants 1 to n, lambda_i = c_i / D with small c_i and a

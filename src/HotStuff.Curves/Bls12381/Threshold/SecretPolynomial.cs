@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using HotStuff.Bls12381.Fields;
 
 namespace HotStuff.Bls12381;
 

@@ -1,7 +1,4 @@
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
-
-namespace HotStuff.Bls12381;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// Proactive share refresh (Herzberg, Jarecki, Krawczyk, Yung, Crypto 1995): participants add shares of zero to their shares. A polynomial

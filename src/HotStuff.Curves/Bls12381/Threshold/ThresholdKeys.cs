@@ -1,8 +1,3 @@
-using HotStuff.Bls12381.Curves;
-using HotStuff.Bls12381.Fields;
-using HotStuff.Bls12381.Quorums;
-using HotStuff.Bls12381.Threshold;
-
 namespace HotStuff.Bls12381;
 
 /// <summary>Public keys of a dealt group. A threshold of shares yields a signature under the group key.</summary>
