@@ -59,21 +59,12 @@ internal sealed class BatchLog : IDisposable
 
     public static void Create(string directory)
     {
-        var path = Path.Combine(directory, FileName);
-        var begun = path + ".new";
-        using (var file = File.OpenHandle(begun, FileMode.Create, FileAccess.Write, FileShare.None))
-        {
-            // Write every page: first writes into merely reserved space cause journal writes.
-            var pages = new byte[Pages * Page];
-            var writer = new CanonicalWriter(pages);
-            writer.Tag(Tag);
-            writer.Bytes(RandomNumberGenerator.GetBytes(SaltBytes));
-            RandomAccess.Write(file, pages, 0);
-            RandomAccess.FlushToDisk(file);
-        }
-
-        File.Move(begun, path, overwrite: true);
-        DirectoryFlush.Flush(directory);
+        // Write every page: first writes into merely reserved space cause journal writes.
+        var pages = new byte[Pages * Page];
+        var writer = new CanonicalWriter(pages);
+        writer.Tag(Tag);
+        writer.Bytes(RandomNumberGenerator.GetBytes(SaltBytes));
+        DurableFile.Create(Path.Combine(directory, FileName), pages, overwrite: true);
     }
 
     /// <summary>Reads the log; null if absent. Throws if damaged.</summary>
@@ -186,7 +177,7 @@ internal sealed class BatchLog : IDisposable
         // Whole pages avoid a read-modify-write.
         var pages = PagesOf(_length);
         RandomAccess.Write(_file, _buffer.AsSpan(SaltBytes, pages * Page), (long)_page * Page);
-        DataFlush.Flush(_file);
+        DurableFile.FlushData(_file);
         _page += pages;
         _isHandedOver = _length == 0;
         _length = 0;

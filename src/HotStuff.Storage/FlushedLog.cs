@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Microsoft.Win32.SafeHandles;
 
 namespace HotStuff.Storage;
@@ -13,7 +12,6 @@ namespace HotStuff.Storage;
 internal sealed class FlushedLog : IDisposable
 {
     private const string FileName = "log.flushed";
-    private const int FileBytes = 16;
 
     private readonly Lock _lock = new();
     private readonly SafeFileHandle? _file;
@@ -26,7 +24,7 @@ internal sealed class FlushedLog : IDisposable
         try
         {
             _file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite);
-            _flushed = Read(_file);
+            _flushed = (ulong)(DurableFile.ReadMark(_file) ?? 0);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -48,12 +46,9 @@ internal sealed class FlushedLog : IDisposable
             if (flushed <= _flushed)
                 return;
             _flushed = flushed;
-            Span<byte> bytes = stackalloc byte[FileBytes];
-            BinaryPrimitives.WriteUInt64BigEndian(bytes, flushed);
-            BinaryPrimitives.WriteUInt64BigEndian(bytes[8..], ~flushed);
             try
             {
-                RandomAccess.Write(_file, bytes, 0);
+                DurableFile.WriteMark(_file, (long)flushed);
             }
             catch (IOException)
             {
@@ -64,13 +59,4 @@ internal sealed class FlushedLog : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _file?.Dispose();
-
-    private static ulong Read(SafeFileHandle file)
-    {
-        Span<byte> bytes = stackalloc byte[FileBytes];
-        if (RandomAccess.Read(file, bytes, 0) != FileBytes)
-            return 0;
-        var flushed = BinaryPrimitives.ReadUInt64BigEndian(bytes);
-        return BinaryPrimitives.ReadUInt64BigEndian(bytes[8..]) == ~flushed ? flushed : 0;
-    }
 }

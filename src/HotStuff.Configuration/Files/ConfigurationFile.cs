@@ -152,7 +152,7 @@ internal static class ConfigurationFile
     }
 
     // A key known to others must survive a power failure.
-    private static void FlushName(string path) => DirectoryFlush.Flush(FolderOf(path));
+    private static void FlushName(string path) => DurableFile.FlushDirectory(FolderOf(path));
 
     private static string FolderOf(string path) => Path.GetDirectoryName(Path.GetFullPath(path))!;
 

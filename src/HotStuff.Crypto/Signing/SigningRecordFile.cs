@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using HotStuff.Storage;
 using Microsoft.Win32.SafeHandles;
 
@@ -16,7 +15,6 @@ internal sealed class SigningRecordFile : IDisposable
 {
     private const string FileName = "signed.record";
     private const int Page = 4096;
-    private const int MarkBytes = 16;
 
     private readonly SafeFileHandle _file;
     private readonly RecordOwner _owner;
@@ -68,8 +66,8 @@ internal sealed class SigningRecordFile : IDisposable
         _number++;
         SigningRecordCodec.Encode(_owner, _number, record, _buffer);
         RandomAccess.Write(_file, _buffer, OffsetOf(_number));
-        DataFlush.Flush(_file);
-        Mark(_file, _number);
+        DurableFile.FlushData(_file);
+        DurableFile.WriteMark(_file, _number);
         Record = record;
     }
 
@@ -78,38 +76,17 @@ internal sealed class SigningRecordFile : IDisposable
 
     private static long OffsetOf(long number) => Page * (1 + (number & 1));
 
-    /// <summary>Creates the file atomically, by renaming.</summary>
     private static void Create(string path, RecordOwner owner)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        var begun = path + ".new";
-        using (var file = File.OpenHandle(begun, FileMode.Create, FileAccess.ReadWrite, FileShare.None, preallocationSize: 3 * Page))
-        {
-            Span<byte> pages = new byte[3 * Page];
-            SigningRecordCodec.Encode(owner, 0, SigningRecord.Empty, pages[Page..]);
-            RandomAccess.Write(file, pages, 0);
-            Mark(file, 0);
-            RandomAccess.FlushToDisk(file);
-        }
-
-        File.Move(begun, path);
-        DirectoryFlush.Flush(Path.GetDirectoryName(path)!);
-    }
-
-    private static void Mark(SafeFileHandle file, long number)
-    {
-        Span<byte> mark = stackalloc byte[MarkBytes];
-        BinaryPrimitives.WriteInt64BigEndian(mark, number);
-        BinaryPrimitives.WriteInt64BigEndian(mark[8..], ~number);
-        RandomAccess.Write(file, mark, 0);
+        var pages = new byte[3 * Page];
+        DurableFile.Mark(pages, 0);
+        SigningRecordCodec.Encode(owner, 0, SigningRecord.Empty, pages.AsSpan(Page));
+        DurableFile.Create(path, pages, overwrite: false);
     }
 
     private (long Number, SigningRecord Record) Read(string path)
     {
-        Span<byte> mark = stackalloc byte[MarkBytes];
-        RandomAccess.Read(_file, mark, 0);
-        var flushed = BinaryPrimitives.ReadInt64BigEndian(mark);
-        var isWhole = BinaryPrimitives.ReadInt64BigEndian(mark[8..]) == ~flushed;
         (long Number, SigningRecord Record)? latest = null;
         for (var page = 1; page <= 2; page++)
         {
@@ -118,7 +95,7 @@ internal sealed class SigningRecordFile : IDisposable
                 latest = found;
         }
 
-        return isWhole && latest is { } record && record.Number >= flushed
+        return latest is { } record && DurableFile.ReadMark(_file) is { } flushed && record.Number >= flushed
             ? record
             : throw new ConfigurationProblemException(
                 $"{path}: the signing record is damaged: check the disk, remove the file, and start again "

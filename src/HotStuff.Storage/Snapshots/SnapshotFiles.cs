@@ -181,7 +181,7 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
     {
         File.Move(head, head[..^New.Length], overwrite: true);
         if (_flushes)
-            DirectoryFlush.Flush(_directory);
+            DurableFile.FlushDirectory(_directory);
     }
 
     private void Flush(SafeFileHandle file)
