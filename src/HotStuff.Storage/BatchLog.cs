@@ -75,7 +75,7 @@ internal sealed class BatchLog : IDisposable
             return null;
         var pages = File.ReadAllBytes(path);
         var reader = new CanonicalReader(pages);
-        var isTagged = reader.Take(reader.Byte()).SequenceEqual(Tag);
+        var isTagged = reader.HasTag(Tag);
         var salt = reader.Take(SaltBytes).ToArray();
         if (!isTagged || pages.Length != Pages * Page)
             throw StoreErrors.Damaged($"The store in {directory}", $"its file {FileName} is something else");

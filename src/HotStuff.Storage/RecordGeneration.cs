@@ -87,7 +87,7 @@ internal sealed class RecordGeneration
         }
 
         var reader = new CanonicalReader(bytes);
-        var tagged = reader.Take(reader.Byte()).SequenceEqual(Tag);
+        var tagged = reader.HasTag(Tag);
         var generation = reader.Int64();
         return tagged && reader.Digest() == Digest.Of(bytes[..^Digest.Size]) ? generation : 0;
     }

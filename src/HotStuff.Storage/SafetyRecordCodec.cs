@@ -31,24 +31,26 @@ public static class SafetyRecordCodec
         writer.Byte(record.LastVoted is null ? WithoutVotedBlock : Version);
         writer.Digest(chain.Hash);
         writer.Int64(record.Epoch.Number);
-        if (Present(ref writer, record.LastVote))
+        if (writer.Presence(record.LastVote is not null))
         {
-            Write(ref writer, record.LastVote!.Statement);
+            writer.Write(record.LastVote!.Statement);
             writer.Int32(record.LastVote.Share.Signer.Index);
-            Write(ref writer, record.LastVote.Share.Signature);
+            writer.Write(record.LastVote.Share.Signature);
         }
 
-        if (Present(ref writer, record.LastProposal))
-            Write(ref writer, record.LastProposal!.Value);
+        if (writer.Presence(record.LastProposal is not null))
+            writer.Write(record.LastProposal!.Value);
 
         writer.Int64(record.HighestComplaint.Number);
-        Write(ref writer, record.Lock);
-        Write(ref writer, record.HighQc);
-        if (Present(ref writer, record.HighTc))
+        writer.Write(record.Lock.Statement);
+        writer.Write(record.Lock.Signature);
+        writer.Write(record.HighQc.Statement);
+        writer.Write(record.HighQc.Signature);
+        if (writer.Presence(record.HighTc is not null))
         {
             writer.Int64(record.HighTc!.Statement.Epoch.Number);
             writer.Int64(record.HighTc.Statement.View.Number);
-            Write(ref writer, record.HighTc.Signature);
+            writer.Write(record.HighTc.Signature);
         }
 
         writer.Int64(record.Floor.Number);
@@ -57,26 +59,21 @@ public static class SafetyRecordCodec
             writer.Int64(voted.View.Number);
             writer.Digest(voted.Block.Hash);
             writer.Int32(voted.Proposer.Index);
-            Write(ref writer, voted.Signature);
+            writer.Write(voted.Signature);
         }
 
-        writer.Digest(Digest.Of(buffer.AsSpan(0, writer.Length)));
-        return buffer[..writer.Length];
+        return writer.Seal(buffer);
     }
 
-    /// <summary>
-    /// Decodes a record, retaining slices of <paramref name="encoded"/>. <paramref name="store"/> names the source in errors.
-    /// </summary>
+    /// <summary>Decodes a record. <paramref name="store"/> names the source in errors.</summary>
     /// <exception cref="StoreException">It is damaged, of a newer version or of another chain.</exception>
     public static SafetyRecord Decode(ChainId chain, ReadOnlyMemory<byte> encoded, string store)
     {
-        var bytes = encoded.Span;
-        if (bytes.Length < Digest.Size || Digest.Of(bytes[..^Digest.Size]) != new Digest(bytes[^Digest.Size..]))
+        if (!RecordFields.IsSealed(encoded.Span))
             throw Damaged(store, "its checksum is wrong");
 
-        var body = encoded[..^Digest.Size];
-        var reader = new CanonicalReader(body.Span);
-        if (!reader.Take(reader.Byte()).SequenceEqual(Tag))
+        var reader = new CanonicalReader(encoded.Span[..^Digest.Size]);
+        if (!reader.HasTag(Tag))
             throw Damaged(store, "it is something else");
 
         var version = reader.Byte();
@@ -91,89 +88,43 @@ public static class SafetyRecordCodec
         if (owner != chain)
             throw StoreErrors.WrongChain($"The safety record in {store}", owner, chain);
 
-        var record = ReadBody(ref reader, body, version, out var wellFormed);
-        return wellFormed && reader.AtEnd && version > 0 ? record : throw Damaged(store, "its fields are malformed");
+        return ReadBody(ref reader, version) is { } record && reader.AtEnd && version > 0
+            ? record
+            : throw Damaged(store, "its fields are malformed");
     }
 
-    private static SafetyRecord ReadBody(ref CanonicalReader reader, ReadOnlyMemory<byte> body, byte version, out bool wellFormed)
+    private static SafetyRecord? ReadBody(ref CanonicalReader reader, byte version)
     {
-        wellFormed = true;
+        var isWellFormed = true;
         var epoch = new Epoch(reader.Int64());
-        var lastVote = ReadPresence(ref reader, ref wellFormed)
-            ? new Vote(
-                ReadStatement(ref reader, ref wellFormed),
-                new SignatureShare(new ReplicaId(reader.Int32()), ReadSignature(ref reader, body, ref wellFormed)))
+        var lastVote = IsPresent(reader.Byte())
+            ? new Vote(Valid(reader.ReadVote()), new SignatureShare(new ReplicaId(reader.Int32()), Bounded(reader.ReadSignature())))
             : null;
-        VoteStatement? lastProposal = ReadPresence(ref reader, ref wellFormed) ? ReadStatement(ref reader, ref wellFormed) : null;
+        VoteStatement? lastProposal = IsPresent(reader.Byte()) ? Valid(reader.ReadVote()) : null;
         var highestComplaint = new View(reader.Int64());
-        var locked = ReadCertificate(ref reader, body, ref wellFormed);
-        var highQc = ReadCertificate(ref reader, body, ref wellFormed);
-        var highTc = ReadPresence(ref reader, ref wellFormed)
-            ? new TimeoutCertificate(
-                new ComplaintStatement(new Epoch(reader.Int64()), new View(reader.Int64())),
-                ReadSignature(ref reader, body, ref wellFormed))
-            : null;
+        var locked = new QuorumCertificate(Valid(reader.ReadVote()), Bounded(reader.ReadSignature()));
+        var highQc = new QuorumCertificate(Valid(reader.ReadVote()), Bounded(reader.ReadSignature()));
+        var highTc = IsPresent(reader.Byte()) ? new TimeoutCertificate(reader.ReadComplaint(), Bounded(reader.ReadSignature())) : null;
         var floor = version > 1 ? new View(reader.Int64()) : View.Genesis;
         var voted = version > WithoutVotedBlock
             ? new VotedBlock(
-                new View(reader.Int64()),
-                new BlockId(reader.Digest()),
-                new ReplicaId(reader.Int32()),
-                ReadSignature(ref reader, body, ref wellFormed))
+                new View(reader.Int64()), new BlockId(reader.Digest()), new ReplicaId(reader.Int32()), Bounded(reader.ReadSignature()))
             : null;
-        return new SafetyRecord(epoch, lastVote, lastProposal, highestComplaint, locked, highQc, highTc, floor) { LastVoted = voted };
-    }
+        return isWellFormed
+            ? new SafetyRecord(epoch, lastVote, lastProposal, highestComplaint, locked, highQc, highTc, floor) { LastVoted = voted }
+            : null;
 
-    private static QuorumCertificate ReadCertificate(ref CanonicalReader reader, ReadOnlyMemory<byte> body, ref bool wellFormed) =>
-        new(ReadStatement(ref reader, ref wellFormed), ReadSignature(ref reader, body, ref wellFormed));
+        bool IsPresent(byte presence) => Check(presence == 1, presence <= 1);
 
-    private static VoteStatement ReadStatement(ref CanonicalReader reader, ref bool wellFormed)
-    {
-        var statement = new VoteStatement(
-            new Epoch(reader.Int64()), new View(reader.Int64()), new BlockId(reader.Digest()), (Phase)reader.Byte());
-        wellFormed &= statement.Phase <= Phase.Commit;
-        return statement;
-    }
+        VoteStatement Valid(VoteStatement statement) => Check(statement, statement.Phase <= Phase.Commit);
 
-    private static Signature ReadSignature(ref CanonicalReader reader, ReadOnlyMemory<byte> body, ref bool wellFormed)
-    {
-        var length = reader.UInt16();
-        var start = reader.Position;
-        wellFormed &= length <= Signature.MaxSize && reader.Take(length).Length == length;
-        return wellFormed ? new Signature(body.Slice(start, length)) : Signature.None;
-    }
+        Signature Bounded(Signature signature) => Check(signature, signature.Bytes.Length <= Signature.MaxSize);
 
-    private static bool ReadPresence(ref CanonicalReader reader, ref bool wellFormed)
-    {
-        var presence = reader.Byte();
-        wellFormed &= presence <= 1;
-        return presence == 1;
-    }
-
-    private static bool Present<T>(ref CanonicalWriter writer, T? part)
-    {
-        writer.Byte(part is null ? (byte)0 : (byte)1);
-        return part is not null;
-    }
-
-    private static void Write(ref CanonicalWriter writer, QuorumCertificate certificate)
-    {
-        Write(ref writer, certificate.Statement);
-        Write(ref writer, certificate.Signature);
-    }
-
-    private static void Write(ref CanonicalWriter writer, VoteStatement statement)
-    {
-        writer.Int64(statement.Epoch.Number);
-        writer.Int64(statement.View.Number);
-        writer.Digest(statement.Block.Hash);
-        writer.Byte((byte)statement.Phase);
-    }
-
-    private static void Write(ref CanonicalWriter writer, Signature signature)
-    {
-        writer.UInt16(checked((ushort)signature.Bytes.Length));
-        writer.Bytes(signature.Bytes.Span);
+        T Check<T>(T field, bool isValid)
+        {
+            isWellFormed &= isValid;
+            return field;
+        }
     }
 
     private static int SizeBound(SafetyRecord record) =>

@@ -1,4 +1,5 @@
 using HotStuff.Consensus;
+using HotStuff.Storage;
 
 namespace HotStuff.Crypto;
 
@@ -15,46 +16,41 @@ internal abstract record RecordedStatement
         var reader = new CanonicalReader(bytes);
         reader.Take(reader.Byte());
         reader.Digest();
-        var epoch = new Epoch(reader.Int64());
+        var epoch = new Epoch(new CanonicalReader(bytes[reader.Position..]).Int64());
         RecordedStatement? statement =
-            kind == StatementKind.Vote
-                ? new Vote(new VoteStatement(epoch, new View(reader.Int64()), new BlockId(reader.Digest()), (Phase)reader.Byte()))
-            : kind == StatementKind.Complaint ? new Complaint(new ComplaintStatement(epoch, new View(reader.Int64())))
-            : kind == StatementKind.Proposal ? new Proposal(epoch, new View(reader.Int64()), new BlockId(reader.Digest()))
-            : kind == StatementKind.Checkpoint
-                ? new Checkpoint(new CheckpointStatement(epoch, new Height(reader.Int64()), new BlockId(reader.Digest()), reader.Digest()))
-            : kind == StatementKind.End
-                ? new End(new EndStatement(
-                    epoch, new Height(reader.Int64()), new BlockId(reader.Digest()), new BlockId(reader.Digest()), reader.Digest()))
+            kind == StatementKind.Vote ? new Vote(reader.ReadVote())
+            : kind == StatementKind.Complaint ? new Complaint(reader.ReadComplaint())
+            : kind == StatementKind.Proposal ? ReadProposal(ref reader)
+            : kind == StatementKind.Checkpoint ? new Checkpoint(reader.ReadCheckpoint())
+            : kind == StatementKind.End ? new End(ReadEnd(ref reader))
             : null;
         var isWhole = reader.AtEnd && epoch >= Epoch.Genesis && statement is not Vote { Statement.Phase: > Phase.Commit };
         return isWhole && statement is not null && bytes.SequenceEqual(statement.Bytes(chain)) ? statement : null;
     }
 
-    protected abstract byte[] Bytes(ChainId chain);
+    public static Proposal ReadProposal(ref CanonicalReader reader) =>
+        new(new Epoch(reader.Int64()), new View(reader.Int64()), new BlockId(reader.Digest()));
 
-    public sealed record Vote(VoteStatement Statement) : RecordedStatement
-    {
-        protected override byte[] Bytes(ChainId chain) => SignedBytes.Vote(chain, Statement);
-    }
+    public static EndStatement ReadEnd(ref CanonicalReader reader) => new(
+        new Epoch(reader.Int64()), new Height(reader.Int64()), new BlockId(reader.Digest()), new BlockId(reader.Digest()), reader.Digest());
 
-    public sealed record Complaint(ComplaintStatement Statement) : RecordedStatement
+    private byte[] Bytes(ChainId chain) => this switch
     {
-        protected override byte[] Bytes(ChainId chain) => SignedBytes.Complaint(chain, Statement);
-    }
+        Vote vote => SignedBytes.Vote(chain, vote.Statement),
+        Complaint complaint => SignedBytes.Complaint(chain, complaint.Statement),
+        Proposal proposal => SignedBytes.Proposal(chain, proposal.Epoch, proposal.View, proposal.Block),
+        Checkpoint checkpoint => SignedBytes.Checkpoint(chain, checkpoint.Statement),
+        End end => SignedBytes.End(chain, end.Statement),
+        _ => [],
+    };
 
-    public sealed record Proposal(Epoch Epoch, View View, BlockId Block) : RecordedStatement
-    {
-        protected override byte[] Bytes(ChainId chain) => SignedBytes.Proposal(chain, Epoch, View, Block);
-    }
+    public sealed record Vote(VoteStatement Statement) : RecordedStatement;
 
-    public sealed record Checkpoint(CheckpointStatement Statement) : RecordedStatement
-    {
-        protected override byte[] Bytes(ChainId chain) => SignedBytes.Checkpoint(chain, Statement);
-    }
+    public sealed record Complaint(ComplaintStatement Statement) : RecordedStatement;
 
-    public sealed record End(EndStatement Statement) : RecordedStatement
-    {
-        protected override byte[] Bytes(ChainId chain) => SignedBytes.End(chain, Statement);
-    }
+    public sealed record Proposal(Epoch Epoch, View View, BlockId Block) : RecordedStatement;
+
+    public sealed record Checkpoint(CheckpointStatement Statement) : RecordedStatement;
+
+    public sealed record End(EndStatement Statement) : RecordedStatement;
 }

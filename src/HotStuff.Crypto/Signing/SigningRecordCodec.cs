@@ -1,5 +1,5 @@
-using System.Collections.Immutable;
 using HotStuff.Consensus;
+using HotStuff.Storage;
 
 namespace HotStuff.Crypto;
 
@@ -30,24 +30,17 @@ internal static class SigningRecordCodec
         writer.Int32(owner.Replica.Index);
         writer.Int64(number);
         writer.Int64(record.Epoch.Number);
-        if (IsPresent(ref writer, record.LastVote is not null))
-        {
-            var vote = record.LastVote!.Value;
-            writer.Int64(vote.Epoch.Number);
-            writer.Int64(vote.View.Number);
-            writer.Digest(vote.Block.Hash);
-            writer.Byte((byte)vote.Phase);
-        }
-
+        if (writer.Presence(record.LastVote is not null))
+            writer.Write(record.LastVote!.Value);
         writer.Int64(record.HighestComplaint.Number);
-        if (IsPresent(ref writer, record.LastProposal is not null))
+        if (writer.Presence(record.LastProposal is not null))
         {
             writer.Int64(record.LastProposal!.Epoch.Number);
             writer.Int64(record.LastProposal.View.Number);
             writer.Digest(record.LastProposal.Block.Hash);
         }
 
-        if (IsPresent(ref writer, record.LastEnd is not null))
+        if (writer.Presence(record.LastEnd is not null))
         {
             var end = record.LastEnd!.Value;
             writer.Int64(end.Epoch.Number);
@@ -59,13 +52,7 @@ internal static class SigningRecordCodec
 
         writer.Byte((byte)record.Checkpoints.Length);
         foreach (var checkpoint in record.Checkpoints)
-        {
-            writer.Int64(checkpoint.Epoch.Number);
-            writer.Int64(checkpoint.Height.Number);
-            writer.Digest(checkpoint.Block.Hash);
-            writer.Digest(checkpoint.Snapshot);
-        }
-
+            writer.Write(checkpoint);
         Digest.Of(destination[..(Size - Digest.Size)]).CopyTo(destination[(Size - Digest.Size)..]);
     }
 
@@ -73,10 +60,10 @@ internal static class SigningRecordCodec
     /// <exception cref="ConfigurationProblemException">It is of a newer version, or of another chain or replica.</exception>
     public static (long Number, SigningRecord Record)? TryDecode(RecordOwner owner, ReadOnlySpan<byte> encoded, string file)
     {
-        if (encoded.Length != Size || Digest.Of(encoded[..^Digest.Size]) != new Digest(encoded[^Digest.Size..]))
+        if (encoded.Length != Size || !RecordFields.IsSealed(encoded))
             return null;
         var reader = new CanonicalReader(encoded[..^Digest.Size]);
-        if (!reader.Take(reader.Byte()).SequenceEqual(Tag))
+        if (!reader.HasTag(Tag))
             return null;
         var version = reader.Byte();
         if (version > Version)
@@ -98,37 +85,15 @@ internal static class SigningRecordCodec
         var record = new SigningRecord
         {
             Epoch = new Epoch(reader.Int64()),
-            LastVote = reader.Byte() == 0
-                ? null
-                : new VoteStatement(
-                    new Epoch(reader.Int64()), new View(reader.Int64()), new BlockId(reader.Digest()), (Phase)reader.Byte()),
+            LastVote = reader.Byte() == 0 ? null : reader.ReadVote(),
             HighestComplaint = new View(reader.Int64()),
-            LastProposal = reader.Byte() == 0
-                ? null
-                : new RecordedStatement.Proposal(new Epoch(reader.Int64()), new View(reader.Int64()), new BlockId(reader.Digest())),
-            LastEnd = reader.Byte() == 0
-                ? null
-                : new EndStatement(
-                    new Epoch(reader.Int64()),
-                    new Height(reader.Int64()),
-                    new BlockId(reader.Digest()),
-                    new BlockId(reader.Digest()),
-                    reader.Digest()),
+            LastProposal = reader.Byte() == 0 ? null : RecordedStatement.ReadProposal(ref reader),
+            LastEnd = reader.Byte() == 0 ? null : RecordedStatement.ReadEnd(ref reader),
         };
-        var checkpoints = ImmutableArray.CreateBuilder<CheckpointStatement>();
-        for (var left = reader.Byte(); left > 0 && !reader.Failed; left--)
-        {
-            checkpoints.Add(new CheckpointStatement(
-                new Epoch(reader.Int64()), new Height(reader.Int64()), new BlockId(reader.Digest()), reader.Digest()));
-        }
-
-        return reader.Failed ? null : (number, record with { Checkpoints = checkpoints.ToImmutable() });
-    }
-
-    private static bool IsPresent(ref CanonicalWriter writer, bool present)
-    {
-        writer.Byte(present ? (byte)1 : (byte)0);
-        return present;
+        var checkpoints = new CheckpointStatement[reader.Byte()];
+        for (var i = 0; i < checkpoints.Length; i++)
+            checkpoints[i] = reader.ReadCheckpoint();
+        return reader.Failed ? null : (number, record with { Checkpoints = [.. checkpoints] });
     }
 }
 

@@ -30,50 +30,32 @@ internal static class SnapshotHead
         writer.Digest(chain.Hash);
         writer.Int32(manifest.Length);
         writer.Bytes(manifest);
-        writer.Byte(certificate is null ? (byte)0 : (byte)1);
-        if (certificate is not null)
+        if (writer.Presence(certificate is not null))
         {
-            writer.Int64(certificate.Statement.Epoch.Number);
-            writer.Int64(certificate.Statement.Height.Number);
-            writer.Digest(certificate.Statement.Block.Hash);
-            writer.Digest(certificate.Statement.Snapshot);
-            writer.UInt16(checked((ushort)certificate.Signature.Bytes.Length));
-            writer.Bytes(certificate.Signature.Bytes.Span);
+            writer.Write(certificate!.Statement);
+            writer.Write(certificate.Signature);
         }
 
-        writer.Digest(Digest.Of(buffer.AsSpan(0, writer.Length)));
-        return buffer[..writer.Length];
+        return writer.Seal(buffer);
     }
 
     /// <summary>Returns null if corrupt or of another chain.</summary>
     /// <exception cref="StoreException">A newer program wrote it.</exception>
-    public static StoredSnapshot? TryDecode(ChainId chain, ReadOnlyMemory<byte> encoded, string file)
+    public static StoredSnapshot? TryDecode(ChainId chain, ReadOnlySpan<byte> encoded, string file)
     {
-        var bytes = encoded.Span;
-        if (bytes.Length < Digest.Size || Digest.Of(bytes[..^Digest.Size]) != new Digest(bytes[^Digest.Size..]))
+        if (!RecordFields.IsSealed(encoded))
             return null;
-        var body = encoded[..^Digest.Size];
-        var reader = new CanonicalReader(body.Span);
-        if (!reader.Take(reader.Byte()).SequenceEqual(Tag))
+        var reader = new CanonicalReader(encoded[..^Digest.Size]);
+        if (!reader.HasTag(Tag))
             return null;
         if (reader.Byte() is var version and > Version)
             throw new StoreException(
                 $"The snapshot {file} has version {version}, this program reads up to {Version}: start the newer program that wrote it.");
         if (new ChainId(reader.Digest()) != chain || SnapshotManifest.TryDecode(reader.Take(reader.Int32())) is not { } manifest)
             return null;
-        var certificate = reader.Byte() switch { 1 => ReadCertificate(ref reader, body), _ => null };
+        var certificate = reader.Byte() == 1 ? new CheckpointCertificate(reader.ReadCheckpoint(), reader.ReadSignature()) : null;
         return reader.AtEnd && (certificate is null || certificate.Statement.Snapshot == manifest.Digest)
             ? new StoredSnapshot(manifest, certificate)
             : null;
-    }
-
-    private static CheckpointCertificate ReadCertificate(ref CanonicalReader reader, ReadOnlyMemory<byte> body)
-    {
-        var statement = new CheckpointStatement(
-            new Epoch(reader.Int64()), new Height(reader.Int64()), new BlockId(reader.Digest()), reader.Digest());
-        var length = reader.UInt16();
-        var start = reader.Position;
-        return new CheckpointCertificate(
-            statement, reader.Take(length).Length == length ? new Signature(body.Slice(start, length)) : Signature.None);
     }
 }

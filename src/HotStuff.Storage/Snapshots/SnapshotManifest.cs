@@ -124,7 +124,7 @@ public sealed class SnapshotManifest
     internal static SnapshotManifest? TryDecode(ReadOnlySpan<byte> encoded)
     {
         var reader = new CanonicalReader(encoded);
-        var tagged = reader.Take(reader.Byte()).SequenceEqual(Tag);
+        var tagged = reader.HasTag(Tag);
         var height = new Height(reader.Int64());
         var block = new BlockId(reader.Digest());
         var length = reader.Int64();
