@@ -40,8 +40,7 @@ internal sealed class BlockTable(RocksDatabase database, ChainId chain, Protocol
     public IEnumerable<(Height Height, BlockId Id)> From(Height height) =>
         database.Keys(RocksKeys.Of(height), null, int.MaxValue, database.Blocks).Select(key => RocksKeys.ReadBlock(key));
 
-    public StoreException Missing(Height height, BlockId id) =>
-        StoreErrors.Damaged($"The store in {database.Path}", $"block {id} {height} is missing");
+    public StoreException Missing(Height height, BlockId id) => database.Damaged($"block {id} {height} is missing");
 
     public void Put(WriteBatch batch, Block block)
     {
@@ -61,7 +60,9 @@ internal sealed class BlockTable(RocksDatabase database, ChainId chain, Protocol
     public void Delete(WriteBatch batch, Height height, BlockId id)
     {
         Span<byte> key = stackalloc byte[RocksKeys.BlockSize];
-        Delete(batch, RocksKeys.Write(key, height, id));
+        RocksKeys.Write(key, height, id);
+        batch.Delete(key, database.Blocks);
+        batch.Delete(key[RocksKeys.HeightSize..], database.Heights);
     }
 
     /// <summary>
@@ -80,12 +81,6 @@ internal sealed class BlockTable(RocksDatabase database, ChainId chain, Protocol
     }
 
     public void DropFilesBelow(Height height) => database.DropFilesBelow(RocksKeys.Of(height), database.Blocks);
-
-    private void Delete(WriteBatch batch, ReadOnlySpan<byte> key)
-    {
-        batch.Delete(key, database.Blocks);
-        batch.Delete(key[RocksKeys.HeightSize..], database.Heights);
-    }
 
     private Height? ReadHeight(ReadOnlySpan<byte> id) =>
         database.Get(id, database.Heights) is { } height ? RocksKeys.ReadHeight(height) : null;

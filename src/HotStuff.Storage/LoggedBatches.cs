@@ -3,7 +3,7 @@ using RocksDbSharp;
 
 namespace HotStuff.Storage;
 
-/// <summary>Latest gapless entries of a <see cref="BatchLog"/>, oldest first.</summary>
+/// <summary>Latest gapless entries of a <see cref="VoteLog"/>, oldest first.</summary>
 internal sealed class LoggedBatches
 {
     private readonly List<Entry> _entries;

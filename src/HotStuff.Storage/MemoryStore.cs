@@ -86,7 +86,7 @@ public sealed class MemoryStore : IReplicaStore
         {
             _record = record;
             foreach (var block in blocks)
-                Keep(block);
+                AddUncommitted(block);
         }
     }
 
@@ -115,7 +115,7 @@ public sealed class MemoryStore : IReplicaStore
         lock (_gate)
         {
             foreach (var block in blocks)
-                Keep(block);
+                AddUncommitted(block);
         }
     }
 
@@ -194,7 +194,7 @@ public sealed class MemoryStore : IReplicaStore
     {
     }
 
-    private void Keep(Block block)
+    private void AddUncommitted(Block block)
     {
         if (block.Height > _tip.Height && _blocks.TryAdd(block.Id, block))
             _uncommitted.Add(block.Height, block.Id);

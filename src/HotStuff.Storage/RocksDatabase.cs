@@ -5,51 +5,39 @@ namespace HotStuff.Storage;
 
 /// <summary>
 /// An open RocksDB, callable from any thread. Closing awaits running calls and rejects later ones, because a closed native handle would
-/// crash the process. Callers must serialize writes, because the batch log is not thread-safe.
+/// crash the process. Callers must serialize writes, because the vote log is not thread-safe.
 /// </summary>
-internal sealed class RocksDatabase : IDisposable
+internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDisposable
 {
     private static readonly WriteOptions WithFlush = new WriteOptions().SetSync(true);
     private static readonly WriteOptions WithoutFlush = new WriteOptions().SetSync(false);
 
     private readonly ReaderWriterLockSlim _open = new();
-    private readonly RocksDb _database;
+    private readonly RocksDb _database = database;
     private FlushedLog? _flushed;
-    private BatchLog? _batches;
+    private VoteLog? _voteLog;
     private bool _closed;
 
-    private RocksDatabase(string path, RocksDb database)
-    {
-        Path = path;
-        _database = database;
-        Meta = database.GetColumnFamily("meta");
-        Record = database.GetColumnFamily("record");
-        Blocks = database.GetColumnFamily("blocks");
-        Heights = database.GetColumnFamily("heights");
-        Committed = database.GetColumnFamily("committed");
-        Evidence = database.GetColumnFamily("evidence");
-    }
-
-    public string Path { get; }
+    public string Path { get; } = fullPath;
 
     public bool WasStoppedCleanly { get; private set; }
 
     /// <summary>Format, chain, replica and clean-stop marker.</summary>
-    public ColumnFamilyHandle Meta { get; }
+    public ColumnFamilyHandle Meta { get; } = database.GetColumnFamily("meta");
 
     /// <summary>Safety record, generation, handovers and last commit certificate.</summary>
-    public ColumnFamilyHandle Record { get; }
+    public ColumnFamilyHandle Record { get; } = database.GetColumnFamily("record");
 
     /// <summary>Blocks by height and id, so files rarely overlap and need no merging.</summary>
-    public ColumnFamilyHandle Blocks { get; }
+    public ColumnFamilyHandle Blocks { get; } = database.GetColumnFamily("blocks");
 
     /// <summary>Heights by block id.</summary>
-    public ColumnFamilyHandle Heights { get; }
+    public ColumnFamilyHandle Heights { get; } = database.GetColumnFamily("heights");
 
     /// <summary>Committed block ids by height.</summary>
-    public ColumnFamilyHandle Committed { get; }
+    public ColumnFamilyHandle Committed { get; } = database.GetColumnFamily("committed");
 
-    public ColumnFamilyHandle Evidence { get; }
+    public ColumnFamilyHandle Evidence { get; } = database.GetColumnFamily("evidence");
 
     public static RocksDatabase Open(string path, ChainId chain, ReplicaId? replica, bool survivesPowerLoss)
     {
@@ -57,11 +45,11 @@ internal sealed class RocksDatabase : IDisposable
         try
         {
             Directory.CreateDirectory(path);
-            KeepOthersOut(path);
+            RestrictToOwner(path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw RocksErrors.Unusable(path, e);
+            throw StoreErrors.Unusable(path, e);
         }
 
         var left = CleanStop.MarkOf(path);
@@ -72,82 +60,75 @@ internal sealed class RocksDatabase : IDisposable
         }
         catch (RocksDbSharpException e)
         {
-            throw RocksErrors.Unopened(path, e);
+            throw StoreErrors.Unopened(path, e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw RocksErrors.Unusable(path, e);
+            throw StoreErrors.Unusable(path, e);
         }
 
         try
         {
             // Reread, now that no other process writes.
-            BatchLog.Read(path)?.WriteTo(database._database, path);
+            VoteLog.Read(path)?.WriteTo(database._database, path);
             // Without per-record flushes, lost writes are expected after power loss.
             if (survivesPowerLoss)
                 database._flushed = new FlushedLog(path, database._database.GetLatestSequenceNumber());
             StoreIdentity.Check(database, chain, replica);
             database.WasStoppedCleanly = CleanStop.Take(database, left);
-            if (survivesPowerLoss && BatchLog.Exists(path))
-                database._batches = BatchLog.Open(path, database.FlushLog);
+            if (survivesPowerLoss && VoteLog.Exists(path))
+                database._voteLog = VoteLog.Open(path, database.FlushLog);
             return database;
         }
         catch (Exception e)
         {
             database.Dispose();
             if (e is IOException or UnauthorizedAccessException or RocksDbSharpException)
-                throw RocksErrors.Unwritable(path, e);
+                throw StoreErrors.Unwritable(path, e);
             throw;
         }
     }
 
+    public StoreException Damaged(string how) => StoreErrors.Damaged($"The store in {Path}", how);
+
     public byte[]? Get(ReadOnlySpan<byte> key, ColumnFamilyHandle family)
     {
-        Enter();
+        using var call = Enter();
         try
         {
             return _database.Get(key, family);
         }
         catch (RocksDbSharpException e)
         {
-            throw RocksErrors.Unreadable(Path, e);
-        }
-        finally
-        {
-            _open.ExitReadLock();
+            throw StoreErrors.Unreadable(Path, e);
         }
     }
 
     // Even filling a batch needs an open database: it reads the native column family.
     public WriteBatch NewBatch()
     {
-        Enter();
-        _open.ExitReadLock();
+        using var call = Enter();
         return new WriteBatch();
     }
 
     /// <summary>Writes atomically. A flush also covers all earlier writes.</summary>
     public void Write(WriteBatch batch, bool flush)
     {
-        Enter();
+        using var call = Enter();
         try
         {
             var before = _flushed is null ? 0 : _database.GetLatestSequenceNumber();
             var last = before + (ulong)batch.Count();
-            _database.Write(batch, flush && _batches is null ? WithFlush : WithoutFlush);
-            _batches?.Add(before + 1, last, ContentOf(batch));
+            _database.Write(batch, flush && _voteLog is null ? WithFlush : WithoutFlush);
+            _voteLog?.Add(before + 1, last, ContentOf(batch));
             if (!flush)
                 return;
-            _batches?.Flush();
+            _voteLog?.Flush();
             _flushed?.Note(last);
         }
         catch (Exception e) when (e is RocksDbSharpException or IOException)
         {
-            throw RocksErrors.Unwritable(Path, e);
-        }
-        finally
-        {
-            _open.ExitReadLock();
+            throw StoreErrors.Unwritable(Path, e);
         }
     }
 
@@ -185,7 +166,7 @@ internal sealed class RocksDatabase : IDisposable
     /// <summary>Deletes files entirely below <paramref name="end"/>. Flushes first, so no index refers to them after power loss.</summary>
     public void DropFilesBelow(ReadOnlySpan<byte> end, ColumnFamilyHandle family)
     {
-        Enter();
+        using var call = Enter();
         try
         {
             FlushLog();
@@ -194,11 +175,7 @@ internal sealed class RocksDatabase : IDisposable
         }
         catch (RocksDbSharpException e)
         {
-            throw RocksErrors.Unwritable(Path, e);
-        }
-        finally
-        {
-            _open.ExitReadLock();
+            throw StoreErrors.Unwritable(Path, e);
         }
     }
 
@@ -210,7 +187,7 @@ internal sealed class RocksDatabase : IDisposable
             if (!_closed)
                 _database.Dispose();
             _flushed?.Dispose();
-            _batches?.Dispose();
+            _voteLog?.Dispose();
             _closed = true;
         }
         finally
@@ -220,7 +197,7 @@ internal sealed class RocksDatabase : IDisposable
     }
 
     /// <summary>Restricts access to the owner, because client data is unencrypted.</summary>
-    private static void KeepOthersOut(string path)
+    private static void RestrictToOwner(string path)
     {
         const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
         if (OperatingSystem.IsWindows() || File.GetUnixFileMode(path) == OwnerOnly)
@@ -238,7 +215,7 @@ internal sealed class RocksDatabase : IDisposable
     // In a flushed log, corruption before the tail could hide a vote and must stop the node.
     private static RocksDb OpenWithLog(string path, bool survivesPowerLoss)
     {
-        var isLogFlushed = survivesPowerLoss && BatchLog.Read(path) is not { HaveTheEnd: true };
+        var isLogFlushed = survivesPowerLoss && VoteLog.Read(path) is not { HaveTheEnd: true };
         try
         {
             return RocksDb.Open(RocksOptions.Database(isLogFlushed), path, RocksOptions.Families());
@@ -259,7 +236,7 @@ internal sealed class RocksDatabase : IDisposable
 
     private T Iterate<T>(ColumnFamilyHandle family, Func<Iterator, T> read)
     {
-        Enter();
+        using var call = Enter();
         try
         {
             using var iterator = _database.NewIterator(family);
@@ -270,20 +247,22 @@ internal sealed class RocksDatabase : IDisposable
         }
         catch (RocksDbSharpException e)
         {
-            throw RocksErrors.Unreadable(Path, e);
-        }
-        finally
-        {
-            _open.ExitReadLock();
+            throw StoreErrors.Unreadable(Path, e);
         }
     }
 
-    private void Enter()
+    private Call Enter()
     {
         _open.EnterReadLock();
         if (!_closed)
-            return;
+            return new Call(_open);
         _open.ExitReadLock();
         throw new ObjectDisposedException(Path, $"The store in {Path} is closed.");
+    }
+
+    /// <summary>Keeps the database open during one call.</summary>
+    private readonly struct Call(ReaderWriterLockSlim open) : IDisposable
+    {
+        public void Dispose() => open.ExitReadLock();
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
@@ -16,22 +17,28 @@ public sealed class RocksDbStore : IReplicaStore
     private readonly StoredRecord _record;
     private readonly SnapshotFiles _snapshots;
     private readonly StoredBlocks _blocks;
-    private readonly StoredHandovers _handovers;
-    private readonly StoredEvidence _evidence;
-    private bool _isLatest;
+    private readonly EvidenceList _evidence = new();
+    private ImmutableList<Handover> _handovers = [];
+    private bool _isRecordTrusted;
 
     private RocksDbStore(RocksDatabase database, ChainId chain, ProtocolLimits limits, bool flushes)
     {
         _database = database;
         _chain = chain;
         _flushes = flushes;
-        _isLatest = database.WasStoppedCleanly;
+        _isRecordTrusted = database.WasStoppedCleanly;
         _record = new StoredRecord(database, chain);
         _snapshots = new SnapshotFiles(Path.Combine(database.Path, "snapshots"), chain, flushes);
         // Stored blocks already passed their epoch's limits.
         _blocks = new StoredBlocks(database, chain, limits.Largest);
-        _handovers = new StoredHandovers(database);
-        _evidence = new StoredEvidence(database, chain);
+        while (database.Get(RocksKeys.OfHandover(_handovers.Count), database.Record) is { } encoded)
+        {
+            _handovers = _handovers.Add(
+                HandoverCodec.TryDecode(encoded) ?? throw database.Damaged("what it says of the end of an epoch is malformed"));
+        }
+
+        foreach (var encoded in database.Values(database.Evidence))
+            _evidence.Add(EvidenceCodec.TryDecode(chain, encoded) ?? throw database.Damaged("its evidence is malformed"));
     }
 
     /// <inheritdoc/>
@@ -50,7 +57,7 @@ public sealed class RocksDbStore : IReplicaStore
     public IReadOnlyList<Evidence> Evidence => _evidence.All;
 
     /// <inheritdoc/>
-    public IReadOnlyList<Handover> Handovers => _handovers.All;
+    public IReadOnlyList<Handover> Handovers => _handovers;
 
     /// <summary>
     /// Opens or creates a store in a dedicated directory, given any epoch's limits. Durability must be <see cref="Durability.Fsync"/> or
@@ -102,7 +109,7 @@ public sealed class RocksDbStore : IReplicaStore
     public void TrustRecord(bool isLatest)
     {
         lock (_writing)
-            _isLatest = isLatest;
+            _isRecordTrusted = isLatest;
     }
 
     /// <inheritdoc/>
@@ -148,14 +155,27 @@ public sealed class RocksDbStore : IReplicaStore
     public void Keep(Handover handover)
     {
         lock (_writing)
-            _handovers.Keep(handover);
+        {
+            using var batch = _database.NewBatch();
+            batch.Put(RocksKeys.OfHandover(_handovers.Count), HandoverCodec.Encode(handover), _database.Record);
+            StoreIdentity.PutFormat(batch, _database);
+            _database.Write(batch, flush: false);
+            _handovers = _handovers.Add(handover);
+        }
     }
 
     /// <inheritdoc/>
     public bool Keep(Evidence evidence)
     {
         lock (_writing)
-            return _evidence.Keep(evidence);
+        {
+            using var batch = _database.NewBatch();
+            if (_evidence.Add(evidence) is not { } number)
+                return false;
+            batch.Put(RocksKeys.Of(number), EvidenceCodec.Encode(_chain, evidence), _database.Evidence);
+            _database.Write(batch, flush: false);
+            return true;
+        }
     }
 
     /// <inheritdoc/>
@@ -178,7 +198,7 @@ public sealed class RocksDbStore : IReplicaStore
         lock (_writing)
         {
             _record.NoteGeneration();
-            if (_isLatest)
+            if (_isRecordTrusted)
                 MarkCleanStop();
             _database.Dispose();
         }
@@ -193,7 +213,7 @@ public sealed class RocksDbStore : IReplicaStore
 
     private void MarkCleanStop()
     {
-        _isLatest = false;
+        _isRecordTrusted = false;
         try
         {
             CleanStop.Leave(_database);

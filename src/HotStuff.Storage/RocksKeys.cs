@@ -11,6 +11,8 @@ internal static class RocksKeys
 
     public static byte[] Of(Height height) => Of(height.Number);
 
+    public static byte[] OfHandover(int epoch) => [.. "handover"u8, .. Of(epoch)];
+
     public static byte[] Of(long number)
     {
         var key = new byte[sizeof(long)];

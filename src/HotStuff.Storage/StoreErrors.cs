@@ -1,18 +1,17 @@
 using HotStuff.Consensus;
+using RocksDbSharp;
 
 namespace HotStuff.Storage;
 
-/// <summary>Shared storage errors.</summary>
+/// <summary>Storage errors, each with cause, location and remedy.</summary>
 internal static class StoreErrors
 {
     // Recovery makes wiping a store safe, for at most f replicas at once.
-    public static StoreException Damaged(string what, string how, Exception? cause = null)
-    {
-        var message = $"{what} is damaged ({how}): check the disk, then remove the data directory, "
-            + "not those of more than f replicas at a time, and start again: "
-            + "the replica asks the others what it has signed, and fetches blocks and state from them.";
-        return cause is null ? new StoreException(message) : new StoreException(message, cause);
-    }
+    public static StoreException Damaged(string what, string how, Exception? cause = null) => new(
+        $"{what} is damaged ({how}): check the disk, then remove the data directory, "
+        + "not those of more than f replicas at a time, and start again: "
+        + "the replica asks the others what it has signed, and fetches blocks and state from them.",
+        cause!);
 
     public static StoreException LostWrites(string directory, ulong flushed, ulong found) =>
         Damaged($"The store in {directory}", $"write {flushed} was flushed to its log, and write {found} is the last that can be read");
@@ -50,4 +49,41 @@ internal static class StoreErrors
             tip = block.Id;
         }
     }
+
+    public static StoreException Unusable(string path, Exception e) =>
+        WrongDirectory($"The data directory {path} cannot be used ({OneLine(e)}): make it a directory that this user may write.", e);
+
+    public static StoreException Unopened(string path, RocksDbSharpException e)
+    {
+        var reason = OneLine(e);
+        if (reason.Contains("/LOCK", StringComparison.Ordinal) || reason.Contains("lock hold", StringComparison.Ordinal))
+        {
+            return WrongDirectory(
+                $"The store in {path} is in use by another process or another node: stop that one, or use another data directory.", e);
+        }
+
+        if (reason.Contains("Column families not opened", StringComparison.Ordinal)
+            || reason.Contains("Not implemented", StringComparison.Ordinal))
+        {
+            return NewerFormat(path, "parts that this program does not know", e);
+        }
+
+        if (reason.Contains("Corruption", StringComparison.Ordinal))
+            return Damaged($"The store in {path}", reason, e);
+        return WrongDirectory(
+            $"The store in {path} cannot be opened ({reason}): check that this user may read and write all of the directory.", e);
+    }
+
+    public static StoreException NewerFormat(string path, string what, Exception? cause = null) =>
+        new($"The store in {path} has {what}: start the program that wrote it, or use another data directory.", cause!);
+
+    public static StoreException Unwritable(string path, Exception e) =>
+        new($"The store in {path} cannot be written ({OneLine(e)}): free disk space or check the disk, then start again.", e);
+
+    public static StoreException Unreadable(string path, RocksDbSharpException e) =>
+        Damaged($"The store in {path}", OneLine(e), e);
+
+    private static StoreException WrongDirectory(string message, Exception cause) => new(message, cause) { IsWrongDirectory = true };
+
+    private static string OneLine(Exception e) => e.Message.ReplaceLineEndings(" ").Trim();
 }

@@ -6,7 +6,7 @@ namespace HotStuff.Storage;
 /// <summary>A database's format, chain and replica, written at creation.</summary>
 internal static class StoreIdentity
 {
-    // Format 2 adds the BatchLog and epochs.
+    // Format 2 adds the VoteLog and epochs.
     private const int FormatVersion = 2;
     private const int FirstFormat = 1;
     private static readonly byte[] FormatKey = "format"u8.ToArray();
@@ -28,19 +28,19 @@ internal static class StoreIdentity
         if (database.Get(FormatKey, database.Meta) is not { } format)
         {
             if (database.Last(database.Record) is not null || database.Last(database.Blocks) is not null)
-                throw StoreErrors.Damaged($"The store in {database.Path}", "it has data but no format version");
+                throw database.Damaged("it has data but no format version");
             Create(database, chain);
             return;
         }
 
         var version = new CanonicalReader(format).Int32();
         if (version is < FirstFormat or > FormatVersion)
-            throw RocksErrors.NewerFormat(database.Path, $"format {version}, this program knows formats up to {FormatVersion}");
+            throw StoreErrors.NewerFormat(database.Path, $"format {version}, this program knows formats up to {FormatVersion}");
         // The log may be missing after manual removal or an upgrade from format 1.
-        if (version == FormatVersion && !BatchLog.Exists(database.Path))
-            BatchLog.Create(database.Path);
+        if (version == FormatVersion && !VoteLog.Exists(database.Path))
+            VoteLog.Create(database.Path);
         if (database.Get(ChainKey, database.Meta) is not { Length: Digest.Size } owner)
-            throw StoreErrors.Damaged($"The store in {database.Path}", "it does not say of which chain it is");
+            throw database.Damaged("it does not say of which chain it is");
         if (new ChainId(new Digest(owner)) is var found && found != chain)
             throw StoreErrors.WrongChain($"The store in {database.Path}", found, chain);
     }
@@ -63,7 +63,7 @@ internal static class StoreIdentity
 
     private static void Create(RocksDatabase database, ChainId chain)
     {
-        BatchLog.Create(database.Path);
+        VoteLog.Create(database.Path);
         using var batch = database.NewBatch();
         PutFormat(batch, database);
         batch.Put(ChainKey, chain.Hash.ToArray(), database.Meta);

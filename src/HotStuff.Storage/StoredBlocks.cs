@@ -70,7 +70,7 @@ internal sealed class StoredBlocks
             // It may have been pruned meanwhile.
             return height < OldestHeight
                 ? null
-                : throw StoreErrors.Damaged($"The store in {_database.Path}", $"it does not say what is committed at {height}");
+                : throw _database.Damaged($"it does not say what is committed at {height}");
         }
 
         return _recent.Find(id) ?? _table.Find(height, id) ?? (height < OldestHeight ? null : throw _table.Missing(height, id));

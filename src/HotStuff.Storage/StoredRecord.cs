@@ -3,47 +3,115 @@ using RocksDbSharp;
 
 namespace HotStuff.Storage;
 
-/// <summary>The stored safety record and its write count. Only <see cref="Load"/> is thread-safe.</summary>
+/// <summary>
+/// The stored safety record and its write count. The count is copied to a file on open, close and periodically. A database behind the file
+/// has lost records through a restore or power loss. Only <see cref="Load"/> is thread-safe.
+/// </summary>
+/// <remarks>
+/// The file (record.generation), big-endian: tag "hotstuff/record-generation/1", generation (8), SHA-256 of both (32). It is replaced
+/// atomically and never flushed. A stale, missing or corrupt file detects less, but raises no false alarm.
+/// </remarks>
 internal sealed class StoredRecord
 {
+    private const string FileName = "record.generation";
+    private const int Interval = 1_000;
+    private const int FileBytes = 1 + 28 + 8 + Digest.Size;
+
     private static readonly byte[] RecordKey = "record"u8.ToArray();
     private static readonly byte[] GenerationKey = "generation"u8.ToArray();
 
     private readonly RocksDatabase _database;
     private readonly ChainId _chain;
-    private readonly RecordGeneration _generation;
+    private readonly string _file;
+    private long _generation;
+    private long _noted;
 
     public StoredRecord(RocksDatabase database, ChainId chain)
     {
         _database = database;
         _chain = chain;
-        _generation = new RecordGeneration(database.Path, LoadGeneration());
+        _generation = LoadGeneration();
+        _file = Path.Combine(database.Path, FileName);
+        _noted = ReadGeneration(_file);
+        if (_noted > _generation)
+        {
+            throw new StoreException(
+                $"The store in {database.Path} has lost safety records: it is at record {_generation}, and record {_noted} was written. "
+                + "It was put back from an older copy, or the power failed where durability is Os. "
+                + $"If that is so for not more than f replicas at a time, remove {_file} and start again: "
+                + "the replica asks the others what it has signed.");
+        }
+
+        NoteGeneration();
     }
 
-    /// <inheritdoc cref="ISafetyStore.LoadRecord"/>
+    private static ReadOnlySpan<byte> Tag => "hotstuff/record-generation/1"u8;
+
     public SafetyRecord? Load() =>
         _database.Get(RecordKey, _database.Record) is { } encoded ? SafetyRecordCodec.Decode(_chain, encoded, _database.Path) : null;
 
     public void Put(WriteBatch batch, byte[] encoded)
     {
         batch.Put(RecordKey, encoded, _database.Record);
-        batch.Put(GenerationKey, RocksKeys.Of(_generation.Current + 1), _database.Record);
+        batch.Put(GenerationKey, RocksKeys.Of(_generation + 1), _database.Record);
     }
 
-    /// <inheritdoc cref="RecordGeneration.Advance"/>
-    public void Advance() => _generation.Advance();
-
-    /// <inheritdoc cref="RecordGeneration.Note"/>
-    public void NoteGeneration() => _generation.Note();
-
-    private long LoadGeneration()
+    /// <summary>Counts a record after it is persisted.</summary>
+    public void Advance()
     {
-        if (_database.Get(GenerationKey, _database.Record) is not { } stored)
-            return 0;
-        var reader = new CanonicalReader(stored);
-        var generation = reader.Int64();
-        return reader.AtEnd
-            ? generation
-            : throw StoreErrors.Damaged($"The store in {_database.Path}", "it does not say how many records were written");
+        _generation++;
+        if (_generation - _noted >= Interval)
+            NoteGeneration();
     }
+
+    /// <summary>Updates the file.</summary>
+    public void NoteGeneration()
+    {
+        if (_generation == _noted)
+            return;
+        var buffer = new byte[FileBytes];
+        var writer = new CanonicalWriter(buffer);
+        writer.Tag(Tag);
+        writer.Int64(_generation);
+        writer.Digest(Digest.Of(buffer.AsSpan(0, writer.Length)));
+        try
+        {
+            File.WriteAllBytes(_file + ".new", buffer);
+            File.Move(_file + ".new", _file, overwrite: true);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // A stale number only detects less. The next write reports a full disk.
+        }
+
+        _noted = _generation;
+    }
+
+    /// <summary>Reads the generation; 0 if missing or corrupt.</summary>
+    internal static long ReadGeneration(string file)
+    {
+        Span<byte> bytes = stackalloc byte[FileBytes];
+        try
+        {
+            using var handle = File.OpenHandle(file);
+            if (RandomAccess.GetLength(handle) != FileBytes || RandomAccess.Read(handle, bytes, 0) != FileBytes)
+                return 0;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return 0;
+        }
+
+        var reader = new CanonicalReader(bytes);
+        var tagged = reader.HasTag(Tag);
+        var generation = reader.Int64();
+        return tagged && reader.Digest() == Digest.Of(bytes[..^Digest.Size]) ? generation : 0;
+    }
+
+    private long LoadGeneration() => _database.Get(GenerationKey, _database.Record) switch
+    {
+        null => 0,
+        { Length: sizeof(long) } stored => new CanonicalReader(stored).Int64(),
+        _ => throw _database.Damaged("it does not say how many records were written"),
+    };
 }

@@ -134,7 +134,7 @@ public abstract partial class RocksDbStoreTests
             var bytes = good.ToArray();
             bytes[at] ^= 0x40;
             File.WriteAllBytes(file, at % 2 == 0 ? bytes : bytes[..at]);
-            Assert.Equal(0, RecordGeneration.Read(file));
+            Assert.Equal(0, StoredRecord.ReadGeneration(file));
         }
 
         File.WriteAllBytes(file, good[..20]);

@@ -214,7 +214,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
         }
 
         // What a new store writes first was flushed, and is not in the file of the latest batches.
-        var least = BatchLog.Read(Data) is { HaveTheEnd: true } ? beginning : 0;
+        var least = VoteLog.Read(Data) is { HaveTheEnd: true } ? beginning : 0;
         var log = LogFile();
         var copies = 0;
         Gen.Double.Unit.Sample(

@@ -146,7 +146,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     public void What_was_flushed_is_there_after_a_first_start_that_was_interrupted()
     {
         Directory.CreateDirectory(Data);
-        BatchLog.Create(Data);
+        VoteLog.Create(Data);
         var beginning = LengthWhenOpened();
         for (var view = 1; view <= 5; view++)
             Store.Persist(RecordOf(Child(Genesis, view)));
@@ -172,7 +172,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
             blocks.Add(parent = Child(parent, i + 1, size: i % 15 < 2 ? 100_000 : 10));
             Store.Persist(RecordOf(parent), parent);
             var copy = CopyData($"copy{i}");
-            var isHere = BatchLog.Read(copy)!.HaveTheEnd;
+            var isHere = VoteLog.Read(copy)!.HaveTheEnd;
             whoFlushed.Add(isHere);
             if (isHere)
                 Cut(Path.Combine(copy, Log), flushed);

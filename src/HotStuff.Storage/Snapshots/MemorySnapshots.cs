@@ -4,39 +4,38 @@ using HotStuff.Consensus;
 namespace HotStuff.Storage;
 
 /// <summary>Snapshots in memory.</summary>
-internal sealed partial class MemorySnapshots : ISnapshotStore
+internal sealed class MemorySnapshots : ISnapshotStore
 {
     private readonly Lock _gate = new();
-    private readonly SortedDictionary<Height, Kept> _kept = [];
+    private readonly SortedDictionary<Height, InMemory> _all = [];
 
     public IReadOnlyList<StoredSnapshot> All
     {
         get
         {
             lock (_gate)
-                return [.. _kept.Values.Select(kept => kept.Snapshot)];
+                return [.. _all.Values.Select(stored => stored.Snapshot)];
         }
     }
 
     public StoredSnapshot Write(SnapshotManifest manifest, ReadOnlySequence<byte> contents) =>
-        Find(manifest.Digest)?.Snapshot ?? Keep(new StoredSnapshot(manifest, null), Chunks(manifest, contents));
+        Find(manifest.Digest)?.Snapshot ?? Install(new StoredSnapshot(manifest, null), Chunks(manifest, contents));
+
+    public ISnapshotWriter Begin(Block block, int chunkBytes) => new Taking(this, block, chunkBytes);
 
     public void Certify(CheckpointCertificate certificate)
     {
         lock (_gate)
         {
-            if (_kept.TryGetValue(certificate.Height, out var kept) && kept.Snapshot.Manifest.Digest == certificate.Statement.Snapshot)
-                _kept[certificate.Height] = kept with { Snapshot = kept.Snapshot with { Certificate = certificate } };
+            if (_all.TryGetValue(certificate.Height, out var stored) && stored.Snapshot.Manifest.Digest == certificate.Statement.Snapshot)
+                _all[certificate.Height] = stored with { Snapshot = stored.Snapshot with { Certificate = certificate } };
         }
     }
 
     public byte[]? ReadChunk(Digest snapshot, int chunk) =>
-        Find(snapshot) is { } kept && (uint)chunk < (uint)kept.Chunks.Length ? kept.Chunks[chunk].ToArray() : null;
+        Find(snapshot) is { } stored && (uint)chunk < (uint)stored.Chunks.Length ? stored.Chunks[chunk].ToArray() : null;
 
-    public byte[]? ReadAll(Digest snapshot) =>
-        Find(snapshot) is { Snapshot.Manifest.Size: <= SnapshotManifest.MaxBytes } kept
-            ? [.. kept.Chunks.SelectMany(chunk => chunk)]
-            : null;
+    public byte[]? ReadAll(Digest snapshot) => SnapshotStream.ReadAll(this, snapshot);
 
     public IPartialSnapshot Fetch(SnapshotManifest manifest, CheckpointCertificate certificate) => new Partial(this, manifest, certificate);
 
@@ -44,8 +43,8 @@ internal sealed partial class MemorySnapshots : ISnapshotStore
     {
         lock (_gate)
         {
-            foreach (var height in _kept.Keys.Where(height => height < below).ToList())
-                _kept.Remove(height);
+            foreach (var height in _all.Keys.Where(height => height < below).ToList())
+                _all.Remove(height);
         }
     }
 
@@ -53,21 +52,21 @@ internal sealed partial class MemorySnapshots : ISnapshotStore
     {
         lock (_gate)
         {
-            if (_kept.Values.FirstOrDefault(kept => kept.Snapshot.Manifest.Digest == snapshot) is { } found)
-                _kept.Remove(found.Snapshot.Height);
+            if (Find(snapshot) is { } found)
+                _all.Remove(found.Snapshot.Height);
         }
     }
 
-    private Kept? Find(Digest snapshot)
+    private InMemory? Find(Digest snapshot)
     {
         lock (_gate)
-            return _kept.Values.FirstOrDefault(kept => kept.Snapshot.Manifest.Digest == snapshot);
+            return _all.Values.FirstOrDefault(stored => stored.Snapshot.Manifest.Digest == snapshot);
     }
 
-    private StoredSnapshot Keep(StoredSnapshot snapshot, byte[][] chunks)
+    private StoredSnapshot Install(StoredSnapshot snapshot, byte[][] chunks)
     {
         lock (_gate)
-            _kept[snapshot.Height] = new Kept(snapshot, chunks);
+            _all[snapshot.Height] = new InMemory(snapshot, chunks);
         return snapshot;
     }
 
@@ -77,35 +76,61 @@ internal sealed partial class MemorySnapshots : ISnapshotStore
             .Select(chunk => contents.Slice(manifest.StartOf(chunk), manifest.LengthOf(chunk)).ToArray()),
     ];
 
-    private sealed record Kept(StoredSnapshot Snapshot, byte[][] Chunks);
+    private sealed record InMemory(StoredSnapshot Snapshot, byte[][] Chunks);
 
-    private sealed class Partial(MemorySnapshots store, SnapshotManifest manifest, CheckpointCertificate certificate) : IPartialSnapshot
+    private sealed class Partial(MemorySnapshots store, SnapshotManifest manifest, CheckpointCertificate certificate)
+        : PartialSnapshot(manifest)
     {
         private readonly byte[][] _chunks = new byte[manifest.Chunks.Length][];
-        private readonly SortedSet<int> _missing = [.. Enumerable.Range(0, manifest.Chunks.Length)];
 
-        public SnapshotManifest Manifest => manifest;
-
-        public IEnumerable<int> Missing => _missing;
-
-        public bool Add(int chunk, ReadOnlySpan<byte> bytes)
+        public override void Dispose()
         {
-            if (!manifest.IsChunk(chunk, bytes))
-                return false;
-            _chunks[chunk] = bytes.ToArray();
-            _missing.Remove(chunk);
-            return true;
+        }
+
+        protected override void Store(int chunk, byte[] bytes) => _chunks[chunk] = bytes;
+
+        protected override StoredSnapshot Install() => store.Install(new StoredSnapshot(Manifest, certificate), _chunks);
+    }
+
+    // Writes directly into chunks to avoid a second copy.
+    private sealed class Taking(MemorySnapshots store, Block block, int chunkBytes) : ISnapshotWriter
+    {
+        private readonly ChunkDigests _digests = new(chunkBytes);
+        private readonly List<byte[]> _chunks = [];
+        private readonly ArrayBufferWriter<byte> _next = new(chunkBytes);
+
+        public long Size => _digests.Size;
+
+        public void Write(ReadOnlySequence<byte> bytes)
+        {
+            foreach (var memory in bytes)
+            {
+                _digests.Add(memory.Span);
+                for (var rest = memory.Span; !rest.IsEmpty;)
+                {
+                    var taken = rest[..Math.Min(rest.Length, chunkBytes - _next.WrittenCount)];
+                    _next.Write(taken);
+                    rest = rest[taken.Length..];
+                    if (_next.WrittenCount == chunkBytes)
+                        EndChunk();
+                }
+            }
         }
 
         public StoredSnapshot Complete()
         {
-            if (_missing.Count > 0)
-                throw new InvalidOperationException($"{_missing.Count} pieces of {manifest} are missing.");
-            return store.Keep(new StoredSnapshot(manifest, certificate), _chunks);
+            if (_next.WrittenCount > 0)
+                EndChunk();
+            var manifest = SnapshotManifest.Of(block, _digests);
+            return store.Find(manifest.Digest)?.Snapshot ?? store.Install(new StoredSnapshot(manifest, null), [.. _chunks]);
         }
 
-        public void Dispose()
+        public void Dispose() => _digests.Dispose();
+
+        private void EndChunk()
         {
+            _chunks.Add(_next.WrittenSpan.ToArray());
+            _next.ResetWrittenCount();
         }
     }
 }

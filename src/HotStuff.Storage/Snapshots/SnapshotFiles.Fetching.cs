@@ -19,13 +19,13 @@ internal sealed partial class SnapshotFiles
                 RemovePartial();
 
             Place(WriteHead(Partial, wanted));
-            return _fetching = new PartialFile(
-                this, wanted, File.OpenHandle(PathOf(Partial + Data), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
+            var file = File.OpenHandle(PathOf(Partial + Data), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            return _fetching = new PartialFile(this, wanted, file).Resume();
         }
     });
 
     /// <summary>Restores a download that crashed between renaming its data and placing its head.</summary>
-    private void TakeBackFetched()
+    private void RecoverFetched()
     {
         if (ReadHead(PathOf(Partial + Head)) is not { } fetched || _all.ContainsKey(fetched.Height) || File.Exists(PathOf(Partial + Data)))
             return;
@@ -34,70 +34,43 @@ internal sealed partial class SnapshotFiles
             File.Move(data, PathOf(Partial + Data));
     }
 
-    private bool RemovePartial()
+    private void RemovePartial()
     {
         File.Delete(PathOf(Partial + Head));
         File.Delete(PathOf(Partial + Data));
-        return true;
     }
 
-    private sealed class PartialFile : IPartialSnapshot
+    private sealed class PartialFile(SnapshotFiles files, StoredSnapshot snapshot, SafeFileHandle file) : PartialSnapshot(snapshot.Manifest)
     {
-        private readonly SnapshotFiles _files;
-        private readonly StoredSnapshot _snapshot;
-        private readonly SafeFileHandle _file;
-        private readonly SortedSet<int> _missing = [];
+        public bool IsOpen => !file.IsClosed;
 
         /// <summary>Recognizes existing chunks by digest.</summary>
-        public PartialFile(SnapshotFiles files, StoredSnapshot snapshot, SafeFileHandle file)
+        public PartialFile Resume()
         {
-            _files = files;
-            _snapshot = snapshot;
-            _file = file;
             var buffer = new byte[Manifest.ChunkBytes];
             for (var chunk = 0; chunk < Manifest.Chunks.Length; chunk++)
             {
                 var read = RandomAccess.Read(file, buffer.AsSpan(0, Manifest.LengthOf(chunk)), Manifest.StartOf(chunk));
-                if (!Manifest.IsChunk(chunk, buffer.AsSpan(0, read)))
-                    _missing.Add(chunk);
+                if (Manifest.IsChunk(chunk, buffer.AsSpan(0, read)))
+                    MissingChunks.Remove(chunk);
             }
+
+            return this;
         }
 
-        public SnapshotManifest Manifest => _snapshot.Manifest;
+        public override void Dispose() => file.Dispose();
 
-        public IEnumerable<int> Missing => _missing;
+        protected override void Store(int chunk, byte[] bytes) =>
+            files.Try("written", () => RandomAccess.Write(file, bytes, Manifest.StartOf(chunk)));
 
-        public bool IsOpen => !_file.IsClosed;
-
-        public bool Add(int chunk, ReadOnlySpan<byte> bytes)
+        protected override StoredSnapshot Install() => files.Try("written", () =>
         {
-            if (!Manifest.IsChunk(chunk, bytes))
-                return false;
-            var copy = bytes.ToArray();
-            _files.Try("written", () =>
-            {
-                RandomAccess.Write(_file, copy, Manifest.StartOf(chunk));
-                return true;
-            });
-            _missing.Remove(chunk);
-            return true;
-        }
-
-        public StoredSnapshot Complete()
-        {
-            if (_missing.Count > 0)
-                throw new InvalidOperationException($"{_missing.Count} pieces of {Manifest} are missing.");
-            return _files.Try("written", () =>
-            {
-                RandomAccess.SetLength(_file, Manifest.Size);
-                _files.Flush(_file);
-                _file.Dispose();
-                var kept = _files.Keep(_snapshot, _files.PathOf(Partial + Data));
-                File.Delete(_files.PathOf(Partial + Head));
-                return kept;
-            });
-        }
-
-        public void Dispose() => _file.Dispose();
+            RandomAccess.SetLength(file, Manifest.Size);
+            files.Flush(file);
+            file.Dispose();
+            var installed = files.Install(snapshot, files.PathOf(Partial + Data));
+            File.Delete(files.PathOf(Partial + Head));
+            return installed;
+        });
     }
 }

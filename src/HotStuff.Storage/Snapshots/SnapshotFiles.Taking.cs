@@ -55,7 +55,7 @@ internal sealed partial class SnapshotFiles
             _file.Dispose();
             var whole = manifest(_digests);
             // Replay after a restart retakes the snapshot; keep its certificate.
-            var kept = files.Keep(new StoredSnapshot(whole, files.Find(whole.Digest)?.Certificate), path);
+            var kept = files.Install(new StoredSnapshot(whole, files.Find(whole.Digest)?.Certificate), path);
             Dispose();
             return kept;
         });

@@ -14,7 +14,6 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
     private const string Head = ".head";
     private const string Data = ".data";
     private const string New = ".new";
-    private const int BufferBytes = 1024 * 1024;
 
     private readonly Lock _gate = new();
     private readonly string _directory;
@@ -33,11 +32,10 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
             Directory.CreateDirectory(directory);
             foreach (var file in Directory.EnumerateFiles(directory, "*" + Head))
                 Open(file);
-            TakeBackFetched();
+            RecoverFetched();
             HashSet<string> known = [.. _all.Keys.Select(NameOf).Append(Partial).SelectMany(name => new[] { name + Head, name + Data })];
             foreach (var file in Directory.EnumerateFiles(directory).Where(file => !known.Contains(Path.GetFileName(file))))
                 File.Delete(file);
-            return true;
         });
     }
 
@@ -57,11 +55,7 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
             if (!_all.TryGetValue(certificate.Height, out var snapshot) || snapshot.Manifest.Digest != certificate.Statement.Snapshot)
                 return;
             var certified = snapshot with { Certificate = certificate };
-            Try("written", () =>
-            {
-                Place(WriteHead(NameOf(snapshot.Height), certified));
-                return true;
-            });
+            Try("written", () => Place(WriteHead(NameOf(snapshot.Height), certified)));
             _all[snapshot.Height] = certified;
         }
     }
@@ -79,21 +73,7 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
         };
     }
 
-    public byte[]? ReadAll(Digest snapshot)
-    {
-        if (Find(snapshot) is not { Manifest: { Size: <= SnapshotManifest.MaxBytes } manifest })
-            return null;
-        var bytes = new byte[manifest.Size];
-        if (Read(manifest, 0, bytes) is not true and var damaged)
-            return damaged is null ? null : Forget(manifest);
-        for (var chunk = 0; chunk < manifest.Chunks.Length; chunk++)
-        {
-            if (!manifest.IsChunk(chunk, bytes.AsSpan((int)manifest.StartOf(chunk), manifest.LengthOf(chunk))))
-                return Forget(manifest);
-        }
-
-        return bytes;
-    }
+    public byte[]? ReadAll(Digest snapshot) => SnapshotStream.ReadAll(this, snapshot);
 
     public void Prune(Height below)
     {
@@ -110,7 +90,7 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
     {
         lock (_gate)
         {
-            if (_all.Values.FirstOrDefault(one => one.Manifest.Digest == snapshot) is { } found)
+            if (Find(snapshot) is { } found)
                 Remove(found.Height);
         }
     }
@@ -150,7 +130,7 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
     }
 
     /// <summary>Installs a flushed data file as a snapshot.</summary>
-    private StoredSnapshot Keep(StoredSnapshot snapshot, string data)
+    private StoredSnapshot Install(StoredSnapshot snapshot, string data)
     {
         lock (_gate)
         {
@@ -198,7 +178,7 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
             using var file = File.OpenHandle(PathOf(NameOf(manifest.Height) + Data));
             for (var done = 0; done < bytes.Length;)
             {
-                var read = RandomAccess.Read(file, bytes.Slice(done, Math.Min(BufferBytes, bytes.Length - done)), start + done);
+                var read = RandomAccess.Read(file, bytes[done..], start + done);
                 if (read == 0)
                     return false;
                 done += read;
@@ -218,12 +198,7 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
 
     private byte[]? Forget(SnapshotManifest manifest)
     {
-        lock (_gate)
-        {
-            if (_all.TryGetValue(manifest.Height, out var kept) && kept.Manifest.Digest == manifest.Digest)
-                Remove(manifest.Height);
-        }
-
+        Remove(manifest.Digest);
         return null;
     }
 
@@ -235,9 +210,14 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
             // Head first: the next open deletes headless data.
             File.Delete(PathOf(NameOf(height) + Head));
             File.Delete(PathOf(NameOf(height) + Data));
-            return true;
         });
     }
+
+    private void Try(string what, Action action) => Try(what, () =>
+    {
+        action();
+        return true;
+    });
 
     private T Try<T>(string what, Func<T> action)
     {

@@ -1,3 +1,5 @@
+using HotStuff.Consensus;
+
 namespace HotStuff.Storage;
 
 /// <summary>Streams a snapshot, buffering one chunk.</summary>
@@ -76,6 +78,24 @@ public sealed class SnapshotStream : Stream
 
     /// <inheritdoc/>
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    /// <inheritdoc cref="ISnapshotStore.ReadAll"/>
+    internal static byte[]? ReadAll(ISnapshotStore store, Digest snapshot)
+    {
+        using var stream = store.Open(snapshot);
+        if (stream is not { Length: <= SnapshotManifest.MaxBytes })
+            return null;
+        var bytes = new byte[stream.Length];
+        try
+        {
+            stream.ReadExactly(bytes);
+            return bytes;
+        }
+        catch (InvalidDataException)
+        {
+            return null;
+        }
+    }
 
     private InvalidDataException Broken()
     {

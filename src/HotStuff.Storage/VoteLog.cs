@@ -6,8 +6,8 @@ using Microsoft.Win32.SafeHandles;
 namespace HotStuff.Storage;
 
 /// <summary>
-/// Preallocated write-ahead log of recent write batches. It flushes three times faster than RocksDB's growing log, which causes journal
-/// writes. RocksDB's log is flushed on wraparound and for oversized batches. Not thread-safe.
+/// Preallocated write-ahead log of RocksDB's recent write batches, flushed before each vote. It flushes three times faster than RocksDB's
+/// growing log, which causes journal writes. RocksDB's log is flushed on wraparound and for oversized batches. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -19,7 +19,7 @@ namespace HotStuff.Storage;
 /// An empty entry hands flushing over to RocksDB. If the latest entry is nonempty, this file covers any missing tail of RocksDB's log.
 /// </para>
 /// </remarks>
-internal sealed class BatchLog : IDisposable
+internal sealed class VoteLog : IDisposable
 {
     internal const int MaxBatchBytes = 64 * 1024;
 
@@ -29,7 +29,7 @@ internal sealed class BatchLog : IDisposable
     private const int SaltBytes = 32;
 
     // Switching logs costs a flush, so switch back only after this many small flushes.
-    private const int SmallOnesInARow = 8;
+    private const int SmallFlushesInARow = 8;
 
     private const int Header = 8 + 8 + 4;
 
@@ -43,10 +43,10 @@ internal sealed class BatchLog : IDisposable
     private int _length;
     private int _page = 1;
     private bool _isTooLarge;
-    private bool _isHandedOver;
-    private int _smallOnes;
+    private bool _databaseFlushes;
+    private int _smallFlushes;
 
-    private BatchLog(SafeFileHandle file, ReadOnlySpan<byte> salt, Action flushDatabase)
+    private VoteLog(SafeFileHandle file, ReadOnlySpan<byte> salt, Action flushDatabase)
     {
         _file = file;
         _flushDatabase = flushDatabase;
@@ -98,12 +98,12 @@ internal sealed class BatchLog : IDisposable
     }
 
     /// <summary>Opens the log. Its batches must already be durable in RocksDB.</summary>
-    public static BatchLog Open(string directory, Action flushDatabase)
+    public static VoteLog Open(string directory, Action flushDatabase)
     {
         var file = File.OpenHandle(Path.Combine(directory, FileName), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
         var salt = new byte[SaltBytes];
         RandomAccess.Read(file, salt, 1 + Tag.Length);
-        return new BatchLog(file, salt, flushDatabase);
+        return new VoteLog(file, salt, flushDatabase);
     }
 
     /// <summary>Buffers an applied batch until the next <see cref="Flush"/>.</summary>
@@ -123,13 +123,13 @@ internal sealed class BatchLog : IDisposable
 
     public void Flush()
     {
-        _smallOnes = _isTooLarge ? 0 : Math.Min(_smallOnes + 1, SmallOnesInARow);
-        if (_isTooLarge || (_isHandedOver && _smallOnes < SmallOnesInARow))
+        _smallFlushes = _isTooLarge ? 0 : Math.Min(_smallFlushes + 1, SmallFlushesInARow);
+        if (_isTooLarge || (_databaseFlushes && _smallFlushes < SmallFlushesInARow))
         {
             _flushDatabase();
             _isTooLarge = false;
             _length = 0;
-            if (_isHandedOver)
+            if (_databaseFlushes)
                 return;
             _first = _last + 1;
         }
@@ -179,7 +179,7 @@ internal sealed class BatchLog : IDisposable
         RandomAccess.Write(_file, _buffer.AsSpan(SaltBytes, pages * Page), (long)_page * Page);
         DurableFile.FlushData(_file);
         _page += pages;
-        _isHandedOver = _length == 0;
+        _databaseFlushes = _length == 0;
         _length = 0;
     }
 }
