@@ -50,7 +50,7 @@ internal static class CeremonyMessageFile
         ["round"] = Word(message.Round),
         ["session"] = message.Session,
         ["replica"] = message.From.Index,
-        ["seen"] = Texts(message.Seen),
+        ["seen"] = GenesisFile.Texts(message.Seen),
         ["body"] = Encode(message.Body),
     };
 
@@ -58,8 +58,12 @@ internal static class CeremonyMessageFile
     {
         CeremonyBody.Enrolment enrolment => Encode(enrolment),
         CeremonyBody.Commitment commitment => new JsonObject { ["hash"] = commitment.Hash },
-        CeremonyBody.Deal deal =>
-            new JsonObject { ["commitments"] = Texts(deal.Commitments), ["proof"] = deal.Proof, ["shares"] = Texts(deal.Shares) },
+        CeremonyBody.Deal deal => new JsonObject
+        {
+            ["commitments"] = GenesisFile.Texts(deal.Commitments),
+            ["proof"] = deal.Proof,
+            ["shares"] = GenesisFile.Texts(deal.Shares),
+        },
         CeremonyBody.Complaints complaints => new JsonObject { ["against"] = Replicas(complaints.Against) },
         CeremonyBody.Justification justification => new JsonObject
         {
@@ -122,7 +126,7 @@ internal static class CeremonyMessageFile
     {
         var terms = new CeremonyTerms(
             fields.Text("chain"), fields.Integer("replicas", 1, CeremonyTerms.MaxReplicas), fields.Text("protocol"), fields.Text("leaders"),
-            GenesisFile.WithClients(GenesisFile.DecodeLimits(fields.Object("limits")), fields));
+            GenesisFile.DecodeLimits(fields));
         var identityKey = fields.Text("identityKey").ToLowerInvariant();
         var encryptionKey = fields.Text("encryptionKey").ToLowerInvariant();
         var address = GenesisFile.DecodeAddress(fields);
@@ -136,8 +140,6 @@ internal static class CeremonyMessageFile
         fields.NoOthers();
         return share;
     }
-
-    private static JsonArray Texts(IEnumerable<string> texts) => new([.. texts.Select(text => JsonValue.Create(text))]);
 
     private static JsonArray Replicas(IEnumerable<ReplicaId> replicas) =>
         new([.. replicas.Select(replica => JsonValue.Create(replica.Index))]);

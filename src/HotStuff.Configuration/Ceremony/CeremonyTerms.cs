@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using HotStuff.Bls12381;
 using HotStuff.Consensus;
 
@@ -51,14 +50,10 @@ public sealed record CeremonyTerms(string Chain, int Replicas, string Protocol, 
         }
     }
 
-    private ImmutableArray<(string Key, string Value)> Fields() =>
+    private IEnumerable<(string Key, string Value)> Fields() =>
     [
         ("chain", Chain), ("replicas", $"{Replicas}"), ("protocol", Protocol), ("leaders", Leaders),
-        ("limits.maxBlockCommands", $"{Limits.MaxBlockCommands}"), ("limits.maxBlockBytes", $"{Limits.MaxBlockBytes}"),
-        ("limits.maxCommandBytes", $"{Limits.MaxCommandBytes}"), ("limits.clientWindow", $"{Limits.ClientWindow}"),
-        ("limits.maxSessions", $"{Limits.MaxSessions}"),
-        ("limits.snapshotBlocks", $"{Limits.SnapshotBlocks}"),
-        ("limits.snapshotBytes", $"{Limits.SnapshotBytes}"),
+        .. GenesisFile.Encode(Limits).Select(limit => ($"limits.{limit.Key}", $"{limit.Value}")),
         ("clients", Limits.Authorities is { } authorities ? $"{authorities}" : Limits.SignedCommands ? GenesisFile.OpenToClients : "none"),
         ("next", Next?.Digest.ToString() ?? "none"),
     ];

@@ -59,8 +59,8 @@ internal sealed record EpochPlan(EpochTerms Terms)
 
     public JsonObject Encode()
     {
-        var json = EpochFile.Encode(Terms);
-        json["commitments"] = new JsonArray([.. Terms.Commitments.Select(commitment => (JsonNode)commitment)]);
+        var json = GenesisFile.Encode(Terms);
+        json["commitments"] = GenesisFile.Texts(Terms.Commitments);
         return json;
     }
 

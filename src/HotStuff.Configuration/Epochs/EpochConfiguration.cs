@@ -63,28 +63,13 @@ public sealed class EpochConfiguration
     internal EpochTerms Terms { get; }
 
     /// <summary>Returns the configuration of epoch 0.</summary>
-    public static EpochConfiguration Of(Genesis genesis) => new(new EpochTerms
-    {
-        Chain = genesis.Chain,
-        ChainId = genesis.ChainId,
-        Epoch = Epoch.Genesis,
-        Protocol = genesis.Protocol,
-        Leaders = genesis.Leaders,
-        Signatures = genesis.Signatures,
-        Limits = genesis.Limits,
-        StateMachineVersion = 1,
-        NextReplica = genesis.Validators.Length,
-        Validators = genesis.Validators,
-        Commitments = genesis.Commitments,
-    });
+    public static EpochConfiguration Of(Genesis genesis) => new(genesis.Terms);
 
     /// <summary>Finds a validator; null for non-members.</summary>
     public Validator? Find(ReplicaId replica) => Committee.PositionOf(replica) is var position and >= 0 ? Validators[position] : null;
 
     /// <summary>Creates the validators' quorum signature scheme. The cache is optional.</summary>
-    public IQuorumScheme CreateScheme(IShareCache? known = null) =>
-        SignatureSuites.Get(Signatures)
-            .CreateScheme(Committee, [.. Validators.Select(validator => validator.ShareKey)], Commitments, known);
+    public IQuorumScheme CreateScheme(IShareCache? known = null) => Terms.CreateScheme(Committee, known);
 
     /// <summary>The validators' identity keys.</summary>
     public IIdentityKeys Identities => _identities;
@@ -103,7 +88,7 @@ public sealed class EpochConfiguration
 
     internal static EpochConfiguration Create(string source, EpochTerms terms)
     {
-        EpochRules.Check(source, terms);
+        GenesisRules.Check(source, terms);
         return new EpochConfiguration(terms);
     }
 }

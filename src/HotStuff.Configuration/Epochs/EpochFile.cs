@@ -7,8 +7,6 @@ namespace HotStuff.Configuration;
 /// <summary>Strict, versioned, canonical JSON format of epoch files and epoch change commands.</summary>
 internal static class EpochFile
 {
-    private const int Version = 1;
-
     // One per validator of the current and the next epoch.
     private const int MaxApprovals = 2 * Committee.MaxSize;
 
@@ -26,39 +24,15 @@ internal static class EpochFile
                 $"{path}: the file is there already; remove it if its change is given up, or name another file with --out");
     }
 
-    public static JsonObject Encode(EpochTerms terms)
-    {
-        var json = new JsonObject
-        {
-            ["version"] = Version,
-            ["chain"] = terms.Chain,
-            ["chainId"] = terms.ChainId.Hash.ToString(),
-            ["epoch"] = terms.Epoch.Number,
-            ["protocol"] = terms.Protocol,
-            ["leaders"] = terms.Leaders,
-            ["signatures"] = terms.Signatures,
-            ["limits"] = GenesisFile.Encode(terms.Limits),
-        };
-        GenesisFile.AddClients(json, terms.Limits);
-        json["stateMachineVersion"] = terms.StateMachineVersion;
-        json["nextReplica"] = terms.NextReplica;
-        json["validators"] = new JsonArray([.. terms.Validators.Select(GenesisFile.Encode)]);
-        if (!terms.Commitments.IsEmpty)
-            json["commitments"] = new JsonArray([.. terms.Commitments.Select(commitment => (JsonNode)commitment)]);
-        if (terms.Salvage is { } salvage)
-            json["salvage"] = Convert.ToHexStringLower(salvage.Encode());
-        return json;
-    }
-
     /// <summary>The canonical bytes. Operators compare and approve their digest.</summary>
-    public static byte[] Canonical(EpochTerms terms) => JsonSerializer.SerializeToUtf8Bytes(Encode(terms));
+    public static byte[] Canonical(EpochTerms terms) => JsonSerializer.SerializeToUtf8Bytes(GenesisFile.Encode(terms));
 
     /// <summary>Size of a change approved by all its validators.</summary>
     public static long EncodedBytes(EpochTerms terms) => Canonical(terms).Length + ((long)terms.Validators.Length * ApprovalBytes);
 
     public static byte[] Encode(NextEpoch next, bool indented)
     {
-        var json = Encode(next.Configuration.Terms);
+        var json = GenesisFile.Encode(next.Configuration.Terms);
         json["approvals"] = new JsonArray([.. next.Approvals.Select(approval => (JsonNode)new JsonObject
         {
             ["replica"] = approval.Signer.Index,
@@ -78,45 +52,15 @@ internal static class EpochFile
         return new NextEpoch(EpochConfiguration.Create(file, terms), [.. approvals.OrderBy(approval => approval.Signer)]);
     }
 
-    /// <summary>Decodes without checking rules or signatures.</summary>
-    public static (EpochTerms Terms, IReadOnlyList<SignatureShare> Approvals) DecodeParts(JsonFields fields) =>
-        (DecodeTerms(fields), DecodeApprovals(fields));
-
     /// <summary>Decodes without checking rules.</summary>
-    public static EpochTerms DecodeTerms(JsonFields fields)
+    public static EpochTerms DecodeTerms(JsonFields fields) => GenesisFile.DecodeTerms(fields, EpochRules.MaxReplica).Normalized() with
     {
-        fields.Integer("version", Version, Version);
-        var chain = fields.Text("chain");
-        var chainId = new ChainId(new Digest(fields.Bytes("chainId", Digest.Size)));
-        var epoch = new Epoch(fields.Integer("epoch", 1, int.MaxValue));
-        var protocol = fields.Text("protocol");
-        var leaders = fields.Text("leaders");
-        var signatures = fields.Text("signatures");
-        var limits = GenesisFile.WithClients(GenesisFile.DecodeLimits(fields.Object("limits")), fields);
-        var stateMachine = fields.Integer("stateMachineVersion", 1, int.MaxValue);
-        var nextReplica = fields.Integer("nextReplica", 1, EpochRules.MaxReplica + 1);
-        var validators = fields.Objects("validators", 1, Committee.MaxSize)
-            .Select(validator => GenesisFile.DecodeValidator(validator, EpochRules.MaxReplica))
-            .ToList();
-        var commitments = SignatureSuites.Names.Contains(signatures) && SignatureSuites.Get(signatures).HasCommitments
-            ? fields.Texts("commitments", Committee.MaxSize)
-            : [];
-        return new EpochTerms
-        {
-            Chain = chain,
-            ChainId = chainId,
-            Epoch = epoch,
-            Protocol = protocol,
-            Leaders = leaders,
-            Signatures = signatures,
-            Limits = limits,
-            StateMachineVersion = stateMachine,
-            NextReplica = nextReplica,
-            Validators = [.. validators.Select(Genesis.Normalized)],
-            Commitments = [.. commitments.Select(commitment => commitment.ToLowerInvariant())],
-            Salvage = DecodeSalvage(fields),
-        };
-    }
+        ChainId = new ChainId(new Digest(fields.Bytes("chainId", Digest.Size))),
+        Epoch = new Epoch(fields.Integer("epoch", 1, int.MaxValue)),
+        StateMachineVersion = fields.Integer("stateMachineVersion", 1, int.MaxValue),
+        NextReplica = fields.Integer("nextReplica", 1, EpochRules.MaxReplica + 1),
+        Salvage = DecodeSalvage(fields),
+    };
 
     private static Salvage? DecodeSalvage(JsonFields fields)
     {
@@ -128,7 +72,8 @@ internal static class EpochFile
             : throw fields.Problem("salvage", $"\"{GivenText.Shown(text)}\"", "what hotstuff epoch salvage writes");
     }
 
-    private static List<SignatureShare> DecodeApprovals(JsonFields fields)
+    /// <summary>Decodes the last key, without verifying signatures.</summary>
+    public static List<SignatureShare> DecodeApprovals(JsonFields fields)
     {
         var approvals = fields.Objects("approvals", 0, MaxApprovals).Select(DecodeApproval).ToList();
         fields.NoOthers();

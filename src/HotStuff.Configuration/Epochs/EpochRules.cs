@@ -2,38 +2,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Configuration;
 
-/// <summary>Validates epoch configurations and transitions.</summary>
+/// <summary>Validates epoch transitions.</summary>
 internal static class EpochRules
 {
     public const int MaxReplica = 1_000_000;
-
-    public static void Check(string source, EpochTerms terms)
-    {
-        GenesisRules.CheckTerms(source, terms.Chain, terms.Protocol, terms.Leaders, terms.Signatures, terms.Limits);
-        GenesisRules.CheckSize(source, terms.Protocol, terms.Validators.Length);
-        if (terms.Validators.Length is 0 or > Committee.MaxSize)
-            throw ConfigurationProblemException.Of(
-                source, "validators", $"a list of {terms.Validators.Length}", $"a list of 1 to {Committee.MaxSize}");
-        var suite = SignatureSuites.Get(terms.Signatures);
-        var keys = new Dictionary<string, string>(StringComparer.Ordinal);
-        var endpoints = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
-        var last = -1;
-        for (var i = 0; i < terms.Validators.Length; i++)
-        {
-            var validator = terms.Validators[i];
-            var at = $"validators[{i}]";
-            if (validator.Replica.Index <= last || validator.Replica.Index >= terms.NextReplica)
-                throw ConfigurationProblemException.Of(
-                    source, $"{at}.index", $"{validator.Replica.Index}", $"{last + 1} to {terms.NextReplica - 1}, in rising order");
-            last = validator.Replica.Index;
-            GenesisRules.CheckKeys(source, at, suite, validator, keys);
-            GenesisRules.CheckAddress(source, at, validator.Address, endpoints);
-        }
-
-        var quorum = Committee.Of(terms.Protocol, terms.Validators.Length).Quorum;
-        if (suite.CommitmentProblem(quorum, [.. terms.Validators.Select(validator => validator.ShareKey)], terms.Commitments) is { } wrong)
-            throw new ConfigurationProblemException($"{source}: commitments are {wrong}");
-    }
 
     /// <summary>Explains why a transition is invalid; null if valid.</summary>
     public static string? WhyNot(EpochConfiguration current, EpochConfiguration next)

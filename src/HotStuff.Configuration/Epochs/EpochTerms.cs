@@ -3,30 +3,42 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Configuration;
 
-/// <summary>The parts of an <see cref="EpochConfiguration"/>, not checked yet.</summary>
-internal sealed record EpochTerms
+/// <summary>The parts of a <see cref="Genesis"/> or an <see cref="EpochConfiguration"/>, unchecked. Defaults are for epoch 0.</summary>
+internal sealed record EpochTerms(
+    string Chain,
+    string Protocol,
+    string Leaders,
+    string Signatures,
+    ProtocolLimits Limits,
+    ImmutableArray<Validator> Validators,
+    ImmutableArray<string> Commitments)
 {
-    public required string Chain { get; init; }
+    public ChainId ChainId { get; init; }
 
-    public required ChainId ChainId { get; init; }
+    public Epoch Epoch { get; init; } = Epoch.Genesis;
 
-    public required Epoch Epoch { get; init; }
+    public int StateMachineVersion { get; init; } = 1;
 
-    public required string Protocol { get; init; }
-
-    public required string Leaders { get; init; }
-
-    public required string Signatures { get; init; }
-
-    public required ProtocolLimits Limits { get; init; }
-
-    public required int StateMachineVersion { get; init; }
-
-    public required int NextReplica { get; init; }
-
-    public required ImmutableArray<Validator> Validators { get; init; }
-
-    public required ImmutableArray<string> Commitments { get; init; }
+    public int NextReplica { get; init; } = Validators.Length;
 
     public Salvage? Salvage { get; init; }
+
+    /// <summary>Spells keys in lower case, and shortens IPv6 addresses.</summary>
+    public EpochTerms Normalized() => this with
+    {
+        Validators = [.. Validators.Select(Normalized)],
+        Commitments = [.. Commitments.Select(commitment => commitment.ToLowerInvariant())],
+    };
+
+    public IQuorumScheme CreateScheme(Committee committee, IShareCache? known) =>
+        SignatureSuites.Get(Signatures).CreateScheme(committee, [.. Validators.Select(one => one.ShareKey)], Commitments, known);
+
+    private static Validator Normalized(Validator validator) => validator with
+    {
+        IdentityKey = validator.IdentityKey.ToLowerInvariant(),
+        ShareKey = validator.ShareKey.ToLowerInvariant(),
+        Address = HostNames.TryParse(validator.Address.Host, out var host, out _)
+            ? validator.Address with { Host = host }
+            : validator.Address,
+    };
 }

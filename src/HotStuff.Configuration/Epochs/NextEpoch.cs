@@ -52,10 +52,8 @@ public sealed class NextEpoch
         Salvage? salvage = null)
     {
         ArgumentNullException.ThrowIfNull(current);
-        var members = validators is null
-            ? current.Validators
-            : [.. validators.Select(Genesis.Normalized).OrderBy(validator => validator.Replica)];
-        var next = EpochConfiguration.Create("the next epoch", current.Terms with
+        var members = validators is null ? current.Validators : [.. validators.OrderBy(validator => validator.Replica)];
+        var terms = current.Terms with
         {
             Epoch = current.Epoch.Next,
             Validators = members,
@@ -66,9 +64,10 @@ public sealed class NextEpoch
                 : current.Leaders),
             Limits = limits ?? current.Limits,
             StateMachineVersion = stateMachineVersion ?? current.StateMachineVersion,
-            Commitments = commitments is null ? current.Commitments : [.. commitments.Select(commitment => commitment.ToLowerInvariant())],
+            Commitments = commitments is null ? current.Commitments : [.. commitments],
             Salvage = salvage,
-        });
+        };
+        var next = EpochConfiguration.Create("the next epoch", terms.Normalized());
         return EpochRules.WhyNot(current, next) is { } problem
             ? throw new ConfigurationProblemException($"the next epoch: {problem}")
             : new NextEpoch(next, []);
@@ -157,7 +156,8 @@ public sealed class NextEpoch
     {
         try
         {
-            var (terms, approvals) = EpochFile.DecodeParts(JsonFields.Parse("the change", EpochChange.ConfigurationOf(change)));
+            var fields = JsonFields.Parse("the change", EpochChange.ConfigurationOf(change));
+            var (terms, approvals) = (EpochFile.DecodeTerms(fields), EpochFile.DecodeApprovals(fields));
             if (approvals.GroupBy(approval => approval.Signer).Any(ofOne => ofOne.Count() > 2))
                 return null;
             var statement = SignedBytes.Approval(terms.ChainId, terms.Epoch, Digest.Of(EpochFile.Canonical(terms)));

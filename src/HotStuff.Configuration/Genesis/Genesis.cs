@@ -14,55 +14,46 @@ public sealed class Genesis
     /// <summary>Maximum file size in bytes.</summary>
     public const int MaxFileBytes = 1024 * 1024;
 
-    private Genesis(
-        string chain,
-        string protocol,
-        string leaders,
-        string signatures,
-        ProtocolLimits limits,
-        ImmutableArray<Validator> validators,
-        ImmutableArray<string> commitments)
+    /// <summary>Checks the terms. Errors name <paramref name="source"/>.</summary>
+    internal Genesis(string source, EpochTerms terms)
     {
-        Chain = chain;
-        Protocol = protocol;
-        Leaders = leaders;
-        Signatures = signatures;
-        Limits = limits;
-        Validators = validators;
-        Commitments = commitments;
-        ChainId = GenesisRules.ChainIdOf(this);
-        Committee = new Committee(ChainId, Epoch.Genesis, validators.Length) { Resilience = ProtocolRules.ResilienceOf(protocol) };
+        terms = terms.Normalized();
+        GenesisRules.Check(source, terms);
+        Terms = terms with { ChainId = GenesisRules.ChainIdOf(terms) };
+        Committee = new Committee(ChainId, Epoch.Genesis, Validators.Length) { Resilience = ProtocolRules.ResilienceOf(Protocol) };
     }
 
     /// <summary>The chain's name: 1 to 64 letters, digits, dots, hyphens and underscores.</summary>
-    public string Chain { get; }
+    public string Chain => Terms.Chain;
 
     /// <summary>The protocol variant, one of <see cref="ProtocolRules.Names"/>.</summary>
-    public string Protocol { get; }
+    public string Protocol => Terms.Protocol;
 
     /// <summary>Leader election, one of <see cref="LeaderElections.Names"/>.</summary>
-    public string Leaders { get; }
+    public string Leaders => Terms.Leaders;
 
     /// <summary>The quorum signature scheme, one of <see cref="SignatureSuites.Names"/>.</summary>
-    public string Signatures { get; }
+    public string Signatures => Terms.Signatures;
 
     /// <summary>The protocol limits.</summary>
-    public ProtocolLimits Limits { get; }
+    public ProtocolLimits Limits => Terms.Limits;
 
     /// <summary>The validators, by index.</summary>
-    public ImmutableArray<Validator> Validators { get; }
+    public ImmutableArray<Validator> Validators => Terms.Validators;
 
     /// <summary>Group commitments in lower-case hex, if the scheme has any.</summary>
-    public ImmutableArray<string> Commitments { get; }
+    public ImmutableArray<string> Commitments => Terms.Commitments;
 
     /// <summary>
     /// SHA-256 over name, protocol, leaders, signatures, limits, ordered validator keys and commitments. Addresses are excluded so that
     /// replicas can move.
     /// </summary>
-    public ChainId ChainId { get; }
+    public ChainId ChainId => Terms.ChainId;
 
     /// <summary>The validator set of epoch 0.</summary>
     public Committee Committee { get; }
+
+    internal EpochTerms Terms { get; }
 
     /// <summary>Makes a genesis in memory.</summary>
     /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
@@ -74,7 +65,7 @@ public sealed class Genesis
         ProtocolLimits limits,
         IEnumerable<Validator> validators,
         IEnumerable<string>? commitments = null) =>
-        Create("genesis", chain, protocol, leaders, signatures, limits, validators, commitments ?? []);
+        new("genesis", new EpochTerms(chain, protocol, leaders, signatures, limits, [.. validators], [.. commitments ?? []]));
 
     /// <summary>Reads a genesis file.</summary>
     /// <exception cref="ConfigurationProblemException">The file is unreadable or invalid.</exception>
@@ -85,35 +76,8 @@ public sealed class Genesis
     public void Save(string path) => ConfigurationFile.Replace(path, GenesisFile.Encode(this));
 
     /// <summary>Creates the validators' quorum signature scheme. The cache is optional.</summary>
-    public IQuorumScheme CreateScheme(IShareCache? known = null) =>
-        SignatureSuites.Get(Signatures)
-            .CreateScheme(Committee, [.. Validators.Select(validator => validator.ShareKey)], Commitments, known);
+    public IQuorumScheme CreateScheme(IShareCache? known = null) => Terms.CreateScheme(Committee, known);
 
     /// <inheritdoc/>
     public override string ToString() => $"{Chain} ({ChainId}), {Validators.Length} validators";
-
-    internal static Validator Normalized(Validator validator) => validator with
-    {
-        IdentityKey = validator.IdentityKey.ToLowerInvariant(),
-        ShareKey = validator.ShareKey.ToLowerInvariant(),
-        Address = HostNames.TryParse(validator.Address.Host, out var host, out _)
-            ? validator.Address with { Host = host }
-            : validator.Address,
-    };
-
-    internal static Genesis Create(
-        string source,
-        string chain,
-        string protocol,
-        string leaders,
-        string signatures,
-        ProtocolLimits limits,
-        IEnumerable<Validator> validators,
-        IEnumerable<string> commitments)
-    {
-        var all = validators.Select(Normalized).ToImmutableArray();
-        var group = commitments.Select(commitment => commitment.ToLowerInvariant()).ToImmutableArray();
-        GenesisRules.Check(source, chain, protocol, leaders, signatures, limits, all, group);
-        return new Genesis(chain, protocol, leaders, signatures, limits, all, group);
-    }
 }

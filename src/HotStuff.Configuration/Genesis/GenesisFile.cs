@@ -5,7 +5,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Configuration;
 
-/// <summary>Versioned JSON format of the genesis file. Missing and unknown keys are errors.</summary>
+/// <summary>Versioned JSON format of the genesis file, which epoch files extend. Missing and unknown keys are errors.</summary>
 internal static class GenesisFile
 {
     /// <summary>Value of <c>clients</c> that admits any signing key. Without the entry, commands are unsigned.</summary>
@@ -14,40 +14,64 @@ internal static class GenesisFile
     private static readonly JsonSerializerOptions Indented =
         new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static byte[] Encode(Genesis genesis)
+    public static byte[] Encode(Genesis genesis) => ToBytes(Encode(genesis.Terms));
+
+    /// <summary>Encodes the terms of any epoch. Digests cover the order of the keys.</summary>
+    public static JsonObject Encode(EpochTerms terms)
     {
-        var json = new JsonObject
+        var isLater = terms.Epoch != Epoch.Genesis;
+        var json = new JsonObject { ["version"] = Genesis.FileVersion, ["chain"] = terms.Chain };
+        if (isLater)
         {
-            ["version"] = Genesis.FileVersion,
-            ["chain"] = genesis.Chain,
-            ["protocol"] = genesis.Protocol,
-            ["leaders"] = genesis.Leaders,
-            ["signatures"] = genesis.Signatures,
-            ["limits"] = Encode(genesis.Limits),
-        };
-        AddClients(json, genesis.Limits);
-        json["validators"] = new JsonArray(genesis.Validators.Select(Encode).ToArray());
-        if (SignatureSuites.Get(genesis.Signatures).HasCommitments)
-            json["commitments"] = new JsonArray(genesis.Commitments.Select(commitment => (JsonNode)commitment).ToArray());
-        return ToBytes(json);
+            json["chainId"] = terms.ChainId.Hash.ToString();
+            json["epoch"] = terms.Epoch.Number;
+        }
+
+        json["protocol"] = terms.Protocol;
+        json["leaders"] = terms.Leaders;
+        json["signatures"] = terms.Signatures;
+        json["limits"] = Encode(terms.Limits);
+        AddClients(json, terms.Limits);
+        if (isLater)
+        {
+            json["stateMachineVersion"] = terms.StateMachineVersion;
+            json["nextReplica"] = terms.NextReplica;
+        }
+
+        json["validators"] = new JsonArray([.. terms.Validators.Select(Encode)]);
+        if (!terms.Commitments.IsEmpty)
+            json["commitments"] = Texts(terms.Commitments);
+        if (terms.Salvage is { } salvage)
+            json["salvage"] = Convert.ToHexStringLower(salvage.Encode());
+        return json;
     }
 
     public static Genesis Decode(string file, ReadOnlyMemory<byte> content)
     {
         var fields = JsonFields.Parse(file, content);
-        fields.Integer("version", Genesis.FileVersion, Genesis.FileVersion);
-        var chain = fields.Text("chain");
-        var protocol = fields.Text("protocol");
-        var leaders = fields.Text("leaders");
-        var signatures = fields.Text("signatures");
-        var limits = WithClients(DecodeLimits(fields.Object("limits")), fields);
-        var validators = fields.Objects("validators", 1, Committee.MaxSize).Select(fields => DecodeValidator(fields)).ToArray();
-        var commitments = SignatureSuites.Names.Contains(signatures) && SignatureSuites.Get(signatures).HasCommitments
-            ? fields.Texts("commitments", Committee.MaxSize)
-            : [];
+        var terms = DecodeTerms(fields, Committee.MaxSize - 1);
         fields.NoOthers();
-        return Genesis.Create(file, chain, protocol, leaders, signatures, limits, validators, commitments);
+        return new Genesis(file, terms);
     }
+
+    /// <summary>Decodes the keys that all epochs have, without checking rules.</summary>
+    public static EpochTerms DecodeTerms(JsonFields fields, int maxReplica)
+    {
+        fields.Integer("version", Genesis.FileVersion, Genesis.FileVersion);
+        var terms = new EpochTerms(
+            fields.Text("chain"),
+            fields.Text("protocol"),
+            fields.Text("leaders"),
+            fields.Text("signatures"),
+            DecodeLimits(fields),
+            [.. fields.Objects("validators", 1, Committee.MaxSize).Select(validator => DecodeValidator(validator, maxReplica))],
+            []);
+        return SignatureSuites.Names.Contains(terms.Signatures) && SignatureSuites.Get(terms.Signatures).HasCommitments
+            ? terms with { Commitments = [.. fields.Texts("commitments", Committee.MaxSize)] }
+            : terms;
+    }
+
+    public static JsonArray Texts(IEnumerable<string> texts) => new([.. texts.Select(text => JsonValue.Create(text))]);
 
     public static IEnumerable<(string Key, int Port)> PortKeys(ReplicaPorts ports) =>
     [
@@ -71,12 +95,12 @@ internal static class GenesisFile
     internal static void AddClients(JsonObject json, ProtocolLimits limits)
     {
         if (limits.Authorities is { } authorities)
-            json["clients"] = new JsonObject { ["authorities"] = new JsonArray([.. authorities.Keys.Select(key => (JsonNode)key)]) };
+            json["clients"] = new JsonObject { ["authorities"] = Texts(authorities.Keys) };
         else if (limits.SignedCommands)
             json["clients"] = OpenToClients;
     }
 
-    internal static ProtocolLimits WithClients(ProtocolLimits limits, JsonFields fields)
+    private static ProtocolLimits WithClients(ProtocolLimits limits, JsonFields fields)
     {
         if (fields.HasObject("clients"))
             return limits with { SignedCommands = true, Authorities = DecodeAuthorities(fields.Object("clients")) };
@@ -112,18 +136,18 @@ internal static class GenesisFile
     internal static ReplicaAddress DecodeAddress(JsonFields fields)
     {
         var host = fields.Text("host");
-        var consensus = Port("consensusPort");
-        var client = Port("clientPort");
-        var ops = Port("opsPort");
-        var http = Port("httpPort");
-        var command = Port("commandPort");
-        return new ReplicaAddress(host, new ReplicaPorts(ops, consensus, client, http, command));
+        var ports = new ReplicaPorts(
+            Consensus: Port("consensusPort"), Client: Port("clientPort"), Ops: Port("opsPort"), Http: Port("httpPort"),
+            Command: Port("commandPort"));
+        return new ReplicaAddress(host, ports);
 
         int Port(string key) => fields.Integer(key, 1, 65535);
     }
 
-    internal static ProtocolLimits DecodeLimits(JsonFields fields)
+    /// <summary>Decodes the keys <c>limits</c> and <c>clients</c>.</summary>
+    internal static ProtocolLimits DecodeLimits(JsonFields terms)
     {
+        var fields = terms.Object("limits");
         var limits = new ProtocolLimits
         {
             MaxBlockCommands = Limit("maxBlockCommands"),
@@ -135,7 +159,7 @@ internal static class GenesisFile
             SnapshotBytes = Limit("snapshotBytes"),
         };
         fields.NoOthers();
-        return limits;
+        return WithClients(limits, terms);
 
         // GenesisRules checks the range.
         int Limit(string key) => fields.Integer(key, ProtocolLimits.Ranges[key]);
@@ -153,7 +177,7 @@ internal static class GenesisFile
         return json;
     }
 
-    internal static Validator DecodeValidator(JsonFields fields, int maxReplica = Committee.MaxSize - 1)
+    private static Validator DecodeValidator(JsonFields fields, int maxReplica)
     {
         var index = fields.Integer("index", 0, maxReplica);
         var identityKey = fields.Text("identityKey");

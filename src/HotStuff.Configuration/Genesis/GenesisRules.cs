@@ -1,34 +1,40 @@
-using System.Collections.Immutable;
 using System.Text;
 using HotStuff.Consensus;
 
 namespace HotStuff.Configuration;
 
-/// <summary>Validates a genesis and computes its chain id.</summary>
+/// <summary>Validates the terms of a genesis or a later epoch, and computes the chain id.</summary>
 internal static class GenesisRules
 {
     private const int MaxName = 64;
     private const int LeastOfOneRound = 4;
 
-    public static void Check(
-        string source,
-        string chain,
-        string protocol,
-        string leaders,
-        string signatures,
-        ProtocolLimits limits,
-        ImmutableArray<Validator> validators,
-        ImmutableArray<string> commitments)
+    public static void Check(string source, EpochTerms terms)
     {
-        CheckTerms(source, chain, protocol, leaders, signatures, limits);
-        CheckSize(source, protocol, validators.Length);
+        var validators = terms.Validators;
+        CheckTerms(source, terms.Chain, terms.Protocol, terms.Leaders, terms.Signatures, terms.Limits);
+        CheckSize(source, terms.Protocol, validators.Length);
         if (validators.Length is 0 or > Committee.MaxSize)
             throw ConfigurationProblemException.Of(
                 source, "validators", $"a list of {validators.Length}", $"a list of 1 to {Committee.MaxSize}");
-        var suite = SignatureSuites.Get(signatures);
-        CheckValidators(source, suite, validators);
-        var quorum = Committee.Of(protocol, validators.Length).Quorum;
-        if (suite.CommitmentProblem(quorum, [.. validators.Select(validator => validator.ShareKey)], commitments) is { } wrong)
+
+        var suite = SignatureSuites.Get(terms.Signatures);
+        var keys = new Dictionary<string, string>(StringComparer.Ordinal);
+        var endpoints = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        for (var i = 0; i < validators.Length; i++)
+        {
+            var (validator, at) = (validators[i], $"validators[{i}]");
+            if (AllowedIndex(terms, i) is { } allowed)
+                throw ConfigurationProblemException.Of(source, $"{at}.index", $"{validator.Replica.Index}", allowed);
+            CheckIdentityKey(source, $"{at}.identityKey", validator.IdentityKey, keys);
+            if (!suite.IsShareKey(validator.ShareKey))
+                throw Wrong(source, $"{at}.shareKey", validator.ShareKey, $"a public key of {suite.Name}, {suite.ShareKeyForm}");
+            CheckDistinct(source, keys, $"{at}.shareKey", validator.ShareKey);
+            CheckAddress(source, at, validator.Address, endpoints);
+        }
+
+        var quorum = Committee.Of(terms.Protocol, validators.Length).Quorum;
+        if (suite.CommitmentProblem(quorum, [.. validators.Select(validator => validator.ShareKey)], terms.Commitments) is { } wrong)
             throw new ConfigurationProblemException($"{source}: commitments are {wrong}");
     }
 
@@ -36,10 +42,7 @@ internal static class GenesisRules
     public static void CheckTerms(string source, string chain, string protocol, string leaders, string signatures, ProtocolLimits limits)
     {
         if (chain.Length is 0 or > MaxName || !chain.All(IsNameCharacter))
-        {
-            throw ConfigurationProblemException.Of(
-                source, "chain", $"\"{GivenText.Shown(chain)}\"", $"1 to {MaxName} letters, digits, dots, hyphens and underscores");
-        }
+            throw Wrong(source, "chain", chain, $"1 to {MaxName} letters, digits, dots, hyphens and underscores");
 
         CheckName(source, "protocol", protocol, ProtocolRules.Names);
         CheckName(source, "leaders", leaders, LeaderElections.Names);
@@ -85,19 +88,11 @@ internal static class GenesisRules
         }
     }
 
-    /// <summary>Requires valid, unique keys and adds them to <paramref name="keys"/>.</summary>
-    public static void CheckKeys(string source, string at, ISignatureSuite suite, Validator validator, Dictionary<string, string> keys)
-    {
-        CheckIdentityKey(source, $"{at}.identityKey", validator.IdentityKey, keys);
-        if (!suite.IsShareKey(validator.ShareKey))
-            throw NotAKey(source, $"{at}.shareKey", validator.ShareKey, $"a public key of {suite.Name}, {suite.ShareKeyForm}");
-        CheckDistinct(source, keys, $"{at}.shareKey", validator.ShareKey);
-    }
-
+    /// <summary>Requires a valid, unique key and adds it to <paramref name="keys"/>.</summary>
     public static void CheckIdentityKey(string source, string key, string identityKey, Dictionary<string, string> keys)
     {
         if (!Ed25519PublicKeys.IsKey(identityKey))
-            throw NotAKey(source, key, identityKey, $"an Ed25519 public key, {Ed25519PublicKeys.Allowed}");
+            throw Wrong(source, key, identityKey, $"an Ed25519 public key, {Ed25519PublicKeys.Allowed}");
         CheckDistinct(source, keys, key, identityKey);
     }
 
@@ -118,7 +113,7 @@ internal static class GenesisRules
         }
     }
 
-    public static ChainId ChainIdOf(Genesis genesis)
+    public static ChainId ChainIdOf(EpochTerms genesis)
     {
         string[] names =
         [
@@ -158,20 +153,14 @@ internal static class GenesisRules
         return new ChainId(Digest.Of(buffer.AsSpan(0, writer.Length)));
     }
 
-    private static void CheckValidators(string source, ISignatureSuite suite, ImmutableArray<Validator> validators)
+    /// <summary>Describes the allowed numbers of the validator at a position; null if it has one of them.</summary>
+    private static string? AllowedIndex(EpochTerms terms, int position)
     {
-        var keys = new Dictionary<string, string>(StringComparer.Ordinal);
-        var endpoints = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
-        for (var i = 0; i < validators.Length; i++)
-        {
-            var validator = validators[i];
-            var at = $"validators[{i}]";
-            if (validator.Replica.Index != i)
-                throw ConfigurationProblemException.Of(
-                    source, $"{at}.index", $"{validator.Replica.Index}", $"{i}, the position in the list");
-            CheckKeys(source, at, suite, validator, keys);
-            CheckAddress(source, at, validator.Address, endpoints);
-        }
+        var index = terms.Validators[position].Replica.Index;
+        if (terms.Epoch == Epoch.Genesis)
+            return index == position ? null : $"{position}, the position in the list";
+        var least = position == 0 ? 0 : terms.Validators[position - 1].Replica.Index + 1;
+        return index >= least && index < terms.NextReplica ? null : $"{least} to {terms.NextReplica - 1}, in rising order";
     }
 
     private static void CheckDistinct(string source, Dictionary<string, string> seen, string key, string value)
@@ -183,10 +172,10 @@ internal static class GenesisRules
     private static void CheckName(string source, string key, string name, IEnumerable<string> names)
     {
         if (!names.Contains(name, StringComparer.Ordinal))
-            throw ConfigurationProblemException.Of(source, key, $"\"{GivenText.Shown(name)}\"", string.Join(", ", names));
+            throw Wrong(source, key, name, string.Join(", ", names));
     }
 
-    private static ConfigurationProblemException NotAKey(string source, string key, string given, string allowed) =>
+    private static ConfigurationProblemException Wrong(string source, string key, string given, string allowed) =>
         ConfigurationProblemException.Of(source, key, $"\"{GivenText.Shown(given)}\"", allowed);
 
     private static bool IsNameCharacter(char c) => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_';
