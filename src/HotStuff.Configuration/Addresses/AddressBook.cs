@@ -18,18 +18,7 @@ public sealed class AddressBook
             : validator;
 
     /// <summary>Stores a verified notice; false unless it is the replica's newest.</summary>
-    public bool Take(AddressNotice notice)
-    {
-        var isLater = false;
-        ImmutableInterlocked.AddOrUpdate(
-            ref _notices,
-            notice.Replica,
-            _ =>
-            {
-                isLater = true;
-                return notice;
-            },
-            (_, known) => (isLater = notice.Number > known.Number) ? notice : known);
-        return isLater;
-    }
+    public bool Take(AddressNotice notice) => ImmutableInterlocked.Update(
+        ref _notices,
+        all => all.TryGetValue(notice.Replica, out var known) && known.Number >= notice.Number ? all : all.SetItem(notice.Replica, notice));
 }

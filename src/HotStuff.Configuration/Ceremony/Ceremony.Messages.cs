@@ -13,7 +13,7 @@ public sealed partial class Ceremony
     private Roster Roster => _roster!;
 
     /// <summary>Returns a replica's message of a completed round.</summary>
-    private T Said<T>(ReplicaId replica)
+    private T BodyOf<T>(ReplicaId replica)
         where T : CeremonyBody =>
         _messages.Values.SelectMany(round => round.TryGetValue(replica, out var message) ? [message.Body] : Array.Empty<CeremonyBody>())
             .OfType<T>()
@@ -21,18 +21,18 @@ public sealed partial class Ceremony
 
     private CeremonyStep.Wait? GatherRoster()
     {
-        var present = new SortedDictionary<ReplicaId, CeremonyMessage> { [Me] = _state.Published[CeremonyRound.Roster] };
+        var present = new SortedDictionary<ReplicaId, CeremonyMessage> { [Me] = state.Published[CeremonyRound.Roster] };
         foreach (var replica in Committee.Members)
         {
             if (Read(CeremonyRound.Roster, replica) is not { } message)
                 continue;
-            Roster.CheckOne(_board.NameOf(CeremonyRound.Roster, replica), message, replica, _state.Terms);
+            Roster.CheckOne(board.NameOf(CeremonyRound.Roster, replica), message, replica, state.Terms);
             present[replica] = message;
         }
 
         if (Missing(CeremonyRound.Roster, present, Committee.Members) is { } waiting)
             return waiting;
-        _roster = Roster.Of([.. present.Values], replica => _board.NameOf(CeremonyRound.Roster, replica));
+        _roster = Roster.Of([.. present.Values], replica => board.NameOf(CeremonyRound.Roster, replica));
         return null;
     }
 
@@ -59,29 +59,29 @@ public sealed partial class Ceremony
     }
 
     private CeremonyStep.Publish? Turn(CeremonyRound round, IReadOnlyCollection<ReplicaId> senders, Func<CeremonyBody> body) =>
-        senders.Contains(Me) && !_state.Published.ContainsKey(round)
-            ? new CeremonyStep.Publish(CeremonyMessage.Sign(Roster.Session, Me, SeenBefore(round), body(), _state.IdentitySecret))
+        senders.Contains(Me) && !state.Published.ContainsKey(round)
+            ? new CeremonyStep.Publish(CeremonyMessage.Sign(Roster.Session, Me, SeenBefore(round), body(), state.IdentitySecret))
             : null;
 
     private CeremonyMessage? ReadChecked(CeremonyRound round, ReplicaId from)
     {
         var message = Read(round, from);
         if (message is not null)
-            Roster.Check(_board.NameOf(round, from), message, round, from);
+            Roster.Check(board.NameOf(round, from), message, round, from);
         return message;
     }
 
     /// <summary>Reads a message. Throws if this operator's own was replaced.</summary>
     private CeremonyMessage? Read(CeremonyRound round, ReplicaId from)
     {
-        var found = _board.Read(round, from);
+        var found = board.Read(round, from);
         if (from != Me)
             return found;
-        var own = _state.Published.GetValueOrDefault(round);
+        var own = state.Published.GetValueOrDefault(round);
         return found is null || (own is not null && found.Digest == own.Digest)
             ? own
             : throw new ConfigurationProblemException(
-                $"{_board.NameOf(round, from)}: the message is not the one that this operator published as {from}; "
+                $"{board.NameOf(round, from)}: the message is not the one that this operator published as {from}; "
                 + "is the index taken, or the state file an old one?");
     }
 

@@ -16,22 +16,15 @@ namespace HotStuff.Crypto;
 /// An honest dealer thus gets at most f complaints, too few to disqualify it, and n-f dealers qualify. Equivocation is detected, so all
 /// operators compute the same qualified set. They accept a result once a quorum signed it; no other result can have a quorum.
 /// </remarks>
-public sealed partial class Ceremony
+/// <param name="state">The state of an operator that has published its enrolment.</param>
+/// <param name="board">The source of all operators' messages.</param>
+public sealed partial class Ceremony(CeremonyState state, ICeremonyBoard board)
 {
-    private readonly CeremonyState _state;
-    private readonly ICeremonyBoard _board;
     private readonly SortedDictionary<ReplicaId, string> _disqualified = [];
 
-    /// <summary>Takes the state of an operator that has published its enrolment.</summary>
-    public Ceremony(CeremonyState state, ICeremonyBoard board)
-    {
-        _state = state;
-        _board = board;
-    }
+    private ReplicaId Me => state.Replica;
 
-    private ReplicaId Me => _state.Replica;
-
-    private Committee Committee => _state.Terms.Committee;
+    private Committee Committee => state.Terms.Committee;
 
     /// <summary>Computes the next step. Rechecks all messages, at a few milliseconds per dealer's share.</summary>
     /// <exception cref="ConfigurationProblemException">A message has the wrong round, sender or session.</exception>
@@ -46,13 +39,13 @@ public sealed partial class Ceremony
         if (GatherRoster() is { } enrolling)
             return enrolling;
 
-        using var polynomial = _state.Polynomial();
-        foreach (var replica in _state.LeftOut)
+        using var polynomial = state.Polynomial();
+        foreach (var replica in state.LeftOut)
             _disqualified[replica] = "left out by the operators";
-        var dealers = Committee.Members.Except(_state.LeftOut).ToArray();
+        var dealers = Committee.Members.Except(state.LeftOut).ToArray();
         if (Gather(CeremonyRound.Commit, dealers, () => Dealing.CommitTo(Roster, Me, polynomial.Commit())) is { } committing)
             return committing;
-        if (Gather(CeremonyRound.Deal, dealers, () => Dealing.Deal(Roster, Me, polynomial, _state.EncryptionSecret)) is { } dealing)
+        if (Gather(CeremonyRound.Deal, dealers, () => Dealing.Deal(Roster, Me, polynomial, state.EncryptionSecret)) is { } dealing)
             return dealing;
 
         var good = CheckDeals(dealers);
@@ -69,7 +62,7 @@ public sealed partial class Ceremony
         if (Gather(CeremonyRound.Justify, accused, Justify) is { } justifying)
             return justifying;
 
-        Judge(good, complaints);
+        Disqualify(good, complaints);
         var qualified = good.Where(dealer => !_disqualified.ContainsKey(dealer.Key)).ToImmutableSortedDictionary();
         return TooFew(qualified.Count) ?? Finish(qualified, [.. good.Keys]);
 
@@ -83,7 +76,7 @@ public sealed partial class Ceremony
         foreach (var dealer in dealers)
         {
             var (polynomial, reason) = Dealing.Check(
-                Roster, dealer, Said<CeremonyBody.Commitment>(dealer), Said<CeremonyBody.Deal>(dealer));
+                Roster, dealer, BodyOf<CeremonyBody.Commitment>(dealer), BodyOf<CeremonyBody.Deal>(dealer));
             if (polynomial is null)
                 _disqualified[dealer] = reason!;
             else
@@ -95,17 +88,17 @@ public sealed partial class Ceremony
 
     private bool HasGoodShare(ReplicaId dealer, FeldmanCommitments polynomial)
     {
-        using var share = Dealing.TryOpen(Roster, dealer, polynomial, Said<CeremonyBody.Deal>(dealer), Me, _state.EncryptionSecret);
+        using var share = Dealing.TryOpen(Roster, dealer, polynomial, BodyOf<CeremonyBody.Deal>(dealer), Me, state.EncryptionSecret);
         return share is not null;
     }
 
     /// <summary>Complainers by accused dealer. Only dealers with valid deals may complain.</summary>
-    private SortedDictionary<ReplicaId, ImmutableArray<ReplicaId>> Complaints(IReadOnlyCollection<ReplicaId> voices)
+    private SortedDictionary<ReplicaId, ImmutableArray<ReplicaId>> Complaints(IReadOnlyCollection<ReplicaId> operators)
     {
         var about = new SortedDictionary<ReplicaId, ImmutableArray<ReplicaId>>();
-        foreach (var dealer in voices)
+        foreach (var dealer in operators)
         {
-            var by = voices.Where(voice => Said<CeremonyBody.Complaints>(voice).Against.Contains(dealer)).ToImmutableArray();
+            var by = operators.Where(one => BodyOf<CeremonyBody.Complaints>(one).Against.Contains(dealer)).ToImmutableArray();
             if (by.Length > 0)
                 about[dealer] = by;
         }
@@ -114,7 +107,7 @@ public sealed partial class Ceremony
     }
 
     /// <summary>Disqualifies dealers with more than f complaints, or without a valid answer to one.</summary>
-    private void Judge(
+    private void Disqualify(
         SortedDictionary<ReplicaId, FeldmanCommitments> good, SortedDictionary<ReplicaId, ImmutableArray<ReplicaId>> complaints)
     {
         foreach (var (dealer, by) in complaints)
@@ -140,7 +133,7 @@ public sealed partial class Ceremony
                 .Select(share => Dealing.TryRead(Roster, polynomial, share)).FirstOrDefault()
             : null;
 
-    private CeremonyStep Finish(ImmutableSortedDictionary<ReplicaId, FeldmanCommitments> qualified, ImmutableArray<ReplicaId> voices)
+    private CeremonyStep Finish(ImmutableSortedDictionary<ReplicaId, FeldmanCommitments> qualified, ImmutableArray<ReplicaId> operators)
     {
         if (FeldmanCommitments.TrySum([.. qualified.Values]) is not { } dealt || GroupOf(dealt) is not { } group)
             return new CeremonyStep.Fail("the dealers' polynomials cancel each other");
@@ -150,9 +143,9 @@ public sealed partial class Ceremony
             return new CeremonyStep.Fail($"{Me} has no good share of a dealer that qualified, and had no say when complaints were made");
 
         var result = new CeremonyResult(Roster, group);
-        return Turn(CeremonyRound.Confirm, voices, () => result.Confirm(share, qualified.Keys))
-            ?? Count(Confirmations(voices), voices, result)
-            ?? result.Finish(_state, share);
+        return Turn(CeremonyRound.Confirm, operators, () => result.Confirm(share, qualified.Keys))
+            ?? Count(Confirmations(operators), operators, result)
+            ?? result.Finish(state, share);
     }
 
     /// <summary>The group polynomial: the dealt sum, or the current polynomial refreshed with it.</summary>
@@ -163,15 +156,15 @@ public sealed partial class Ceremony
     {
         if (Roster.Terms.Next is not { IsRefresh: true })
             return BlsSecretKey.TrySum([dealt]);
-        using var present = BlsSecretKey.TryRead(_state.PresentShare);
+        using var present = BlsSecretKey.TryRead(state.PresentShare);
         return present is null ? null : ShareRefresh.Refresh(present, Roster.ParticipantOf(Me), dealt);
     }
 
     /// <summary>Skips unreadable confirmations, because the last round needs only a quorum.</summary>
-    private SortedDictionary<ReplicaId, CeremonyBody.Confirmation> Confirmations(IEnumerable<ReplicaId> voices)
+    private SortedDictionary<ReplicaId, CeremonyBody.Confirmation> Confirmations(IEnumerable<ReplicaId> operators)
     {
         var confirmations = new SortedDictionary<ReplicaId, CeremonyBody.Confirmation>();
-        foreach (var replica in voices)
+        foreach (var replica in operators)
         {
             try
             {
@@ -188,15 +181,15 @@ public sealed partial class Ceremony
 
     /// <summary>Null once a quorum confirmed this result. Two quorums share an honest operator, which confirms only once.</summary>
     private CeremonyStep? Count(
-        SortedDictionary<ReplicaId, CeremonyBody.Confirmation> confirmations, ImmutableArray<ReplicaId> voices, CeremonyResult result)
+        SortedDictionary<ReplicaId, CeremonyBody.Confirmation> confirmations, ImmutableArray<ReplicaId> operators, CeremonyResult result)
     {
         var others = confirmations.Where(confirmation => !result.IsConfirmedBy(confirmation.Key, confirmation.Value))
             .Select(confirmation => confirmation.Key)
             .ToArray();
         if (confirmations.Count - others.Length >= Committee.Quorum)
             return null;
-        return voices.Length - others.Length >= Committee.Quorum
-            ? new CeremonyStep.Wait(CeremonyRound.Confirm, [.. voices.Except(confirmations.Keys)])
+        return operators.Length - others.Length >= Committee.Quorum
+            ? new CeremonyStep.Wait(CeremonyRound.Confirm, [.. operators.Except(confirmations.Keys)])
             : new CeremonyStep.Fail(
                 $"{string.Join(", ", others)} did not confirm the same keys, so that there is no quorum of {Committee.Quorum}");
     }
@@ -204,7 +197,7 @@ public sealed partial class Ceremony
     private BlsSecretKey? SumOfShares(ImmutableSortedDictionary<ReplicaId, FeldmanCommitments> qualified)
     {
         var shares = qualified.Select(dealer =>
-            Dealing.TryOpen(Roster, dealer.Key, dealer.Value, Said<CeremonyBody.Deal>(dealer.Key), Me, _state.EncryptionSecret)
+            Dealing.TryOpen(Roster, dealer.Key, dealer.Value, BodyOf<CeremonyBody.Deal>(dealer.Key), Me, state.EncryptionSecret)
             ?? Revealed(dealer.Key, dealer.Value, Me)).ToArray();
         var sum = shares.Contains(null) ? null : BlsSecretKey.TrySum(shares!);
         foreach (var share in shares)

@@ -11,8 +11,6 @@ namespace HotStuff.Crypto;
 /// </summary>
 public sealed class CeremonyState
 {
-    private readonly byte[] _polynomial;
-
     internal CeremonyState(
         byte[] identitySecret,
         byte[] encryptionSecret,
@@ -23,7 +21,7 @@ public sealed class CeremonyState
     {
         IdentitySecret = identitySecret;
         EncryptionSecret = encryptionSecret;
-        _polynomial = polynomial;
+        PolynomialBytes = polynomial;
         LeftOut = leftOut;
         Published = published;
         PresentShare = presentShare;
@@ -51,7 +49,7 @@ public sealed class CeremonyState
     /// <summary>The share to refresh; null if the group key changes.</summary>
     internal byte[]? PresentShare { get; }
 
-    internal ReadOnlySpan<byte> PolynomialBytes => _polynomial;
+    internal byte[] PolynomialBytes { get; }
 
     private CeremonyBody.Enrolment Enrolment => (CeremonyBody.Enrolment)Published[CeremonyRound.Roster].Body;
 
@@ -109,7 +107,7 @@ public sealed class CeremonyState
 
     /// <summary>The state once <paramref name="message"/> is published.</summary>
     public CeremonyState With(CeremonyMessage message) =>
-        new(IdentitySecret, EncryptionSecret, _polynomial, LeftOut, Published.Add(message.Round, message), PresentShare);
+        new(IdentitySecret, EncryptionSecret, PolynomialBytes, LeftOut, Published.Add(message.Round, message), PresentShare);
 
     /// <summary>Excludes further replicas.</summary>
     /// <exception cref="ConfigurationProblemException">
@@ -133,12 +131,12 @@ public sealed class CeremonyState
                 + $"{Terms.Committee.Quorum} are needed");
         }
 
-        return new CeremonyState(IdentitySecret, EncryptionSecret, _polynomial, leftOut, Published, PresentShare);
+        return new CeremonyState(IdentitySecret, EncryptionSecret, PolynomialBytes, leftOut, Published, PresentShare);
     }
 
     /// <summary>Describes the state without its secrets.</summary>
     public override string ToString() => $"ceremony of {Replica} for {Terms.Chain}";
 
-    internal SecretPolynomial Polynomial() => SecretPolynomial.TryRead(_polynomial, Terms.Coefficients, Terms.Replicas)
+    internal SecretPolynomial Polynomial() => SecretPolynomial.TryRead(PolynomialBytes, Terms.Coefficients, Terms.Replicas)
         ?? throw new ConfigurationProblemException($"the polynomial of {Replica} is none");
 }

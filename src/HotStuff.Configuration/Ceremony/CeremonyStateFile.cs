@@ -25,8 +25,7 @@ public static class CeremonyStateFile
     /// <exception cref="ConfigurationProblemException">The file is unreadable, malformed or, on Unix, not private.</exception>
     public static CeremonyState Load(string path)
     {
-        var fields = JsonFields.Parse(path, ConfigurationFile.Read(path, MaxFileBytes, secret: true));
-        fields.Integer("version", FileVersion, FileVersion);
+        var fields = JsonFields.LoadSecret(path, MaxFileBytes, FileVersion);
         var identity = fields.Secret("identitySecret", Ed25519Keys.SecretSize);
         var encryption = fields.Secret("encryptionSecret", SealedShare.KeySize);
         var published = fields.Objects("published", 1, Enum.GetValues<CeremonyRound>().Length).Select(CeremonyMessageFile.Decode).ToArray();

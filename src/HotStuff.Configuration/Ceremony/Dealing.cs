@@ -87,9 +87,7 @@ internal static class Dealing
     public static RevealedShare Reveal(Roster roster, SecretPolynomial polynomial, ReplicaId receiver)
     {
         using var share = polynomial.Share(roster.ParticipantOf(receiver));
-        var bytes = new byte[BlsSecretKey.Size];
-        share.Write(bytes);
-        return new RevealedShare(receiver, Convert.ToHexStringLower(bytes));
+        return new RevealedShare(receiver, Convert.ToHexStringLower(BlsKeyText.SecretOf(share)));
     }
 
     private static BlsSecretKey? IfGood(FeldmanCommitments polynomial, int participant, BlsSecretKey? share)

@@ -4,24 +4,17 @@ using HotStuff.Consensus;
 namespace HotStuff.Configuration;
 
 /// <summary>All enrolments of a ceremony. Immutable.</summary>
-internal sealed class Roster
+internal sealed class Roster(string session, ImmutableArray<CeremonyBody.Enrolment> members)
 {
-    private Roster(CeremonyTerms terms, string session, ImmutableArray<CeremonyBody.Enrolment> members)
-    {
-        Terms = terms;
-        Session = session;
-        Members = members;
-    }
-
-    public CeremonyTerms Terms { get; }
+    public CeremonyTerms Terms => members[0].Terms;
 
     public Committee Committee => Terms.Committee;
 
     /// <summary>SHA-256 over all enrolments, in hex. Tampering with any key or address changes it.</summary>
-    public string Session { get; }
+    public string Session => session;
 
     /// <summary>Enrolments in replica order.</summary>
-    public ImmutableArray<CeremonyBody.Enrolment> Members { get; }
+    public ImmutableArray<CeremonyBody.Enrolment> Members => members;
 
     public CeremonyBody.Enrolment MemberOf(ReplicaId replica) => Members[Committee.PositionOf(replica)];
 
@@ -80,7 +73,7 @@ internal sealed class Roster
         writer.Int32(enrolments.Count);
         foreach (var message in enrolments)
             writer.Bytes(Convert.FromHexString(message.Digest));
-        return new Roster(members[0].Terms, Digest.Of(buffer.AsSpan(0, writer.Length)).ToString(), members);
+        return new Roster(Digest.Of(buffer.AsSpan(0, writer.Length)).ToString(), members);
     }
 
     public void Check(string source, CeremonyMessage message, CeremonyRound round, ReplicaId from)

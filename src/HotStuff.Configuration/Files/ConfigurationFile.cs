@@ -38,7 +38,6 @@ internal static class ConfigurationFile
     {
         if (IsPipe(path) || !TryReplace(TargetOf(path), content))
             WriteInto(path, content);
-        return true;
     });
 
     /// <summary>Creates a file with mode 0600. Never overwrites.</summary>
@@ -48,7 +47,6 @@ internal static class ConfigurationFile
             throw new ConfigurationProblemException($"{path}: the file exists; allowed: a new file, keys are never overwritten");
         WriteSecret(path, content);
         FlushName(path);
-        return true;
     });
 
     /// <summary>Replaces a private file atomically.</summary>
@@ -60,7 +58,6 @@ internal static class ConfigurationFile
         WriteSecret(next, content);
         File.Move(next, target, overwrite: true);
         FlushName(target);
-        return true;
     });
 
     /// <summary>
@@ -77,8 +74,8 @@ internal static class ConfigurationFile
         // An operator may have moved it away.
         if (File.Exists(target))
         {
-            Keep(target, retired);
-            TakeMode(target, next);
+            CopySecret(target, retired);
+            CopyMode(target, next);
         }
 
         // Its writer may not have flushed it. Flushing needs write access on Windows.
@@ -86,11 +83,10 @@ internal static class ConfigurationFile
             RandomAccess.FlushToDisk(file);
         File.Move(next, target, overwrite: true);
         FlushName(target);
-        return true;
     });
 
     /// <summary>Copies a secret atomically. Accepts an existing identical copy.</summary>
-    private static void Keep(string path, string copy)
+    private static void CopySecret(string path, string copy)
     {
         var content = File.ReadAllBytes(path);
         if (File.Exists(copy))
@@ -107,7 +103,7 @@ internal static class ConfigurationFile
         FlushName(copy);
     }
 
-    private static void TakeMode(string from, string to)
+    private static void CopyMode(string from, string to)
     {
         if (!OperatingSystem.IsWindows() && (File.GetUnixFileMode(from) & AllowedMode(to)) is var mode && mode != File.GetUnixFileMode(to))
             File.SetUnixFileMode(to, mode);
@@ -192,6 +188,12 @@ internal static class ConfigurationFile
             $"user {Environment.UserName} has no right to; look at the owner and the mode of the file and of its folders",
         _ => problem.Message.ReplaceLineEndings(" "),
     };
+
+    private static void Try(string path, string verb, Action action) => Try(path, verb, () =>
+    {
+        action();
+        return true;
+    });
 
     private static T Try<T>(string path, string verb, Func<T> action)
     {

@@ -6,20 +6,18 @@ namespace HotStuff.Configuration;
 /// <summary>
 /// Validating reader for a JSON object. <see cref="NoOthers"/> rejects unread fields, so misspelt keys are never ignored.
 /// </summary>
-internal sealed class JsonFields
+internal sealed class JsonFields(string file, string prefix, JsonElement element)
 {
     private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false };
 
-    private readonly string _file;
-    private readonly string _prefix;
-    private readonly JsonElement _object;
     private readonly List<string> _asked = [];
 
-    private JsonFields(string file, string prefix, JsonElement element)
+    /// <summary>Reads an owner-only file, and requires its format version.</summary>
+    public static JsonFields LoadSecret(string path, int maxBytes, int version)
     {
-        _file = file;
-        _prefix = prefix;
-        _object = element;
+        var fields = Parse(path, ConfigurationFile.Read(path, maxBytes, secret: true));
+        fields.Integer("version", version, version);
+        return fields;
     }
 
     public static JsonFields Parse(string file, ReadOnlyMemory<byte> json)
@@ -30,7 +28,7 @@ internal sealed class JsonFields
             if (document.RootElement.ValueKind != JsonValueKind.Object)
                 throw new ConfigurationProblemException(
                     $"{file}: the file holds {Describe(document.RootElement)}; allowed: one JSON object");
-            ReadAllTexts(document.RootElement);
+            ReadAllTexts(json.Span);
             return new JsonFields(file, "", document.RootElement.Clone());
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
@@ -40,7 +38,7 @@ internal sealed class JsonFields
     }
 
     public ConfigurationProblemException Problem(string key, string given, string allowed) =>
-        ConfigurationProblemException.Of(_file, _prefix + key, given, allowed);
+        ConfigurationProblemException.Of(file, prefix + key, given, allowed);
 
     public int Integer(string key, int min, int max)
     {
@@ -73,13 +71,7 @@ internal sealed class JsonFields
         return value.ValueKind == JsonValueKind.String ? value.GetString()! : throw Problem(key, Describe(value), "a text");
     }
 
-    public string? OptionalText(string key)
-    {
-        if (_object.TryGetProperty(key, out _))
-            return Text(key);
-        _asked.Add(key);
-        return null;
-    }
+    public string? OptionalText(string key) => Has(key) ? Text(key) : null;
 
     /// <summary>Reads hex bytes without echoing them in errors.</summary>
     public byte[] Secret(string key, int length)
@@ -91,11 +83,7 @@ internal sealed class JsonFields
     }
 
     /// <summary>Reads public hex bytes, which errors may echo.</summary>
-    public byte[] Bytes(string key, int length)
-    {
-        var text = Text(key);
-        return Hexadecimal.TryRead(text, length) ?? throw Problem(key, $"\"{GivenText.Shown(text)}\"", $"{2 * length} hexadecimal digits");
-    }
+    public byte[] Bytes(string key, int length) => ToBytes(key, Text(key), length);
 
     /// <summary>Reads public hex bytes of any length.</summary>
     public byte[] Bytes(string key)
@@ -106,29 +94,19 @@ internal sealed class JsonFields
     }
 
     public IReadOnlyList<Digest> Digests(string key, int max) =>
-    [
-        .. Texts(key, max).Select((text, i) => Hexadecimal.TryRead(text, Digest.Size) is { } bytes
-            ? new Digest(bytes)
-            : throw Problem($"{key}[{i}]", $"\"{GivenText.Shown(text)}\"", $"{2 * Digest.Size} hexadecimal digits")),
-    ];
+        [.. Texts(key, max).Select((text, i) => new Digest(ToBytes($"{key}[{i}]", text, Digest.Size)))];
 
     public JsonFields Object(string key)
     {
         var value = Required(key);
         return value.ValueKind == JsonValueKind.Object
-            ? new JsonFields(_file, $"{_prefix}{key}.", value)
+            ? new JsonFields(file, $"{prefix}{key}.", value)
             : throw Problem(key, Describe(value), "an object");
     }
 
-    public JsonFields? OptionalObject(string key)
-    {
-        if (_object.TryGetProperty(key, out _))
-            return Object(key);
-        _asked.Add(key);
-        return null;
-    }
+    public JsonFields? OptionalObject(string key) => Has(key) ? Object(key) : null;
 
-    public bool HasObject(string key) => _object.TryGetProperty(key, out var value) && value.ValueKind == JsonValueKind.Object;
+    public bool HasObject(string key) => element.TryGetProperty(key, out var value) && value.ValueKind == JsonValueKind.Object;
 
     public IReadOnlyList<JsonFields> Objects(string key, int min, int max)
     {
@@ -140,7 +118,7 @@ internal sealed class JsonFields
             throw Problem(key, $"a list of {value.GetArrayLength()}", allowed);
 
         return value.EnumerateArray().Select((item, i) => item.ValueKind == JsonValueKind.Object
-            ? new JsonFields(_file, $"{_prefix}{key}[{i}].", item)
+            ? new JsonFields(file, $"{prefix}{key}[{i}].", item)
             : throw Problem($"{key}[{i}]", Describe(item), "an object")).ToArray();
     }
 
@@ -165,7 +143,7 @@ internal sealed class JsonFields
 
     public void NoOthers()
     {
-        foreach (var property in _object.EnumerateObject())
+        foreach (var property in element.EnumerateObject())
         {
             if (!_asked.Contains(property.Name, StringComparer.Ordinal))
                 throw Problem(GivenText.Shown(property.Name), "not a known key", string.Join(", ", _asked));
@@ -181,33 +159,32 @@ internal sealed class JsonFields
     };
 
     // Invalid Unicode throws only when a string is read, and not as JsonException.
-    private static void ReadAllTexts(JsonElement element)
+    private static void ReadAllTexts(ReadOnlySpan<byte> json)
     {
-        switch (element.ValueKind)
+        var reader = new Utf8JsonReader(json);
+        while (reader.Read())
         {
-            case JsonValueKind.String:
-                element.GetString();
-                break;
-            case JsonValueKind.Array:
-                foreach (var item in element.EnumerateArray())
-                    ReadAllTexts(item);
-                break;
-            case JsonValueKind.Object:
-                foreach (var property in element.EnumerateObject())
-                {
-                    _ = property.Name;
-                    ReadAllTexts(property.Value);
-                }
-
-                break;
+            if (reader.TokenType is JsonTokenType.String or JsonTokenType.PropertyName)
+                reader.GetString();
         }
     }
+
+    private bool Has(string key)
+    {
+        var isPresent = element.TryGetProperty(key, out _);
+        if (!isPresent)
+            _asked.Add(key);
+        return isPresent;
+    }
+
+    private byte[] ToBytes(string key, string text, int length) =>
+        Hexadecimal.TryRead(text, length) ?? throw Problem(key, $"\"{GivenText.Shown(text)}\"", $"{2 * length} hexadecimal digits");
 
     private JsonElement Required(string key)
     {
         _asked.Add(key);
-        return _object.TryGetProperty(key, out var value)
+        return element.TryGetProperty(key, out var value)
             ? value
-            : throw new ConfigurationProblemException($"{_file}: {_prefix}{key} is missing");
+            : throw new ConfigurationProblemException($"{file}: {prefix}{key} is missing");
     }
 }

@@ -40,8 +40,7 @@ public sealed class ClientKey : IDisposable
     /// <exception cref="ConfigurationProblemException">The file is unreadable, malformed or, on Unix, not private.</exception>
     public static ClientKey Load(string path)
     {
-        var fields = JsonFields.Parse(path, ConfigurationFile.Read(path, MaxFileBytes, secret: true));
-        fields.Integer("version", FileVersion, FileVersion);
+        var fields = JsonFields.LoadSecret(path, MaxFileBytes, FileVersion);
         var stated = fields.Text("publicKey");
         var key = new ClientKey(Ed25519Keys.Import(fields.Secret("secret", Ed25519Keys.SecretSize)));
         fields.NoOthers();

@@ -32,13 +32,9 @@ public static class ReplicaKeyFile
     public static ReplicaSigner Load(string path, Genesis genesis)
     {
         ArgumentNullException.ThrowIfNull(genesis);
-        var (fields, signer) = Read(path, genesis.ChainId, genesis.Signatures, genesis.Validators.Length - 1);
-        return RequireKeys(
-            fields,
-            signer,
-            genesis.Validators[signer.Replica.Index],
-            $"validators[{signer.Replica.Index}]",
-            $"the genesis file; {IfRenewed}");
+        var (fields, keys) = ReadKeys(path, genesis.ChainId, genesis.Signatures, genesis.Validators.Length - 1);
+        var index = keys.Replica.Index;
+        return RequireKeys(fields, keys, genesis.Validators[index], $"validators[{index}]", $"the genesis file; {IfRenewed}");
     }
 
     /// <summary>Loads the keys of an epoch's validator.</summary>
@@ -46,15 +42,12 @@ public static class ReplicaKeyFile
     public static ReplicaSigner Load(string path, EpochConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(configuration);
-        var (fields, signer) = Read(path, configuration.ChainId, configuration.Signatures, EpochRules.MaxReplica);
+        var (fields, keys) = ReadKeys(path, configuration.ChainId, configuration.Signatures, EpochRules.MaxReplica);
         var epoch = $"epoch {configuration.Epoch.Number}";
-        if (configuration.Find(signer.Replica) is { } validator)
-            return RequireKeys(fields, signer, validator, $"{signer.Replica}", epoch);
-        signer.Dispose();
-        throw fields.Problem(
-            "replica",
-            $"{signer.Replica.Index}",
-            $"{string.Join(", ", configuration.Committee.Members.Select(member => member.Index))}, the validators of {epoch}");
+        if (configuration.Find(keys.Replica) is { } validator)
+            return RequireKeys(fields, keys, validator, $"{keys.Replica}", epoch);
+        var members = string.Join(", ", configuration.Committee.Members.Select(member => member.Index));
+        throw fields.Problem("replica", $"{keys.Replica.Index}", $"{members}, the validators of {epoch}");
     }
 
     /// <summary>Loads keys of any epoch of the configuration's chain.</summary>
@@ -71,16 +64,9 @@ public static class ReplicaKeyFile
     internal static ReplicaKeys Read(string path, ChainId chain, string signatures) =>
         ReadKeys(path, chain, signatures, EpochRules.MaxReplica).Keys;
 
-    private static (JsonFields Fields, ReplicaSigner Signer) Read(string path, ChainId expected, string signatures, int maxReplica)
-    {
-        var (fields, keys) = ReadKeys(path, expected, signatures, maxReplica);
-        return (fields, keys.CreateSigner());
-    }
-
     private static (JsonFields Fields, ReplicaKeys Keys) ReadKeys(string path, ChainId expected, string signatures, int maxReplica)
     {
-        var fields = JsonFields.Parse(path, ConfigurationFile.Read(path, MaxFileBytes, secret: true));
-        fields.Integer("version", FileVersion, FileVersion);
+        var fields = JsonFields.LoadSecret(path, MaxFileBytes, FileVersion);
         var chain = fields.Text("chainId");
         if (!chain.Equals(expected.Hash.ToString(), StringComparison.OrdinalIgnoreCase))
             throw fields.Problem("chainId", GivenText.Shown(chain), $"{expected.Hash}, the chain of the genesis file");
@@ -96,8 +82,9 @@ public static class ReplicaKeyFile
         return (fields, keys);
     }
 
-    private static ReplicaSigner RequireKeys(JsonFields fields, ReplicaSigner signer, Validator validator, string at, string where)
+    private static ReplicaSigner RequireKeys(JsonFields fields, ReplicaKeys keys, Validator validator, string at, string where)
     {
+        var signer = keys.CreateSigner();
         if (signer.HasKeysOf(validator))
             return signer;
         var wrong = signer.IdentityKey != validator.IdentityKey ? "identity" : "share";

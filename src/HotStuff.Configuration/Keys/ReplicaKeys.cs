@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -25,8 +26,6 @@ public sealed class ReplicaKeys
     /// <summary>The keys' owner.</summary>
     public ReplicaId Replica { get; }
 
-    private string? ShareKey { get; init; }
-
     internal byte[] IdentitySecret { get; }
 
     internal byte[] ShareSecret { get; }
@@ -40,23 +39,13 @@ public sealed class ReplicaKeys
         if (suite.HasCommitments)
             throw new ConfigurationProblemException(
                 $"keys of {suite.Name} belong together: hotstuff epoch draft makes those of all replicas at once");
-        var shares = suite.GenerateKeys(1, 1, System.Security.Cryptography.RandomNumberGenerator.GetBytes);
-        return new ReplicaKeys(
-            configuration.ChainId,
-            suite,
-            replica,
-            System.Security.Cryptography.RandomNumberGenerator.GetBytes(SecretSize),
-            shares.Secrets[0])
-        {
-            ShareKey = shares.ShareKeys[0],
-        };
+        var shares = suite.GenerateKeys(1, 1, RandomNumberGenerator.GetBytes);
+        return new ReplicaKeys(configuration.ChainId, suite, replica, RandomNumberGenerator.GetBytes(SecretSize), shares.Secrets[0]);
     }
 
     /// <summary>Returns the replica's public description.</summary>
     public Validator Describe(ReplicaAddress address)
     {
-        if (ShareKey is { } known)
-            return new Validator(Replica, Ed25519Keys.PublicKeyOf(IdentitySecret), known, address);
         using var signer = CreateSigner();
         return new Validator(Replica, signer.IdentityKey, signer.ShareKey, address);
     }

@@ -19,8 +19,7 @@ internal sealed record ShareSecret(ChainId Chain, ReplicaId Replica, byte[] Secr
 
     public static ShareSecret Load(string path, ChainId chain, ReplicaId replica)
     {
-        var fields = JsonFields.Parse(path, ConfigurationFile.Read(path, MaxFileBytes, secret: true));
-        fields.Integer("version", FileVersion, FileVersion);
+        var fields = JsonFields.LoadSecret(path, MaxFileBytes, FileVersion);
         var given = fields.Text("chainId");
         if (!given.Equals(chain.Hash.ToString(), StringComparison.OrdinalIgnoreCase))
             throw fields.Problem("chainId", GivenText.Shown(given), $"{chain.Hash}");
