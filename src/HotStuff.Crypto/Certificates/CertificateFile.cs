@@ -10,7 +10,7 @@ internal sealed class CertificateFile : IDisposable
     private const int MaxFileBytes = 1024 * 1024;
 
     // Reading two files takes longer than most of a handshake.
-    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
     // Longer than a renewal takes to replace both files.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
@@ -24,13 +24,13 @@ internal sealed class CertificateFile : IDisposable
     private SslStreamCertificateContext _present;
     private CertificateDays _days;
     private (long Since, string Why)? _refused;
-    private long _looked;
+    private long _polled;
 
     private CertificateFile(string certificateFile, string keyFile, TimeProvider time)
     {
         (_certificateFile, _keyFile, _time) = (certificateFile, keyFile, time);
         _isReadOnce = ConfigurationFile.IsPipe(certificateFile) || ConfigurationFile.IsPipe(keyFile);
-        (_read, _looked) = (ReadFiles(), time.GetTimestamp());
+        (_read, _polled) = (ReadFiles(), time.GetTimestamp());
         (_present, _days) = Parse(_read);
     }
 
@@ -44,7 +44,7 @@ internal sealed class CertificateFile : IDisposable
         {
             lock (_lock)
             {
-                Look();
+                Poll();
                 return _present;
             }
         }
@@ -57,7 +57,7 @@ internal sealed class CertificateFile : IDisposable
         {
             lock (_lock)
             {
-                Look();
+                Poll();
                 return _days.Until;
             }
         }
@@ -68,7 +68,7 @@ internal sealed class CertificateFile : IDisposable
     {
         lock (_lock)
         {
-            Look();
+            Poll();
             var problem = _days.ProblemAt(_time.GetUtcNow());
             if (_refused is var (since, why) && _time.GetElapsedTime(since) > Patience)
                 return $"{why}; the certificate from before is still used{(problem is null ? "" : $", which {problem}")}";
@@ -84,11 +84,11 @@ internal sealed class CertificateFile : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _present.TargetCertificate.Dispose();
 
-    private void Look()
+    private void Poll()
     {
-        if (_isReadOnce || _time.GetElapsedTime(_looked) <= LookInterval)
+        if (_isReadOnce || _time.GetElapsedTime(_polled) <= PollInterval)
             return;
-        _looked = _time.GetTimestamp();
+        _polled = _time.GetTimestamp();
         try
         {
             var files = ReadFiles();
@@ -99,7 +99,7 @@ internal sealed class CertificateFile : IDisposable
         catch (ConfigurationProblemException problem)
         {
             // A renewal may have replaced only one file so far. The next poll retries.
-            _refused = (_refused?.Since ?? _looked, problem.Message);
+            _refused = (_refused?.Since ?? _polled, problem.Message);
         }
     }
 

@@ -13,27 +13,27 @@ internal sealed class CertificateWatch : IAsyncDisposable
     private readonly IReadOnlyList<Func<string?>> _certificates;
     private readonly Action<string> _log;
     private readonly TimeProvider _time;
-    private readonly ConcurrentDictionary<string, long> _told = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, long> _logged = new(StringComparer.Ordinal);
     private readonly ITimer _timer;
 
     /// <summary>Starts polling. Each function returns a one-line problem, or null.</summary>
     public CertificateWatch(IEnumerable<Func<string?>> certificates, Action<string> log, TimeProvider time)
     {
         (_certificates, _log, _time) = ([.. certificates], log, time);
-        Look();
-        _timer = time.CreateTimer(_ => Look(), null, Interval, Interval);
+        Poll();
+        _timer = time.CreateTimer(_ => Poll(), null, Interval, Interval);
     }
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _timer.DisposeAsync();
 
-    private void Look()
+    private void Poll()
     {
         foreach (var line in _certificates.Select(problem => problem()).OfType<string>())
         {
-            if (_told.TryGetValue(line, out var at) && _time.GetElapsedTime(at) < Repetition)
+            if (_logged.TryGetValue(line, out var at) && _time.GetElapsedTime(at) < Repetition)
                 continue;
-            _told[line] = _time.GetTimestamp();
+            _logged[line] = _time.GetTimestamp();
             _log(line);
         }
     }

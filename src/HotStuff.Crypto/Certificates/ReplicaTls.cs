@@ -46,52 +46,45 @@ internal static class ReplicaTls
     /// <summary>Starts TLS towards a replica. <paramref name="own"/> is null for a client.</summary>
     /// <exception cref="AuthenticationException">The certificate is refused, or the TLS versions are incompatible.</exception>
     /// <exception cref="IOException">The connection closed, perhaps because the peer lacks TLS.</exception>
-    public static async Task<SslStream> ConnectAsync(
+    public static Task<SslStream> ConnectAsync(
         Stream stream, CertificateCheck check, SslStreamCertificateContext? own, CancellationToken cancellation)
     {
-        var secured = new SslStream(stream);
-        try
+        var options = new SslClientAuthenticationOptions
         {
-            await secured.AuthenticateAsClientAsync(
-                new SslClientAuthenticationOptions
-                {
-                    // Unused: certificates name replicas, not hosts.
-                    TargetHost = "replica",
-                    EnabledSslProtocols = own is null ? WithOthers : BetweenReplicas,
-                    ClientCertificateContext = own,
-                    CertificateChainPolicy = WithoutDownloads(),
-                    RemoteCertificateValidationCallback = check.Check,
-                    AllowTlsResume = false,
-                },
-                cancellation);
-            return secured;
-        }
-        catch
-        {
-            await secured.DisposeAsync();
-            throw;
-        }
+            // Unused: certificates name replicas, not hosts.
+            TargetHost = "replica",
+            EnabledSslProtocols = own is null ? WithOthers : BetweenReplicas,
+            ClientCertificateContext = own,
+            CertificateChainPolicy = WithoutDownloads(),
+            RemoteCertificateValidationCallback = check.Check,
+            AllowTlsResume = false,
+        };
+        return SecureAsync(stream, secured => secured.AuthenticateAsClientAsync(options, cancellation));
     }
 
     /// <summary>Accepts TLS. A null <paramref name="check"/> admits anonymous callers. Throws like <see cref="ConnectAsync"/>.</summary>
-    public static async Task<SslStream> AcceptAsync(
+    public static Task<SslStream> AcceptAsync(
         Stream stream, SslStreamCertificateContext own, CertificateCheck? check, CancellationToken cancellation)
+    {
+        var options = new SslServerAuthenticationOptions
+        {
+            EnabledSslProtocols = check is null ? WithOthers : BetweenReplicas,
+            ServerCertificateContext = own,
+            ClientCertificateRequired = check is not null,
+            CertificateChainPolicy = WithoutDownloads(),
+            RemoteCertificateValidationCallback = check is null ? null : check.Check,
+            AllowTlsResume = false,
+            AllowRenegotiation = false,
+        };
+        return SecureAsync(stream, secured => secured.AuthenticateAsServerAsync(options, cancellation));
+    }
+
+    private static async Task<SslStream> SecureAsync(Stream stream, Func<SslStream, Task> authenticate)
     {
         var secured = new SslStream(stream);
         try
         {
-            await secured.AuthenticateAsServerAsync(
-                new SslServerAuthenticationOptions
-                {
-                    EnabledSslProtocols = check is null ? WithOthers : BetweenReplicas,
-                    ServerCertificateContext = own,
-                    ClientCertificateRequired = check is not null,
-                    CertificateChainPolicy = WithoutDownloads(),
-                    RemoteCertificateValidationCallback = check is null ? null : check.Check,
-                    AllowTlsResume = false,
-                    AllowRenegotiation = false,
-                },
-                cancellation);
+            await authenticate(secured);
             return secured;
         }
         catch

@@ -145,15 +145,4 @@ internal sealed record SignerSession(Socket Socket, Stream Stream, SignerFrameRe
 }
 
 /// <summary>The signer process is unavailable. The one-line message says why.</summary>
-internal sealed class SignerAwayException : HotStuffException
-{
-    public SignerAwayException(string message)
-        : base(message)
-    {
-    }
-
-    public SignerAwayException(string message, Exception innerException)
-        : base(message, innerException)
-    {
-    }
-}
+internal sealed class SignerAwayException(string message, Exception? cause = null) : HotStuffException(message, cause);

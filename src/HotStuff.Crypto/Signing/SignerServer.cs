@@ -7,54 +7,61 @@ namespace HotStuff.Crypto;
 /// <summary>Serves one node at a time: two nodes for one replica indicate operator error or theft.</summary>
 internal sealed class SignerServer : IDisposable
 {
-    private const int MaxStrangers = 100;
+    private const int MaxUnauthenticated = 100;
 
     private readonly SignerListener _listener;
-    private readonly SignerSetup _setup;
+    private readonly KeyLock _keyLock;
+    private readonly SignerKeys _keys;
+    private readonly SigningDesk _desk;
+    private readonly CountedLog _log;
+    private readonly ChainId _chain;
     private readonly string? _tokenFile;
     private readonly Lock _lock = new();
     private readonly Dictionary<NetworkStream, Task> _connections = [];
-
-    // Unauthenticated connections.
-    private readonly List<NetworkStream> _strangers = [];
+    private readonly List<NetworkStream> _unauthenticated = [];
     private readonly Thread _thread;
     private bool _isServing;
     private int _hasEnded;
 
-    private SignerServer(SignerSetup setup, SignerListener listener, string? tokenFile)
+    private SignerServer(SignerOptions options, Action<string> log, Action<string> inform)
     {
-        (_setup, _listener, _tokenFile) = (setup, listener, tokenFile);
+        var (genesis, keyFile) = (options.Genesis, options.KeyFile);
+        _chain = genesis.ChainId;
+        _log = new CountedLog(log);
+        _tokenFile = options.TokenFile;
+        if (_tokenFile is null && options.Address is SignerAddress.Remote { IsOfThisMachine: true } port)
+            _tokenFile = SignerToken.MakeFile(keyFile, port, log);
+        var token = _tokenFile is null ? "" : TokenFile.Load(_tokenFile, SignerToken.MinLength);
+        var keys = ReplicaKeyFile.LoadOfAnyEpoch(keyFile, EpochConfiguration.Of(genesis));
+        var signer = new KeyFileSigner(keys, keyFile, (line, isProblem) => (isProblem ? log : inform)(line));
+        _keys = new SignerKeys(signer, _chain, genesis.Signatures, _log);
+        try
+        {
+            _keyLock = KeyLock.Acquire(keyFile);
+            _desk = new SigningDesk(_chain, SigningRecordFile.Open(options.RecordDirectory, new RecordOwner(_chain, Replica)), _log);
+            _listener = SignerListener.Start(options.Address, new OwnCertificate(_chain, () => _keys.Present, TimeProvider.System), token);
+        }
+        catch
+        {
+            CloseFiles();
+            throw;
+        }
+
         _thread = new Thread(Accept) { IsBackground = true, Name = "signer port" };
         _thread.Start();
     }
 
-    public ReplicaId Replica => _setup.Greeting.Replica;
+    public ReplicaId Replica => _keys.Present.Replica;
 
     /// <summary>Faults when the record cannot be written. Recorded statements are then no longer signed.</summary>
-    public Task WhenFailed => _setup.Desk.WhenFailed;
+    public Task WhenFailed => _desk.WhenFailed;
 
     /// <summary>Starts the server; nodes can connect on return. Several threads call <paramref name="log"/>.</summary>
     /// <exception cref="ConfigurationProblemException">
     /// A file or the address is unusable, the key is locked, or a required token is missing.
     /// </exception>
-    public static SignerServer Start(SignerOptions options, Action<string> log, Action<string>? inform = null)
-    {
-        var tokenFile = options.TokenFile;
-        if (tokenFile is null && options.Address is SignerAddress.Remote { IsOfThisMachine: true } port)
-            tokenFile = SignerToken.MakeFile(options.KeyFile, port, log);
-        var token = tokenFile is null ? "" : TokenFile.Load(tokenFile, SignerToken.MinLength);
-        var setup = SignerSetup.Load(options.Genesis, options.KeyFile, options.RecordDirectory, log, inform ?? log);
-        try
-        {
-            var certificate = new OwnCertificate(options.Genesis.ChainId, () => setup.Keys.Present, TimeProvider.System);
-            return new SignerServer(setup, SignerListener.Start(options.Address, certificate, token), tokenFile);
-        }
-        catch
-        {
-            setup.Dispose();
-            throw;
-        }
-    }
+    public static SignerServer Start(SignerOptions options, Action<string> log, Action<string>? inform = null) =>
+        new(options, log, inform ?? log);
 
     public void Dispose()
     {
@@ -71,7 +78,15 @@ internal sealed class SignerServer : IDisposable
         }
 
         Task.WaitAll(ending);
-        _setup.Dispose();
+        CloseFiles();
+    }
+
+    // A failed start has not opened all of them.
+    private void CloseFiles()
+    {
+        _desk?.Dispose();
+        _keys.Dispose();
+        _keyLock?.Dispose();
     }
 
     /// <summary>Only shuts the socket down: the serving task may still be using it, and disposes it.</summary>
@@ -95,7 +110,7 @@ internal sealed class SignerServer : IDisposable
             lock (_lock)
             {
                 MakeRoom();
-                _strangers.Add(connection);
+                _unauthenticated.Add(connection);
                 _connections.Add(connection, Task.Run(() => ServeAsync(connection)));
             }
         }
@@ -107,11 +122,11 @@ internal sealed class SignerServer : IDisposable
     /// </summary>
     private void MakeRoom()
     {
-        if (_strangers.Count < MaxStrangers)
+        if (_unauthenticated.Count < MaxUnauthenticated)
             return;
-        var stranger = _strangers[Random.Shared.Next(_strangers.Count)];
-        _strangers.Remove(stranger);
-        End(stranger);
+        var evicted = _unauthenticated[Random.Shared.Next(_unauthenticated.Count)];
+        _unauthenticated.Remove(evicted);
+        End(evicted);
     }
 
     private async Task ServeAsync(NetworkStream connection)
@@ -120,9 +135,9 @@ internal sealed class SignerServer : IDisposable
         {
             await using var secured = await _listener.SecureAsync(connection).ConfigureAwait(false);
             if (secured is null)
-                _setup.Log.Note($"turned a caller away that does not have the token in {_tokenFile}");
-            else if (IsNoStranger(connection))
-                await ServeOnThreadAsync(new SignerConnection(secured, _setup.Keys, _setup.Desk)).ConfigureAwait(false);
+                _log.Note($"turned a caller away that does not have the token in {_tokenFile}");
+            else if (MarkAuthenticated(connection))
+                await ServeOnThreadAsync(new SignerConnection(secured, _keys, _desk)).ConfigureAwait(false);
         }
         catch (Exception e) when (
             e is IOException or SocketException or ObjectDisposedException or AuthenticationException or OperationCanceledException)
@@ -134,17 +149,17 @@ internal sealed class SignerServer : IDisposable
             await connection.DisposeAsync().ConfigureAwait(false);
             lock (_lock)
             {
-                _strangers.Remove(connection);
+                _unauthenticated.Remove(connection);
                 _connections.Remove(connection);
             }
         }
     }
 
     /// <summary>Marks a connection as authenticated; false if it was evicted.</summary>
-    private bool IsNoStranger(NetworkStream connection)
+    private bool MarkAuthenticated(NetworkStream connection)
     {
         lock (_lock)
-            return _strangers.Remove(connection);
+            return _unauthenticated.Remove(connection);
     }
 
     private Task ServeOnThreadAsync(SignerConnection node) =>
@@ -157,14 +172,14 @@ internal sealed class SignerServer : IDisposable
             (isSecond, _isServing) = (_isServing, true);
         if (isSecond)
         {
-            _setup.Log.Note("turned a second node away: one is connected already");
+            _log.Note("turned a second node away: one is connected already");
             node.TurnAway();
             return;
         }
 
         try
         {
-            node.Serve(_setup.Greeting);
+            node.Serve(new SignerGreeting(_chain, Replica, PublicKeys.Of(_keys.Present)));
         }
         finally
         {

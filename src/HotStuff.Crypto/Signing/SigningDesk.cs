@@ -4,29 +4,18 @@ namespace HotStuff.Crypto;
 
 /// <summary>
 /// Signs statements that are consistent with the signing record. The record is flushed before a signature is sent; waiting requests share
-/// one flush. Thread-safe.
+/// one flush. Owns the record file. Thread-safe.
 /// </summary>
-internal sealed class SigningDesk : IDisposable
+internal sealed class SigningDesk(ChainId chain, SigningRecordFile file, CountedLog log) : IDisposable
 {
     /// <summary>Limit of requests awaiting a flush, far above a node's number of signing threads.</summary>
     internal const int MostWaiting = 1024;
 
-    private readonly ChainId _chain;
-    private readonly SigningRecordFile _file;
-    private readonly CountedLog _log;
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ManualResetEventSlim _hasRoom = new(initialState: true);
     private List<Waiting> _waiting = [];
     private bool _isWriting;
-
-    /// <summary>Takes ownership of the record file.</summary>
-    public SigningDesk(ChainId chain, SigningRecordFile file, CountedLog log)
-    {
-        _chain = chain;
-        _file = file;
-        _log = log;
-    }
 
     /// <summary>Faults when the record cannot be written. Recorded statements are then no longer signed.</summary>
     public Task WhenFailed => _failed.Task;
@@ -41,7 +30,7 @@ internal sealed class SigningDesk : IDisposable
             Refuse(kind, refusal);
         else if (kind!.Policy == SigningPolicy.Free)
             client.Answer(request.Id, request.Sign(), null);
-        else if (RecordedStatement.TryRead(_chain, kind, request.Statement) is { } statement)
+        else if (RecordedStatement.TryRead(chain, kind, request.Statement) is { } statement)
             return new Waiting(kind, statement, request, client);
         else
             Refuse(kind, SigningRefusal.UnknownStatement);
@@ -88,18 +77,18 @@ internal sealed class SigningDesk : IDisposable
     /// <summary>Closes the record. No request may follow.</summary>
     public void Dispose()
     {
-        _file.Dispose();
+        file.Dispose();
         _hasRoom.Dispose();
     }
 
     private SigningRefusal? WhyNot(StatementKind? kind, SigningRequest request) =>
         kind is null || kind.Key != request.Key ? SigningRefusal.UnknownStatement
-        : !StatementKind.IsOf(_chain, request.Statement) ? SigningRefusal.OtherChain
+        : !StatementKind.IsOf(chain, request.Statement) ? SigningRefusal.OtherChain
         : kind.Policy == SigningPolicy.Withheld ? SigningRefusal.LeftToOperators
         : null;
 
     private void Log(StatementKind? kind, SigningRefusal refusal) =>
-        _log.Note($"refused: {kind?.Name ?? "unknown statement"}: {refusal.Describe()}");
+        log.Note($"refused: {kind?.Name ?? "unknown statement"}: {refusal.Describe()}");
 
     private List<Waiting>? NextBatch()
     {
@@ -116,12 +105,12 @@ internal sealed class SigningDesk : IDisposable
 
     private void Sign(List<Waiting> batch)
     {
-        var record = _file.Record;
+        var record = file.Record;
         var refusals = new SigningRefusal?[batch.Count];
         for (var i = 0; i < batch.Count; i++)
             refusals[i] = record.Add(batch[i].Statement, out record);
-        if (!ReferenceEquals(record, _file.Record))
-            _file.Write(record);
+        if (!ReferenceEquals(record, file.Record))
+            file.Write(record);
 
         for (var i = 0; i < batch.Count; i++)
         {

@@ -70,19 +70,19 @@ public sealed partial class MessageVerifier
     }
 
     private Refusal? Check(CheckpointShare share) =>
-        CheckNumbers(share.Statement)
+        CheckNumbers(share.Statement.Epoch, share.Statement.Height)
         ?? (!_committee.Contains(share.Share.Signer) ? Refusal.UnknownReplica
             : _scheme.ProvesShare(SignedBytes.Checkpoint(_committee.Chain, share.Statement), share.Share) ? null
             : Refusal.BadSignature);
 
     private Refusal? Check(CheckpointCertificate certificate) =>
-        CheckNumbers(certificate.Statement)
+        CheckNumbers(certificate.Statement.Epoch, certificate.Statement.Height)
         ?? (IsCertified(SignedBytes.Checkpoint(_committee.Chain, certificate.Statement), certificate.Signature)
             ? null
             : Refusal.BadCertificate);
 
-    private Refusal? CheckNumbers(CheckpointStatement statement) =>
-        statement.Epoch != _committee.Epoch ? Refusal.WrongEpoch
-        : !IsNumber(statement.Height.Number) ? Refusal.Malformed
+    private Refusal? CheckNumbers(Epoch epoch, Height height) =>
+        epoch != _committee.Epoch ? Refusal.WrongEpoch
+        : !IsNumber(height.Number) ? Refusal.Malformed
         : null;
 }

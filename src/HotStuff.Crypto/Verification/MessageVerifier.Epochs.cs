@@ -83,7 +83,7 @@ public sealed partial class MessageVerifier
         salvage.View < Salvage.FirstView || !IsNumber(salvage.View.Number) ? Refusal.Malformed : Check(salvage.From);
 
     private Refusal? Check(EndShare share) =>
-        CheckNumbers(share.Statement)
+        CheckNumbers(share.Statement.Epoch, share.Statement.Height)
         ?? (!_committee.Contains(share.Share.Signer) ? Refusal.UnknownReplica
             : _scheme.VerifyShare(SignedBytes.End(_committee.Chain, share.Statement), share.Share) ? null
             : Refusal.BadSignature);
@@ -91,11 +91,6 @@ public sealed partial class MessageVerifier
     private Refusal? Check(Handover handover) => !handover.IsWhole ? Refusal.Malformed : Check(handover.End);
 
     private Refusal? Check(EndCertificate certificate) =>
-        CheckNumbers(certificate.Statement)
+        CheckNumbers(certificate.Statement.Epoch, certificate.Statement.Height)
         ?? (IsCertified(SignedBytes.End(_committee.Chain, certificate.Statement), certificate.Signature) ? null : Refusal.BadCertificate);
-
-    private Refusal? CheckNumbers(EndStatement statement) =>
-        statement.Epoch != _committee.Epoch ? Refusal.WrongEpoch
-        : !IsNumber(statement.Height.Number) ? Refusal.Malformed
-        : null;
 }
