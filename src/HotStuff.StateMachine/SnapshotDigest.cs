@@ -20,8 +20,7 @@ public static class SnapshotDigest
         private const int BufferSize = 64 * 1024;
 
         private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        private byte[] _buffer = new byte[BufferSize];
-        private int _length;
+        private readonly ArrayBufferWriter<byte> _buffer = new(BufferSize);
 
         public Digest Finish()
         {
@@ -31,43 +30,23 @@ public static class SnapshotDigest
             return new Digest(digest);
         }
 
-        public void Advance(int count)
-        {
-            ArgumentOutOfRangeException.ThrowIfNegative(count);
-            ArgumentOutOfRangeException.ThrowIfGreaterThan(count, _buffer.Length - _length);
-            _length += count;
-        }
+        public void Advance(int count) => _buffer.Advance(count);
 
         public Memory<byte> GetMemory(int sizeHint = 0)
         {
-            Ensure(sizeHint);
-            return _buffer.AsMemory(_length);
+            if (_buffer.FreeCapacity < Math.Max(sizeHint, 1))
+                Flush();
+            return _buffer.GetMemory(sizeHint);
         }
 
-        public Span<byte> GetSpan(int sizeHint = 0)
-        {
-            Ensure(sizeHint);
-            return _buffer.AsSpan(_length);
-        }
+        public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
 
         public void Dispose() => _hash.Dispose();
 
-        private void Ensure(int sizeHint)
-        {
-            ArgumentOutOfRangeException.ThrowIfNegative(sizeHint);
-            var needed = Math.Max(sizeHint, 1);
-            if (_buffer.Length - _length >= needed)
-                return;
-
-            Flush();
-            if (_buffer.Length < needed)
-                _buffer = new byte[needed];
-        }
-
         private void Flush()
         {
-            _hash.AppendData(_buffer.AsSpan(0, _length));
-            _length = 0;
+            _hash.AppendData(_buffer.WrittenSpan);
+            _buffer.ResetWrittenCount();
         }
     }
 }

@@ -240,7 +240,7 @@ public sealed class ReplicatedState
         if (TryReadHead(ref reader, chain, LimitsIn, Counters, _verify) is not { } head)
             throw NoSnapshot();
         _machine.Restore(snapshot[reader.Position..]);
-        Take(head);
+        Install(head);
     }
 
     /// <summary>Restores a snapshot of this chain, taken when due, reading the stream to its end.</summary>
@@ -251,7 +251,7 @@ public sealed class ReplicatedState
         var (head, following, _) = ReadHead(snapshot, chain, LimitsIn, Counters, _verify);
         using var machine = new PrefixedStream(following, snapshot);
         _machine.Restore(machine);
-        Take(head);
+        Install(head);
     }
 
     /// <summary>Returns the offset of the state machine's part. It may read somewhat further.</summary>
@@ -278,11 +278,7 @@ public sealed class ReplicatedState
 
     /// <summary>Reads the head. Its length is unknown, so excess bytes are returned too.</summary>
     private static (Head Head, ReadOnlyMemory<byte> Following, int Length) ReadHead(
-        Stream snapshot,
-        ChainId chain,
-        Func<Epoch, ProtocolLimits> limitsIn,
-        ClientTableCounters counters,
-        SignatureCheck? verify = null)
+        Stream snapshot, ChainId chain, Func<Epoch, ProtocolLimits> limitsIn, ClientTableCounters counters, SignatureCheck? verify = null)
     {
         var bytes = new byte[FirstRead];
         var length = 0;
@@ -339,7 +335,7 @@ public sealed class ReplicatedState
         _digest = null;
     }
 
-    private void Take(Head head)
+    private void Install(Head head)
     {
         (_epoch, _limits) = (head.Last?.Epoch ?? Epoch.Genesis, head.Limits);
         _clients = head.Clients;

@@ -12,25 +12,18 @@ namespace HotStuff.StateMachine;
 /// first that does not fit exhausts it, and the state machine learns this before reading more. For compatibility, chains with unsigned
 /// commands still keep every result that fits the retention limit.
 /// </remarks>
-internal sealed class ReplyWriter
+internal sealed class ReplyWriter(ProtocolLimits limits)
 {
     /// <summary>Results up to this length always have room.</summary>
     public const int ShortBytes = 2048;
 
     private readonly ResultWriter _kept = new();
     private readonly ResultWriter _sent = new();
-    private readonly int _maxKept;
-    private readonly int _maxSent;
-    private readonly bool _keepsAll;
+    private readonly int _maxKept = limits.MaxBlockBytes;
+    private readonly int _maxSent = Math.Max(limits.MaxBlockBytes, ClientTable.MaxLongBytes);
+    private readonly bool _keepsAll = !limits.SignedCommands;
     private long _room;
     private bool _differ;
-
-    public ReplyWriter(ProtocolLimits limits)
-    {
-        _maxKept = limits.MaxBlockBytes;
-        _maxSent = Math.Max(limits.MaxBlockBytes, ClientTable.MaxLongBytes);
-        _keepsAll = !limits.SignedCommands;
-    }
 
     /// <summary>Bytes to retain.</summary>
     public int Length => _kept.Length;

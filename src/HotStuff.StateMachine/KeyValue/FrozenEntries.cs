@@ -34,7 +34,7 @@ internal sealed class FrozenEntries(OrderedEntries now, int count, Func<FrozenEn
     }
 
     /// <summary>Saves an entry before it changes, unless already read or saved. Null means absent.</summary>
-    public void Keep(byte[] key, Entry? entry)
+    public void Save(byte[] key, Entry? entry)
     {
         if (_last.AsSpan().SequenceCompareTo(key) < 0 && !_before.Contains(key))
             _before.Add(new Entry(key, entry?.Value.AsSpan().ToArray() ?? None));

@@ -50,11 +50,7 @@ public static class KeyValueCommand
     public static byte[] Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         CheckKey(key);
-        var command = new byte[1 + FieldSize(key) + value.Length];
-        command[0] = (byte)KeyValueOperation.Put;
-        var rest = WriteField(command.AsSpan(1), key);
-        value.CopyTo(rest);
-        return command;
+        return Build([(byte)KeyValueOperation.Put], key, value);
     }
 
     /// <summary>Removes a key. Answers <see cref="KeyValueStatus.Ok"/> or <see cref="KeyValueStatus.NotFound"/>.</summary>
@@ -71,7 +67,7 @@ public static class KeyValueCommand
     public static byte[] CompareAndSwap(ReadOnlySpan<byte> key, ReadOnlySpan<byte> expected, ReadOnlySpan<byte> value)
     {
         CheckKey(key);
-        var command = new byte[2 + FieldSize(key) + FieldSize(expected) + value.Length];
+        var command = new byte[2 + KeyValueFields.SizeOf(key) + KeyValueFields.SizeOf(expected) + value.Length];
         command[0] = (byte)KeyValueOperation.CompareAndSwap;
         command[1] = 1;
         var rest = WriteField(command.AsSpan(2), key);
@@ -86,11 +82,7 @@ public static class KeyValueCommand
     public static byte[] PutIfAbsent(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         CheckKey(key);
-        var command = new byte[2 + FieldSize(key) + value.Length];
-        command[0] = (byte)KeyValueOperation.CompareAndSwap;
-        var rest = WriteField(command.AsSpan(2), key);
-        value.CopyTo(rest);
-        return command;
+        return Build([(byte)KeyValueOperation.CompareAndSwap, 0], key, value);
     }
 
     /// <summary>
@@ -117,24 +109,24 @@ public static class KeyValueCommand
         CheckBound(start);
         CheckBound(end);
         ArgumentOutOfRangeException.ThrowIfNegative(limit);
-        var command = new byte[1 + 4 + FieldSize(start) + end.Length];
-        command[0] = (byte)KeyValueOperation.Scan;
-        BinaryPrimitives.WriteInt32BigEndian(command.AsSpan(1), limit);
-        var rest = WriteField(command.AsSpan(5), start);
-        end.CopyTo(rest);
-        return command;
+        Span<byte> head = [(byte)KeyValueOperation.Scan, 0, 0, 0, 0];
+        BinaryPrimitives.WriteInt32BigEndian(head[1..], limit);
+        return Build(head, start, end);
     }
 
     /// <summary>A <see cref="Scan"/> of the keys that start with <paramref name="prefix"/>.</summary>
     public static byte[] ScanPrefix(ReadOnlySpan<byte> prefix, int limit) => ScanPrefix(prefix, from: [], limit);
 
-    internal static byte[] ScanPrefix(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> from, int limit)
+    internal static byte[] ScanPrefix(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> from, int limit) =>
+        Scan(from.SequenceCompareTo(prefix) > 0 ? from : prefix, EndOf(prefix), limit);
+
+    /// <summary>The exclusive upper bound of a prefix: its last byte below 0xff is incremented, and the rest dropped.</summary>
+    internal static byte[] EndOf(ReadOnlySpan<byte> prefix)
     {
-        // Upper bound: increment the last byte below 0xff, and drop the rest.
         var end = prefix.TrimEnd((byte)0xff).ToArray();
         if (end.Length > 0)
             end[^1]++;
-        return Scan(from.SequenceCompareTo(prefix) > 0 ? from : prefix, end, limit);
+        return end;
     }
 
     /// <summary>Continues a truncated scan; null if it is complete.</summary>
@@ -161,7 +153,13 @@ public static class KeyValueCommand
             throw new ArgumentException($"A bound of a scan has at most {MaxKeyBytes + 1} bytes, this one {bound.Length}.", nameof(bound));
     }
 
-    private static int FieldSize(ReadOnlySpan<byte> field) => Varint.SizeOf(field.Length) + field.Length;
+    private static byte[] Build(ReadOnlySpan<byte> head, ReadOnlySpan<byte> field, ReadOnlySpan<byte> rest)
+    {
+        var command = new byte[head.Length + KeyValueFields.SizeOf(field) + rest.Length];
+        head.CopyTo(command);
+        rest.CopyTo(WriteField(command.AsSpan(head.Length), field));
+        return command;
+    }
 
     private static Span<byte> WriteField(Span<byte> destination, ReadOnlySpan<byte> field)
     {

@@ -6,7 +6,7 @@ namespace HotStuff.StateMachine;
 /// <summary>Keys and values in commands, results and snapshots: length (LEB128) and bytes.</summary>
 internal static class KeyValueFields
 {
-    public static int SizeOf(byte[] field) => Varint.SizeOf(field.Length) + field.Length;
+    public static int SizeOf(ReadOnlySpan<byte> field) => Varint.SizeOf(field.Length) + field.Length;
 
     public static void Write(IBufferWriter<byte> destination, ReadOnlySpan<byte> field)
     {

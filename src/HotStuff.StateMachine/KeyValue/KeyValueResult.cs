@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.StateMachine;
 
 /// <summary>First byte of a <see cref="KeyValueStore"/> result.</summary>
@@ -82,11 +80,10 @@ public sealed record KeyValueResult(KeyValueStatus Status, ReadOnlyMemory<byte> 
     private static ReadOnlyMemory<byte>? TryReadField(ref ReadOnlyMemory<byte> rest)
     {
         var span = rest.Span;
-        if (!Varint.TryRead(ref span, out var length) || length > span.Length)
+        if (!KeyValueFields.TryRead(ref span, out var bytes))
             return null;
-        var start = rest.Length - span.Length;
-        var field = rest.Slice(start, length);
-        rest = rest[(start + length)..];
+        var field = rest[^(bytes.Length + span.Length)..^span.Length];
+        rest = rest[^span.Length..];
         return field;
     }
 }

@@ -40,18 +40,9 @@ internal static class KeyValueRights
                 arguments = arguments.Length < 4 ? [] : arguments[4..];
                 // The range is within the scope if its end has the prefix too, or is the prefix's upper bound.
                 return KeyValueFields.TryRead(ref arguments, out var start) && start.StartsWith(scope)
-                    && !arguments.IsEmpty && (arguments.StartsWith(scope) || arguments.SequenceEqual(EndOf(scope)));
+                    && !arguments.IsEmpty && (arguments.StartsWith(scope) || arguments.SequenceEqual(KeyValueCommand.EndOf(scope)));
             default:
                 return arguments.StartsWith(scope);
         }
-    }
-
-    /// <summary>The exclusive upper bound of a prefix.</summary>
-    private static byte[] EndOf(ReadOnlySpan<byte> prefix)
-    {
-        var end = prefix.TrimEnd((byte)0xff).ToArray();
-        if (end.Length > 0)
-            end[^1]++;
-        return end;
     }
 }

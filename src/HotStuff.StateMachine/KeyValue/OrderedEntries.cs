@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace HotStuff.StateMachine;
 
 /// <summary>
@@ -8,7 +10,7 @@ internal sealed class OrderedEntries
 {
     private const int LeafSize = 512;
 
-    private readonly List<Leaf> _leaves = [];
+    private readonly List<List<Entry>> _leaves = [];
 
     /// <summary>Enumerates from a key; from the first if it is empty.</summary>
     public IEnumerable<Entry> From(ReadOnlySpan<byte> start, bool isExclusive = false)
@@ -16,25 +18,27 @@ internal sealed class OrderedEntries
         if (_leaves.Count == 0)
             return [];
         var leaf = LeafOf(start);
-        var index = _leaves[leaf].Find(start);
+        var index = Find(_leaves[leaf], start);
         return Enumerate(leaf, index < 0 ? ~index : isExclusive ? index + 1 : index);
     }
 
-    public bool Contains(ReadOnlySpan<byte> key) => _leaves.Count > 0 && _leaves[LeafOf(key)].Find(key) >= 0;
+    public bool Contains(ReadOnlySpan<byte> key) => _leaves.Count > 0 && Find(_leaves[LeafOf(key)], key) >= 0;
 
     /// <summary>The key must be absent.</summary>
     public void Add(Entry entry)
     {
-        if (_leaves.Count == 0)
-            _leaves.Add(new Leaf());
         var place = LeafOf(entry.Key);
+        if (_leaves.Count == 0)
+            _leaves.Add(new List<Entry>(LeafSize));
         var leaf = _leaves[place];
-        var index = ~leaf.Find(entry.Key);
+        var index = ~Find(leaf, entry.Key);
         if (leaf.Count == LeafSize)
         {
             // Sequential inserts fill each leaf completely.
             var kept = place == _leaves.Count - 1 && index == LeafSize ? LeafSize : LeafSize / 2;
-            var next = leaf.Split(kept);
+            var next = new List<Entry>(LeafSize);
+            next.AddRange(CollectionsMarshal.AsSpan(leaf)[kept..]);
+            leaf.RemoveRange(kept, next.Count);
             _leaves.Insert(place + 1, next);
             if (index > kept || kept == LeafSize)
                 (leaf, index) = (next, index - kept);
@@ -48,7 +52,7 @@ internal sealed class OrderedEntries
     {
         var place = LeafOf(key);
         var leaf = _leaves[place];
-        leaf.Remove(leaf.Find(key));
+        leaf.RemoveAt(Find(leaf, key));
         if (leaf.Count == 0)
             _leaves.RemoveAt(place);
         else if (place + 1 < _leaves.Count && leaf.Count + _leaves[place + 1].Count <= LeafSize / 2)
@@ -57,7 +61,7 @@ internal sealed class OrderedEntries
 
     private void Join(int place)
     {
-        _leaves[place].Append(_leaves[place + 1]);
+        _leaves[place].AddRange(_leaves[place + 1]);
         _leaves.RemoveAt(place + 1);
     }
 
@@ -73,73 +77,19 @@ internal sealed class OrderedEntries
     /// <summary>The last leaf starting at or before the key, or else the first.</summary>
     private int LeafOf(ReadOnlySpan<byte> key)
     {
-        var (low, high) = (0, _leaves.Count - 1);
-        while (low < high)
-        {
-            var middle = (low + high + 1) / 2;
-            if (_leaves[middle][0].Key.AsSpan().SequenceCompareTo(key) <= 0)
-                low = middle;
-            else
-                high = middle - 1;
-        }
-
-        return low;
+        var place = CollectionsMarshal.AsSpan(_leaves).BinarySearch(new KeyOrder(key));
+        return place >= 0 ? place : Math.Max(~place - 1, 0);
     }
 
-    private sealed class Leaf
+    /// <summary>The key's index, or the complement of its insertion point.</summary>
+    private static int Find(List<Entry> leaf, ReadOnlySpan<byte> key) => CollectionsMarshal.AsSpan(leaf).BinarySearch(new KeyOrder(key));
+
+    private readonly ref struct KeyOrder(ReadOnlySpan<byte> key) : IComparable<Entry>, IComparable<List<Entry>>
     {
-        private readonly Entry[] _entries = new Entry[LeafSize];
+        private readonly ReadOnlySpan<byte> _key = key;
 
-        public int Count { get; private set; }
+        public int CompareTo(Entry? other) => _key.SequenceCompareTo(other!.Key);
 
-        public Entry this[int index] => _entries[index];
-
-        /// <summary>The key's index, or the complement of its insertion point.</summary>
-        public int Find(ReadOnlySpan<byte> key)
-        {
-            var (low, high) = (0, Count - 1);
-            while (low <= high)
-            {
-                var middle = (low + high) / 2;
-                var order = _entries[middle].Key.AsSpan().SequenceCompareTo(key);
-                if (order == 0)
-                    return middle;
-                if (order < 0)
-                    low = middle + 1;
-                else
-                    high = middle - 1;
-            }
-
-            return ~low;
-        }
-
-        public void Insert(int index, Entry entry)
-        {
-            Array.Copy(_entries, index, _entries, index + 1, Count - index);
-            _entries[index] = entry;
-            Count++;
-        }
-
-        public void Remove(int index)
-        {
-            Count--;
-            Array.Copy(_entries, index + 1, _entries, index, Count - index);
-            _entries[Count] = null!;
-        }
-
-        public Leaf Split(int kept)
-        {
-            var next = new Leaf { Count = Count - kept };
-            Array.Copy(_entries, kept, next._entries, 0, next.Count);
-            Array.Clear(_entries, kept, next.Count);
-            Count = kept;
-            return next;
-        }
-
-        public void Append(Leaf next)
-        {
-            Array.Copy(next._entries, 0, _entries, Count, next.Count);
-            Count += next.Count;
-        }
+        public int CompareTo(List<Entry>? other) => CompareTo(other![0]);
     }
 }

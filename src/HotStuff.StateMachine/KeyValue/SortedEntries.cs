@@ -20,7 +20,7 @@ internal sealed class SortedEntries
     {
         if (_lookup.TryGetValue(key, out var entry))
         {
-            Keep(entry.Key, entry);
+            SaveForSnapshots(entry.Key, entry);
             entry.Set(value);
             return;
         }
@@ -31,7 +31,7 @@ internal sealed class SortedEntries
     /// <summary>The key must be absent.</summary>
     public void Add(Entry entry)
     {
-        Keep(entry.Key, null);
+        SaveForSnapshots(entry.Key, null);
         _byKey.Add(entry.Key, entry);
         _inOrder.Add(entry);
     }
@@ -40,7 +40,7 @@ internal sealed class SortedEntries
     {
         if (!_lookup.Remove(key, out _, out var entry))
             return false;
-        Keep(entry.Key, entry);
+        SaveForSnapshots(entry.Key, entry);
         _inOrder.Remove(key);
         return true;
     }
@@ -62,9 +62,9 @@ internal sealed class SortedEntries
         return frozen;
     }
 
-    private void Keep(byte[] key, Entry? entry)
+    private void SaveForSnapshots(byte[] key, Entry? entry)
     {
         foreach (var frozen in _frozen)
-            frozen.Keep(key, entry);
+            frozen.Save(key, entry);
     }
 }

@@ -6,24 +6,15 @@ namespace HotStuff.StateMachine;
 /// The <see cref="MerkleTree"/> over a snapshot on disk. Memory holds only the levels above pages of <see cref="PageEntries"/>, about 2
 /// bytes per entry. Pages are reread and hashed on demand.
 /// </summary>
-internal sealed class EntryTree
+internal sealed class EntryTree(IProvableState state, int count, IReadOnlyList<EntryTree.Page> pages)
 {
     /// <summary>A power of two, so that a page is a complete subtree.</summary>
     public const int PageEntries = 64;
 
-    private readonly IProvableState _state;
-    private readonly Page[] _pages;
-    private readonly List<Digest[]> _levels;
+    private readonly Page[] _pages = [.. pages];
+    private readonly List<Digest[]> _levels = MerkleTree.LevelsOver([.. pages.Select(page => page.Root)]);
 
-    internal EntryTree(IProvableState state, int count, IReadOnlyList<Page> pages)
-    {
-        _state = state;
-        _pages = [.. pages];
-        _levels = MerkleTree.LevelsOver([.. pages.Select(page => page.Root)]);
-        Count = count;
-    }
-
-    public int Count { get; }
+    public int Count => count;
 
     /// <summary>Equal for equal states.</summary>
     public Digest Root => Count == 0 ? MerkleTree.Empty : _levels[^1][0];
@@ -32,7 +23,7 @@ internal sealed class EntryTree
     /// <exception cref="InvalidDataException">The snapshot is no longer readable.</exception>
     public IReadOnlyList<EntryProof> Prove(ReadOnlyMemory<byte> key, Func<long, Stream> open)
     {
-        var at = PageOf(key.Span);
+        var at = PageOf(key);
         if (at < 0)
             return Count == 0 ? [] : [Read(0, open).Prove(0)];
         var page = Read(at, open);
@@ -45,25 +36,17 @@ internal sealed class EntryTree
     }
 
     /// <summary>The last page starting at or before the key; negative if none.</summary>
-    private int PageOf(ReadOnlySpan<byte> key)
+    private int PageOf(ReadOnlyMemory<byte> key)
     {
-        var (low, high) = (0, _pages.Length);
-        while (low < high)
-        {
-            var middle = (low + high) / 2;
-            if (_pages[middle].FirstKey.AsSpan().SequenceCompareTo(key) <= 0)
-                low = middle + 1;
-            else
-                high = middle;
-        }
-
-        return low - 1;
+        var order = Comparer<Page>.Create((first, second) => first.FirstKey.AsSpan().SequenceCompareTo(second.FirstKey));
+        var at = Array.BinarySearch(_pages, new Page(0, key.ToArray(), default), order);
+        return at < 0 ? ~at - 1 : at;
     }
 
     private OpenPage Read(int page, Func<long, Stream> open)
     {
         using var snapshot = open(_pages[page].Start);
-        SnapshotEntry[] entries = [.. _state.ReadEntries(snapshot, isWhole: page == 0).Take(PageEntries)];
+        SnapshotEntry[] entries = [.. state.ReadEntries(snapshot, isWhole: page == 0).Take(PageEntries)];
         var digests = Array.ConvertAll(entries, entry => Digest.Of(entry.Value.Span));
         var levels = MerkleTree.LevelsOver(LeavesOf(entries, digests));
         return entries.Length > 0 && levels[^1][0] == _pages[page].Root

@@ -3,27 +3,16 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine;
 
 /// <summary>Builds an <see cref="EntryTree"/> in one incremental pass over a snapshot.</summary>
-internal sealed class EntryTreeBuilder : IDisposable
+/// <remarks>Reads the state machine's part, which <see cref="EntryTree.Prove"/> finds again at <paramref name="start"/>.</remarks>
+internal sealed class EntryTreeBuilder(IProvableState state, Stream snapshot, long start) : IDisposable
 {
-    private readonly IProvableState _state;
-    private readonly Stream _snapshot;
-    private readonly long _start;
-    private readonly IEnumerator<SnapshotEntry> _entries;
+    private readonly long _start = start;
+    private readonly IEnumerator<SnapshotEntry> _entries = state.ReadEntries(snapshot, isWhole: true).GetEnumerator();
     private readonly List<EntryTree.Page> _pages = [];
     private readonly List<Digest> _leaves = new(EntryTree.PageEntries);
-    private (long Start, byte[] FirstKey) _page;
+    private (long Start, byte[] FirstKey) _page = (start, []);
     private ReadOnlyMemory<byte> _last;
     private int _count;
-
-    /// <summary>Reads the state machine's part, which <see cref="EntryTree.Prove"/> finds again at <paramref name="start"/>.</summary>
-    public EntryTreeBuilder(IProvableState state, Stream snapshot, long start)
-    {
-        _state = state;
-        _snapshot = snapshot;
-        _start = start;
-        _page = (start, []);
-        _entries = state.ReadEntries(snapshot, isWhole: true).GetEnumerator();
-    }
 
     /// <summary>Reads up to <paramref name="most"/> entries; returns the tree when done.</summary>
     /// <exception cref="InvalidDataException">The snapshot is unreadable or unsorted.</exception>
@@ -34,7 +23,7 @@ internal sealed class EntryTreeBuilder : IDisposable
             if (!_entries.MoveNext())
             {
                 EndPage(0);
-                return new EntryTree(_state, _count, _pages);
+                return new EntryTree(state, _count, _pages);
             }
 
             Add(_entries.Current);
@@ -46,7 +35,7 @@ internal sealed class EntryTreeBuilder : IDisposable
     public void Dispose()
     {
         _entries.Dispose();
-        _snapshot.Dispose();
+        snapshot.Dispose();
     }
 
     private void Add(SnapshotEntry entry)
