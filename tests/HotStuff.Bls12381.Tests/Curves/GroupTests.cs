@@ -76,8 +76,6 @@ public sealed class GroupTests
             Point<Fp2>.Add(Multiple(Point<Fp2>.From(point), Numbers.R), P2, out var mixed);
             Assert.True(Point<Fp2>.TryToAffine(mixed, out var affine));
             Assert.False(G2.IsInSubgroup(affine));
-            G2.ClearCofactor(mixed, out var cleared);
-            Assert.True(Point<Fp2>.TryToAffine(cleared, out affine) && G2.IsInSubgroup(affine));
         }
 
         Assert.True(strangers.GetProperty("g1").GetArrayLength() > 5 && strangers.GetProperty("g2").GetArrayLength() > 5);

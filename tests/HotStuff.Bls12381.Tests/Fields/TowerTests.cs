@@ -51,13 +51,8 @@ public sealed class TowerTests
         iter: 100);
 
     [Fact]
-    public void Signs_in_Fp2_follow_the_RFC_and_the_encoding()
+    public void Signs_in_Fp2_follow_the_encoding()
     {
-        Assert.True(Fp2.IsOdd(ToFp2(1, 0)));
-        Assert.False(Fp2.IsOdd(ToFp2(2, 1)));
-        Assert.True(Fp2.IsOdd(ToFp2(0, 1)));
-        Assert.False(Fp2.IsOdd(ToFp2(0, 2)));
-        Assert.False(Fp2.IsOdd(ToFp2(0, 0)));
         Assert.True(Fp2.IsLarge(ToFp2(0, P - 1)));
         Assert.False(Fp2.IsLarge(ToFp2(P - 1, 1)));
         Assert.True(Fp2.IsLarge(ToFp2(P - 1, 0)));

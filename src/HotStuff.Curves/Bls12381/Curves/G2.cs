@@ -98,27 +98,6 @@ internal static class G2
         Fp2.Conjugate(p.Z, out r.Z);
     }
 
-    /// <summary>
-    /// r = (x^2 - x - 1) p + (x - 1) psi(p) + psi(psi(2p)), which maps any curve point into G2 (Budroni and Pintore, 2017; RFC 9380 G.3).
-    /// </summary>
-    public static void ClearCofactor(in Point<Fp2> p, out Point<Fp2> r)
-    {
-        // x is negative: with m = |x| this is m (m p + p) - p - (m + 1) psi(p) + psi(psi(2p)).
-        Curve.TimesX(p, out var t1);
-        Point<Fp2>.Add(t1, p, out t1);
-        Endomorphism(p, out var t2);
-        Point<Fp2>.Neg(t2, out t2);
-        Point<Fp2>.Add(t1, t2, out var t3);
-        Curve.TimesX(t3, out t3);
-        Point<Fp2>.Add(t3, t2, out t3);
-        Point<Fp2>.Neg(p, out var negative);
-        Point<Fp2>.Add(t3, negative, out t3);
-        Point<Fp2>.Double(p, out var twice);
-        Endomorphism(twice, out twice);
-        Endomorphism(twice, out twice);
-        Point<Fp2>.Add(t3, twice, out r);
-    }
-
     private static bool TryRead(ReadOnlySpan<byte> source, out Fp2 value)
     {
         var high = Fp.TryRead(source[..Fp.Size], out value.C1);

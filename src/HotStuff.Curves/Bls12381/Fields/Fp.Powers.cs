@@ -36,7 +36,7 @@ internal readonly partial struct Fp
         return Equal(square, a);
     }
 
-    /// <inheritdoc/>
+    /// <summary>True with r = sqrt(u / v) if that exists, else false with r = sqrt(z u / v). v is nonzero, z a non-square.</summary>
     /// <remarks>
     /// RFC 9380, F.2.1.2. u v (u v^3)^((p - 3) / 4) is sqrt(u / v) or sqrt(-u / v). Multiplying the latter by sqrt(-z) gives sqrt(z u / v).
     /// </remarks>

@@ -10,7 +10,7 @@ namespace HotStuff.Curves;
 /// stated bounds in debug builds. Representations are not unique, so compare with <see cref="Equal"/>. Operations have no value-dependent
 /// branches or indices, unless their names or remarks say so.
 /// </remarks>
-internal readonly partial struct Fp : IMapField<Fp>
+internal readonly partial struct Fp : IField<Fp>
 {
     /// <summary>Length of the encoding: big-endian.</summary>
     public const int Size = 48;
@@ -127,7 +127,7 @@ internal readonly partial struct Fp : IMapField<Fp>
         return IsZero(difference);
     }
 
-    /// <inheritdoc/>
+    /// <summary>The sign of RFC 9380, sgn0.</summary>
     public static bool IsOdd(in Fp a)
     {
         a.ToPlain(out var plain);

@@ -5,7 +5,7 @@ namespace HotStuff.Curves;
 /// Fields here and higher in the tower are writable so that results are stored in place: a copy right after a store stalls. Values are
 /// still treated as immutable.
 /// </remarks>
-internal struct Fp2 : IMapField<Fp2>
+internal struct Fp2 : IField<Fp2>
 {
     internal Fp C0, C1;
 
@@ -130,9 +130,6 @@ internal struct Fp2 : IMapField<Fp2>
     /// <summary>Requires b at most (8, any).</summary>
     public static bool Equal(in Fp2 a, in Fp2 b) => Fp.Equal(a.C0, b.C0) & Fp.Equal(a.C1, b.C1);
 
-    /// <inheritdoc/>
-    public static bool IsOdd(in Fp2 a) => Fp.IsOdd(a.C0) | (Fp.IsZero(a.C0) & Fp.IsOdd(a.C1));
-
     /// <summary>The sign of the point encoding: that of c1, or of c0 where c1 is zero.</summary>
     public static bool IsLarge(in Fp2 a) => Fp.IsLarge(a.C1) | (Fp.IsZero(a.C1) & Fp.IsLarge(a.C0));
 
@@ -172,18 +169,6 @@ internal struct Fp2 : IMapField<Fp2>
         r.C1 = y;
         Sqr(r, out var check);
         return Equal(check, a);
-    }
-
-    /// <inheritdoc/>
-    public static bool TryRootOfRatio(in Fp2 u, in Fp2 v, in Fp2 z, out Fp2 r)
-    {
-        InvertPublic(v, out var ratio);
-        Mul(ratio, u, out ratio);
-        if (TrySqrt(ratio, out r))
-            return true;
-        Mul(ratio, z, out ratio);
-        TrySqrt(ratio, out r);
-        return false;
     }
 
     /// <summary>a^exponent for a public exponent, big-endian.</summary>
