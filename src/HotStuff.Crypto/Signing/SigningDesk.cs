@@ -127,3 +127,19 @@ internal sealed class SigningDesk(ChainId chain, SigningRecordFile file, Counted
     /// <summary>A request that needs the record.</summary>
     internal sealed record Waiting(StatementKind Kind, RecordedStatement Statement, SigningRequest Request, ISigningClient Client);
 }
+
+/// <summary>A node's request for a signature over untrusted bytes.</summary>
+internal sealed record SigningRequest(uint Id, ReplicaSigner Keys, SigningKey Key, byte[] Statement)
+{
+    /// <summary>Signs without any check.</summary>
+    public Signature Sign() => Key == SigningKey.Share ? Keys.SignShare(Statement) : Keys.Sign(Statement);
+}
+
+/// <summary>Receives responses from any thread. Must not throw.</summary>
+internal interface ISigningClient
+{
+    /// <summary>Sends a signature or a refusal, possibly buffered until <see cref="Flush"/>.</summary>
+    void Answer(uint id, Signature signature, SigningRefusal? refusal);
+
+    void Flush();
+}

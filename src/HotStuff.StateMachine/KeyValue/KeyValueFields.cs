@@ -25,3 +25,63 @@ internal static class KeyValueFields
         return true;
     }
 }
+
+/// <summary>
+/// Reads <see cref="KeyValueFields"/> from an untrusted stream of any length. It allocates for actual bytes, not claimed lengths.
+/// </summary>
+internal sealed class FieldReader(Stream stream)
+{
+    private const int BufferSize = 64 * 1024;
+
+    private byte[] _buffer = new byte[BufferSize];
+    private int _start;
+    private int _end;
+    private long _read;
+
+    public long Position => _read - (_end - _start);
+
+    public bool IsAtEnd => !Fill(1);
+
+    private ReadOnlySpan<byte> Unread => _buffer.AsSpan(_start, _end - _start);
+
+    /// <summary>The next bytes, or fewer at the end.</summary>
+    public ReadOnlySpan<byte> Take(int length)
+    {
+        Fill(length);
+        var taken = Unread[..Math.Min(length, Unread.Length)];
+        _start += taken.Length;
+        return taken;
+    }
+
+    public byte[]? TryReadField()
+    {
+        Fill(Varint.MaxSize);
+        var rest = Unread;
+        if (!Varint.TryRead(ref rest, out var length))
+            return null;
+        _start = _end - rest.Length;
+        return Fill(length) ? Take(length).ToArray() : null;
+    }
+
+    private bool Fill(int length)
+    {
+        while (_end - _start < length)
+        {
+            if (_start > 0 && _buffer.Length - _start < length)
+            {
+                Unread.CopyTo(_buffer);
+                (_start, _end) = (0, _end - _start);
+            }
+
+            if (_end == _buffer.Length)
+                Array.Resize(ref _buffer, (int)Math.Min(2L * _buffer.Length, Array.MaxLength));
+            var read = stream.Read(_buffer, _end, _buffer.Length - _end);
+            if (read == 0)
+                return false;
+            _end += read;
+            _read += read;
+        }
+
+        return true;
+    }
+}

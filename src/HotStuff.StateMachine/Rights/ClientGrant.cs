@@ -138,3 +138,20 @@ public sealed record ClientGrant
 
 /// <summary>Verifies a signature with an Ed25519 public key. It must not throw for any input.</summary>
 public delegate bool SignatureCheck(ReadOnlySpan<byte> key, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature);
+
+/// <summary>A client's permissions.</summary>
+[Flags]
+public enum ClientRights
+{
+    /// <summary>Nothing.</summary>
+    None = 0,
+
+    /// <summary>Read the state.</summary>
+    Read = 1,
+
+    /// <summary>Change the state.</summary>
+    Write = 2,
+
+    /// <summary>Revoke other clients' rights.</summary>
+    Administer = 4,
+}
