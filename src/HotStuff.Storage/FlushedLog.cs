@@ -57,6 +57,5 @@ internal sealed class FlushedLog : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _file?.Dispose();
 }

@@ -38,13 +38,10 @@ internal sealed class StoredBlocks
             _uncommitted.Add(height, id);
     }
 
-    /// <inheritdoc cref="IBlockStore.CommittedHeight"/>
     public Height CommittedHeight => new(Interlocked.Read(ref _committedHeight));
 
-    /// <inheritdoc cref="IBlockStore.OldestHeight"/>
     public Height OldestHeight => new(Interlocked.Read(ref _oldestHeight));
 
-    /// <inheritdoc cref="IReplicaStore.LastCertificate"/>
     public QuorumCertificate? LastCertificate
     {
         get
@@ -55,10 +52,8 @@ internal sealed class StoredBlocks
         }
     }
 
-    /// <inheritdoc cref="IBlockStore.Find"/>
     public Block? Find(BlockId id) => id == _genesis.Id ? _genesis : _recent.Find(id) ?? _table.Find(id);
 
-    /// <inheritdoc cref="IBlockStore.FindCommitted"/>
     public Block? FindCommitted(Height height)
     {
         if (height == Height.Genesis)
@@ -76,11 +71,9 @@ internal sealed class StoredBlocks
         return _recent.Find(id) ?? _table.Find(height, id) ?? (height < OldestHeight ? null : throw _table.Missing(height, id));
     }
 
-    /// <inheritdoc cref="IBlockStore.Uncommitted"/>
     public IReadOnlyList<Block> Uncommitted() =>
         [.. _uncommitted.All.Select(at => _recent.Find(at.Id) ?? _table.Find(at.Height, at.Id) ?? throw _table.Missing(at.Height, at.Id))];
 
-    /// <inheritdoc cref="IBlockStore.Put"/>
     public void Put(IReadOnlyList<Block> blocks)
     {
         List<Block> added = [.. blocks.Where(IsNew).DistinctBy(block => block.Id)];
@@ -103,7 +96,6 @@ internal sealed class StoredBlocks
         Add(batch, added, flush);
     }
 
-    /// <inheritdoc cref="IReplicaStore.Commit"/>
     public void Commit(IReadOnlyList<Block> blocks, QuorumCertificate? certificate)
     {
         StoreErrors.ThrowUnlessNext(blocks, CommittedHeight, _tip);
@@ -141,10 +133,8 @@ internal sealed class StoredBlocks
         return true;
     }
 
-    /// <inheritdoc cref="BlockTable.DropFilesBelow"/>
     public void DropFilesBelow(Height height) => _table.DropFilesBelow(height);
 
-    /// <inheritdoc cref="IBlockStore.Restart"/>
     public void Restart(Block root, bool flush)
     {
         StoreErrors.ThrowUnlessAbove(root, CommittedHeight);

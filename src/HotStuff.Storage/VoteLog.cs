@@ -145,7 +145,6 @@ internal sealed class VoteLog : IDisposable
         Append();
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _file.Dispose();
 
     private static int PagesOf(int length) => (Header + length + Digest.Size + Page - 1) / Page;

@@ -57,7 +57,6 @@ internal static class EpochRules
 /// </summary>
 internal sealed class ApprovedChanges(EpochConfiguration current, int latestVersion) : IEpochChanges
 {
-    /// <inheritdoc/>
     public bool IsApproved(CommandSegment change) =>
         NextEpoch.TryRead(change) is { } next && next.Problem(current) is null && next.Configuration.StateMachineVersion <= latestVersion;
 }

@@ -8,18 +8,14 @@ internal sealed class KeyFileSigner(ReplicaSigner keys, string keyFile, KeyFileL
     /// <summary>Overrides the sibling file's path, for piped key files.</summary>
     public string? RenewedFile { get; init; }
 
-    /// <inheritdoc/>
     public ReplicaId Replica => keys.Replica;
 
-    /// <inheritdoc/>
     public string Origin => keyFile;
 
     public ReplicaSigner Keys => keys;
 
-    /// <inheritdoc/>
     public bool HasKeysOf(Validator validator) => keys.HasKeysOf(validator);
 
-    /// <inheritdoc/>
     public IEpochSigner? Find(EpochConfiguration configuration, Validator validator, Epoch? last) =>
         Find(found => found.HasKeysOf(validator), configuration.ChainId, configuration.Signatures, last);
 
@@ -61,13 +57,10 @@ internal sealed class KeyFileSigner(ReplicaSigner keys, string keyFile, KeyFileL
         }
     }
 
-    /// <inheritdoc/>
     public Signature SignShare(ReadOnlySpan<byte> statement) => keys.SignShare(statement);
 
-    /// <inheritdoc/>
     public Signature Sign(ReadOnlySpan<byte> statement) => keys.Sign(statement);
 
-    /// <inheritdoc/>
     public void Dispose() => keys.Dispose();
 }
 

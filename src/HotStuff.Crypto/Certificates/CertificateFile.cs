@@ -84,7 +84,6 @@ internal sealed class CertificateFile : IDisposable
     public static CertificateFile Load(string certificateFile, string keyFile, TimeProvider? time = null) =>
         new(certificateFile, keyFile, time ?? TimeProvider.System);
 
-    /// <inheritdoc/>
     public void Dispose() => _present.TargetCertificate.Dispose();
 
     private void Poll()

@@ -24,7 +24,6 @@ internal sealed class CertificateWatch : IAsyncDisposable
         _timer = time.CreateTimer(_ => Poll(), null, Interval, Interval);
     }
 
-    /// <inheritdoc/>
     public ValueTask DisposeAsync() => _timer.DisposeAsync();
 
     private void Poll()

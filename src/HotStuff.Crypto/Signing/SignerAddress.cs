@@ -37,7 +37,6 @@ internal abstract record SignerAddress
     /// <summary>A Unix socket, protected by its file permissions.</summary>
     public sealed record Local(string Path) : SignerAddress
     {
-        /// <inheritdoc/>
         public override string ToString() => LocalPrefix + Path;
     }
 
@@ -56,7 +55,6 @@ internal abstract record SignerAddress
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
         }
 
-        /// <inheritdoc/>
         public override string ToString() => HostNames.WithPort(Host, Port);
     }
 }

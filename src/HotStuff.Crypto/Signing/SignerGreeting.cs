@@ -51,9 +51,7 @@ internal sealed record PublicKeys(string Identity, string Share)
 
     public static PublicKeys Of(Validator validator) => new(validator.IdentityKey, validator.ShareKey);
 
-    /// <inheritdoc/>
     public bool Equals(PublicKeys? other) => other is not null && Identity == other.Identity && Share == other.Share;
 
-    /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Identity, Share);
 }

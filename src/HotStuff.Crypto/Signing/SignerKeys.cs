@@ -60,7 +60,6 @@ internal sealed class SignerKeys(KeyFileSigner present, ChainId chain, string si
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         foreach (var (_, signer) in _known)

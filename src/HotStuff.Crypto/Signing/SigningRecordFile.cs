@@ -72,7 +72,6 @@ internal sealed class SigningRecordFile : IDisposable
         Record = record;
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _file.Dispose();
 
     private static long OffsetOf(long number) => Page * (1 + (number & 1));

@@ -99,7 +99,6 @@ internal sealed class ResultWriter : IResultWriter
     private byte[] _buffer = new byte[4096];
     private int _resultStart;
 
-    /// <inheritdoc/>
     public int Room { get; private set; } = int.MaxValue;
 
     public bool IsTooLong { get; private set; }
@@ -131,7 +130,6 @@ internal sealed class ResultWriter : IResultWriter
         _resultStart = Length;
     }
 
-    /// <inheritdoc/>
     public void GiveUp() => IsTooLong = true;
 
     /// <summary>Closes the result, or forgets it if the total would exceed the limit.</summary>
