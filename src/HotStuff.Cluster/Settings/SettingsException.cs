@@ -1,3 +1,7 @@
+using System.ComponentModel;
+using System.Net.Sockets;
+using HotStuff.Crypto;
+
 namespace HotStuff.Cluster;
 
 /// <summary>
@@ -16,4 +20,20 @@ public sealed class SettingsException : HotStuffException
         : base(message, inner)
     {
     }
+}
+
+/// <summary>Describes a failure to listen on an address.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public static class ListenProblem
+{
+    /// <summary>Creates a one-line error that names the key to change: the section's port or its <paramref name="hostKey"/>.</summary>
+    public static SettingsException Of(string section, string hostKey, string host, int port, SocketException cause)
+    {
+        var key = cause.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied ? "port" : hostKey;
+        var address = HostNames.WithPort(host, port);
+        return new SettingsException($"hotstuff.{section}.{key}: {address} cannot be listened on: {cause.Message}", cause);
+    }
+
+    /// <summary>The key for the listen address: <c>host</c> if only that is set, otherwise <c>bind-host</c>.</summary>
+    public static string HostKey(string? host, string? bindHost) => host is not null && bindHost is null ? "host" : "bind-host";
 }

@@ -82,3 +82,6 @@ internal static class HoconFile
     private static SettingsException NotHocon(string path, HoconException problem) =>
         new($"{path} is not HOCON: {problem.Message}", problem);
 }
+
+/// <summary>A HOCON error. Its message is always one line and names the line number.</summary>
+internal sealed class HoconException(string message) : Exception(message.ReplaceLineEndings(" "));

@@ -1,0 +1,134 @@
+using System.ComponentModel;
+using Akka.Configuration;
+using HotStuff.Crypto;
+
+namespace HotStuff.Cluster;
+
+/// <summary>The port for peers.</summary>
+/// <param name="Host">The name or address under which the other replicas reach this one; null: the genesis file's.</param>
+/// <param name="BindHost">The name or address to listen on; null: the same as <paramref name="Host"/>.</param>
+/// <param name="Port">The port; 0: the genesis file's.</param>
+/// <param name="MaxConnections">Limit of inbound plus outbound connections in <see cref="SocketTransport"/>.</param>
+/// <param name="MaxQueuedBytes">Send buffer limit per peer in <see cref="SocketTransport"/>.</param>
+/// <param name="MailboxPeerMessages">Limit of peer messages in the consensus mailbox.</param>
+/// <param name="MailboxPeerBytes">Limit of peer bytes awaiting verification.</param>
+/// <param name="MailboxClientMessages">Limit of client messages in the consensus mailbox.</param>
+/// <param name="TestDelay">Simulated send latency in <see cref="SocketTransport"/>, for measurements.</param>
+public sealed record ConsensusSettings(
+    string? Host,
+    string? BindHost,
+    int Port,
+    int MaxConnections,
+    long MaxQueuedBytes,
+    int MailboxPeerMessages,
+    long MailboxPeerBytes,
+    int MailboxClientMessages,
+    TimeSpan TestDelay = default);
+
+/// <summary>The transport between replicas. Both use the same wire format.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public enum ReplicaTransport
+{
+    /// <summary><see cref="SocketTransport"/>.</summary>
+    Sockets,
+
+    /// <summary>Akka.Remote's own.</summary>
+    DotNetty,
+}
+
+/// <summary>The port for clients.</summary>
+/// <param name="Host">The name or address to listen on; null: the genesis file's.</param>
+/// <param name="Port">The port; 0: the genesis file's.</param>
+/// <param name="MaxConnections">The most connections at once.</param>
+/// <param name="MaxPendingCommands">The most commands accepted and not answered.</param>
+/// <param name="MaxPendingBytes">The most bytes of commands accepted and not answered.</param>
+public sealed record GatewaySettings(string? Host, int Port, int MaxConnections, int MaxPendingCommands, long MaxPendingBytes);
+
+/// <summary>Settings of the management cluster.</summary>
+/// <param name="Enabled">Whether this node is a member.</param>
+/// <param name="Host">The name or address under which other members reach this one; null: the genesis file's.</param>
+/// <param name="BindHost">The name or address to listen on; null: the same as <paramref name="Host"/>.</param>
+/// <param name="Port">The port; 0: the genesis file's.</param>
+/// <param name="Seeds">host:port of the members to join; none: the first two validators of the genesis file.</param>
+/// <param name="LeaveTimeout">How long a clean leave may take.</param>
+public sealed record OpsSettings(bool Enabled, string? Host, string? BindHost, int Port, IReadOnlyList<string> Seeds, TimeSpan LeaveTimeout)
+{
+    /// <summary>A file with a secret that all members know; null: members recognize each other by their replicas' keys alone.</summary>
+    public string? SecretFile { get; init; }
+
+    /// <summary>Overrides of ops.conf, so that tests can use shorter timings.</summary>
+    internal Config Akka { get; init; } = Config.Empty;
+}
+
+/// <summary>The port for browsers, dashboards and HTTP clients.</summary>
+/// <param name="Enabled">Whether the node listens there.</param>
+/// <param name="Host">The name or address to listen on.</param>
+/// <param name="Port">The port; 0: the genesis file's.</param>
+/// <param name="Gateway">Whether the port also accepts commands.</param>
+/// <param name="TokenFile">A file with the token for remote callers; null lets them read only health.</param>
+public sealed record HttpSettings(bool Enabled, string Host, int Port, bool Gateway, string? TokenFile)
+{
+    /// <summary>The node's certificate in PEM, for HTTPS; null: HTTP.</summary>
+    public string? CertificateFile { get; init; }
+
+    /// <summary>The certificate's private key in PEM.</summary>
+    public string? CertificateKeyFile { get; init; }
+
+    /// <summary>The gateway's client key on chains with authorities; otherwise null.</summary>
+    public string? ClientKeyFile { get; init; }
+
+    /// <summary>The grant of that key.</summary>
+    public string? GrantFile { get; init; }
+}
+
+/// <summary>The port for operator commands.</summary>
+/// <param name="Enabled">Whether the node listens there.</param>
+/// <param name="Host">The name or address to listen on. Remote access requires a token or mutual TLS.</param>
+/// <param name="Port">The port; 0: the genesis file's.</param>
+/// <param name="TokenFile">A file with the token that callers must show; null: none.</param>
+/// <param name="CertificateFile">The node's certificate in PEM, for TLS; null: no TLS.</param>
+/// <param name="CertificateKeyFile">The certificate's private key in PEM.</param>
+/// <param name="TrustedCertificatesFile">Certificates in PEM, one of which must have signed a caller's; null: callers need none.</param>
+public sealed record CommandSettings(
+    bool Enabled,
+    string Host,
+    int Port,
+    string? TokenFile,
+    string? CertificateFile,
+    string? CertificateKeyFile,
+    string? TrustedCertificatesFile);
+
+/// <summary>Size limits of this replica's proposals, within the chain's limits.</summary>
+/// <param name="MaxCommands">The most commands; <see cref="int.MaxValue"/> when not limited here.</param>
+/// <param name="MaxBytes">The most payload bytes; <see cref="int.MaxValue"/> when not limited here.</param>
+public sealed record BatchSettings(int MaxCommands, int MaxBytes);
+
+/// <summary>Memory limits.</summary>
+/// <param name="MempoolCommands">Commands waiting to be proposed.</param>
+/// <param name="MempoolBytes">Bytes of commands waiting to be proposed.</param>
+/// <param name="UncommittedBlocks">Blocks that are not committed.</param>
+public sealed record BoundsSettings(int MempoolCommands, long MempoolBytes, int UncommittedBlocks);
+
+/// <summary>Limits for fetching and serving blocks.</summary>
+/// <param name="MaxResponseBytes">The most bytes of blocks in one answer; never more than <see cref="WireLimits.MaxBlocksBytes"/>.</param>
+/// <param name="RequestTimeout">The wait before asking another replica.</param>
+/// <param name="MaxBlocks">Limit of blocks in one fetch.</param>
+/// <param name="ParallelRequests">Limit of concurrent range or snapshot requests.</param>
+public sealed record SyncSettings(int MaxResponseBytes, TimeSpan RequestTimeout, int MaxBlocks, int ParallelRequests = 4);
+
+/// <summary>The file that the log goes to.</summary>
+/// <param name="Path">The file; null: the console.</param>
+/// <param name="MaxBytes">The size at which the file is rotated.</param>
+/// <param name="MaxFiles">Files to keep, including the current one.</param>
+public sealed record LogFileSettings(string? Path = null, long MaxBytes = long.MaxValue, int MaxFiles = 1);
+
+/// <summary>Settings of command tracing.</summary>
+/// <param name="Enabled">Whether the replica makes spans.</param>
+/// <param name="Sample">The fraction of client batches to trace, 0 to 1.</param>
+/// <param name="Endpoint">Where spans are sent, by OTLP over HTTP; null: nowhere.</param>
+public sealed record TracesSettings(bool Enabled, double Sample, Uri? Endpoint);
+
+/// <summary>The signer process that has the replica's keys.</summary>
+/// <param name="Address">Where it listens; null: the keys are in <see cref="NodeSettings.KeyFile"/>.</param>
+/// <param name="TokenFile">A file with the token that the signer has, too; null: none.</param>
+internal sealed record SignerSettings(SignerAddress? Address, string? TokenFile);
