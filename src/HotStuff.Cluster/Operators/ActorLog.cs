@@ -1,3 +1,4 @@
+using System.Globalization;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Event;
@@ -41,4 +42,50 @@ internal sealed class ActorLog(Action<LogEvent, string> write) : Setup
     }
 
     private void Write(LogEvent entry, string text) => write(entry, text);
+}
+
+/// <summary>
+/// The default logger. Akka's console logger omits time, level and exception when a filter is set (<see cref="QuietRemoting"/>).
+/// </summary>
+internal sealed class ConsoleLogger : UntypedActor
+{
+    /// <inheritdoc/>
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case InitializeLogger:
+                Sender.Tell(new LoggerInitialized());
+                break;
+            case LogEvent entry:
+                if (Context.System.Settings.LogFilter.ShouldTryKeepMessage(entry, out var text))
+                    Console.Out.WriteLine(Line(entry, text));
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    private static string Line(LogEvent entry, string text)
+    {
+        var line = $"{LogTime.Of(new DateTimeOffset(entry.Timestamp))} {NameOf(entry.LogLevel())} {text}";
+        return entry.Cause is { } cause ? $"{line}{Environment.NewLine}{cause}" : line;
+    }
+
+    private static string NameOf(LogLevel level) => level switch
+    {
+        LogLevel.DebugLevel => "DBG",
+        LogLevel.InfoLevel => "INF",
+        LogLevel.WarningLevel => "WRN",
+        _ => "ERR",
+    };
+}
+
+/// <summary>Log timestamps, in UTC so that logs from different time zones are comparable.</summary>
+internal static class LogTime
+{
+    public const string Format = "yyyy-MM-dd HH:mm:ss.fffZ";
+
+    public static string Of(DateTimeOffset time) => time.UtcDateTime.ToString(Format, CultureInfo.InvariantCulture);
 }

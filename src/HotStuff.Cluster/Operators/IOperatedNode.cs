@@ -128,3 +128,15 @@ public enum BlockState
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BlockDescription(
     BlockId Id, BlockId Parent, Height Height, View View, ReplicaId Proposer, int Commands, int Bytes, BlockState State);
+
+/// <summary>A node's credentials that expire.</summary>
+internal enum Expiring
+{
+    HttpCertificate,
+
+    /// <summary>The certificate of the port for operator commands.</summary>
+    CommandsCertificate,
+
+    /// <summary>The grant with which the HTTP gateway gives commands.</summary>
+    GatewayGrant,
+}
