@@ -71,3 +71,58 @@ public interface IHotStuffClient : IAsyncDisposable
     /// <remarks>The digest costs a pass over the state.</remarks>
     Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default);
 }
+
+/// <summary>A query answer on which f+1 replicas agree.</summary>
+/// <param name="Result">The state machine's answer.</param>
+/// <param name="Height">The lowest executed height that these replicas report. The answer is at least that recent.</param>
+public readonly record struct QueryResult(ReadOnlyMemory<byte> Result, Height Height);
+
+/// <summary>Outcome of one command of <see cref="HotStuffClient.SubmitManyAsync"/>.</summary>
+/// <param name="Sequence">The command's sequence number.</param>
+/// <param name="Tag">The caller's tag, such as a scheduled send time.</param>
+/// <param name="Index">The command's zero-based position in the call.</param>
+/// <param name="Status">Valid if <paramref name="Failure"/> is <see cref="ClientFailure.None"/>.</param>
+/// <param name="Result">
+/// The state machine's result, or the UTF-8 reason for <see cref="ClientFailure.Denied"/>. It may be retained, which keeps the reply's
+/// buffer alive.
+/// </param>
+/// <param name="Failure">Why there is no result, or <see cref="ClientFailure.None"/>.</param>
+public readonly record struct CommandOutcome(
+    long Sequence,
+    long Tag,
+    int Index,
+    CommandStatus Status,
+    ReadOnlyMemory<byte> Result,
+    ClientFailure Failure);
+
+/// <summary>Receiver of batches of command outcomes.</summary>
+public interface IResultSink
+{
+    /// <summary>Receives exactly one outcome per command. It may submit further commands.</summary>
+    /// <remarks>
+    /// The client calls it on its own threads, one call at a time, so it must be quick. It must not throw: the client does not handle the
+    /// exception.
+    /// </remarks>
+    void OnResults(ReadOnlySpan<CommandOutcome> outcomes);
+}
+
+/// <summary>A client's counters since it connected.</summary>
+/// <param name="Connected">Replicas connected now.</param>
+/// <param name="SegmentsSent">Batches sent for the first time.</param>
+/// <param name="Resends">Batches resent.</param>
+/// <param name="RepliesCounted">Replies verified and counted.</param>
+/// <param name="RepliesNotNeeded">Replies skipped unverified: already decided, or from another epoch.</param>
+/// <param name="BadSignatures">Replies dropped for an invalid signature or invalid results.</param>
+/// <param name="Disagreements">Results that differed from another replica's for the same command.</param>
+/// <param name="Rejections">Batches that a replica rejected.</param>
+/// <param name="Malformed">Unreadable messages; each closed a connection.</param>
+public sealed record ClientStatistics(
+    int Connected,
+    long SegmentsSent,
+    long Resends,
+    long RepliesCounted,
+    long RepliesNotNeeded,
+    long BadSignatures,
+    long Disagreements,
+    long Rejections,
+    long Malformed);

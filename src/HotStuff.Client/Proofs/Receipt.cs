@@ -1,4 +1,9 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using System.Text.Json.Nodes;
+using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.StateMachine;
 
 namespace HotStuff.Client;
 
@@ -45,5 +50,143 @@ public sealed class Receipt
             [.. Content.Signatures.Select(signature => (signature.Replica, Content.StatementOf(signature), signature.Signature))],
             "command, result, height, client, number or epoch");
         return problem.Length == 0 ? new ProvenCommand(this) : null;
+    }
+}
+
+/// <summary>A command execution signed by f+1 replicas. Only the client and <see cref="Receipt.Verify"/> create one.</summary>
+public sealed class ProvenCommand
+{
+    internal ProvenCommand(Receipt receipt) => Receipt = receipt;
+
+    /// <summary>The proof for third parties.</summary>
+    public Receipt Receipt { get; }
+
+    /// <summary>The command.</summary>
+    public ReadOnlyMemory<byte> Command => Receipt.Content.Command;
+
+    /// <summary>The state machine's result.</summary>
+    public ReadOnlyMemory<byte> Result => Receipt.Content.Result;
+
+    /// <summary>The height of the block that ordered the command.</summary>
+    public Height Height => Receipt.Content.Height;
+
+    /// <summary>The signers' epoch: the block's, or a later one if the client asked late.</summary>
+    public Epoch Epoch => Receipt.Content.Epoch;
+
+    /// <summary>The submitting session.</summary>
+    public ClientId Client => Receipt.Content.Client;
+
+    /// <summary>The sequence number in that session, from 1.</summary>
+    public long Sequence => Receipt.Content.Sequence;
+
+    /// <summary>At least f+1 signers, in ascending order.</summary>
+    public IReadOnlyList<ReplicaId> Signers => [.. Receipt.Content.Signatures.Select(signature => signature.Replica).Order()];
+}
+
+/// <summary>Unverified content of a <see cref="Receipt"/>.</summary>
+internal sealed class ReceiptContent
+{
+    private Digest? _own;
+
+    public required ChainId Chain { get; init; }
+
+    /// <summary>The signers' epoch.</summary>
+    public required Epoch Epoch { get; init; }
+
+    public required Height Height { get; init; }
+
+    public required ClientId Client { get; init; }
+
+    public required long Sequence { get; init; }
+
+    public required ReadOnlyMemory<byte> Command { get; init; }
+
+    public required ReadOnlyMemory<byte> Result { get; init; }
+
+    public required ImmutableArray<ReceiptSignature> Signatures { get; init; }
+
+    public required ImmutableArray<Handover> Handovers { get; init; }
+
+    /// <summary>Rebuilds the bytes that the signature must cover.</summary>
+    public byte[] StatementOf(ReceiptSignature signature)
+    {
+        ReadOnlySpan<Digest> all = [.. signature.Before, _own ??= ToDigest(), .. signature.After];
+        var digests = new byte[all.Length * Digest.Size];
+        for (var i = 0; i < all.Length; i++)
+            all[i].CopyTo(digests.AsSpan(i * Digest.Size));
+        return SignedBytes.Reply(Chain, Epoch, signature.Replica, Client, Digest.Of(digests));
+    }
+
+    private Digest ToDigest()
+    {
+        var encoded = new byte[1 + Varint.SizeOf(Result.Length) + Result.Length];
+        encoded[0] = (byte)CommandStatus.Executed;
+        Varint.Write(encoded.AsSpan(1), Result.Length);
+        Result.CopyTo(encoded.AsMemory(encoded.Length - Result.Length));
+        var execution = new Execution(Height, CommandSegment.Create(Client, Sequence, [Command]).BodyDigest);
+        return new SegmentResults(Client, Sequence, 1, encoded, execution).ToReceipt();
+    }
+}
+
+/// <summary>
+/// An identity-key signature over a batch of results, with the digests before and after the receipt's own
+/// (<see cref="StateMachine.SegmentResults.ReceiptsOf"/>).
+/// </summary>
+internal sealed record ReceiptSignature(
+    ReplicaId Replica, ImmutableArray<Digest> Before, ImmutableArray<Digest> After, Signature Signature);
+
+/// <summary>The file of a <see cref="Receipt"/> (docs/cryptography.md, "Receipts").</summary>
+internal static class ReceiptFile
+{
+    public const string Proves = "command";
+
+    public static byte[] Encode(ReceiptContent receipt)
+    {
+        var json = ProofFile.Begin(Proves, receipt.Chain, receipt.Epoch, receipt.Height);
+        json["client"] = receipt.Client.Value.ToString("x32", null);
+        json["sequence"] = receipt.Sequence;
+        json["command"] = ProofFile.Hex(receipt.Command);
+        json["result"] = ProofFile.Hex(receipt.Result);
+        json["signatures"] = new JsonArray([.. receipt.Signatures.Select(Encode)]);
+        ProofFile.AddHandovers(json, receipt.Handovers);
+        return GenesisFile.ToBytes(json);
+    }
+
+    /// <exception cref="ConfigurationProblemException">It is not a receipt.</exception>
+    public static ReceiptContent Decode(string file, ReadOnlyMemory<byte> content)
+    {
+        var fields = JsonFields.Parse(file, content);
+        var (chain, epoch, height) = ProofFile.ReadBegin(fields, Proves);
+        var receipt = new ReceiptContent
+        {
+            Chain = chain,
+            Epoch = epoch,
+            Height = height,
+            Client = new ClientId(BinaryPrimitives.ReadUInt128BigEndian(fields.Bytes("client", ClientId.Size))),
+            Sequence = fields.Long("sequence", 1),
+            Command = fields.Bytes("command"),
+            Result = fields.Bytes("result"),
+            Signatures = [.. fields.Objects("signatures", 0, Committee.MaxSize).Select(Decode)],
+            Handovers = ProofFile.Handovers(fields),
+        };
+        fields.NoOthers();
+        return receipt;
+    }
+
+    private static JsonNode Encode(ReceiptSignature signature)
+    {
+        var json = ProofFile.Signed(signature.Replica, signature.Signature);
+        json["before"] = ProofFile.Digests(signature.Before);
+        json["after"] = ProofFile.Digests(signature.After);
+        return json;
+    }
+
+    private static ReceiptSignature Decode(JsonFields fields)
+    {
+        var (replica, signature) = ProofFile.ReadSigned(fields);
+        var read = new ReceiptSignature(
+            replica, [.. fields.Digests("before", ProofFile.MaxItems)], [.. fields.Digests("after", ProofFile.MaxItems)], signature);
+        fields.NoOthers();
+        return read;
     }
 }
