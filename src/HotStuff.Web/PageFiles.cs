@@ -1,3 +1,10 @@
+using System.Security.Cryptography;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.StaticFiles;
+using Microsoft.Net.Http.Headers;
+
 namespace HotStuff.Web;
 
 /// <summary>The page's embedded files.</summary>
@@ -20,5 +27,34 @@ public static class PageFiles
             ?? throw new FileNotFoundException($"the page has no file {name}");
         using var reader = new StreamReader(resource);
         return reader.ReadToEnd();
+    }
+}
+
+/// <summary>Serves the page's embedded files. One endpoint per file rules out path traversal. Browsers cache and revalidate them.</summary>
+internal static class PageEndpoints
+{
+    private const string Prefix = "page/";
+    private const string Index = "index.html";
+
+    public static void Map(IEndpointRouteBuilder routes)
+    {
+        var assembly = typeof(PageEndpoints).Assembly;
+        var types = new FileExtensionContentTypeProvider();
+        foreach (var resource in assembly.GetManifestResourceNames().Where(name => name.StartsWith(Prefix, StringComparison.Ordinal)))
+        {
+            using var stream = assembly.GetManifestResourceStream(resource)!;
+            var content = new byte[stream.Length];
+            stream.ReadExactly(content);
+            var path = resource[Prefix.Length..].Replace('\\', '/');
+            var type = types.TryGetContentType(path, out var known) ? known : "application/octet-stream";
+            if (type.StartsWith("text/", StringComparison.Ordinal))
+                type += "; charset=utf-8";
+            var tag = new EntityTagHeaderValue($"\"{Convert.ToHexStringLower(SHA256.HashData(content).AsSpan(0, 8))}\"");
+            routes.MapMethods(path == Index ? "/" : $"/{path}", [HttpMethods.Get, HttpMethods.Head], (HttpContext context) =>
+            {
+                context.Response.Headers.CacheControl = "no-cache";
+                return TypedResults.Bytes(content, type, entityTag: tag);
+            }).WithMetadata(Access.Page).ExcludeFromDescription();
+        }
     }
 }

@@ -1,6 +1,5 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Net.Http.Headers;
 
 namespace HotStuff.Web;
 
@@ -87,7 +86,7 @@ internal sealed class AccessRule(AccessToken? token, string host, string cookie)
     {
         if (request.Headers["Sec-Fetch-Site"] is { Count: > 0 } site && site is not ["same-origin" or "none"])
             return true;
-        return request.Headers[HeaderNames.Origin] is { Count: > 0 } origin
+        return request.Headers.Origin is { Count: > 0 } origin
             && !(Uri.TryCreate(origin.ToString(), UriKind.Absolute, out var from)
                 && string.Equals(from.Authority, request.Host.Value, StringComparison.OrdinalIgnoreCase));
     }
@@ -98,5 +97,57 @@ internal sealed class AccessRule(AccessToken? token, string host, string cookie)
         return string.Equals(bare, "localhost", StringComparison.OrdinalIgnoreCase)
             || string.Equals(bare, host, StringComparison.OrdinalIgnoreCase)
             || (IPAddress.TryParse(bare, out var address) && IPAddress.IsLoopback(address));
+    }
+}
+
+/// <summary>An endpoint's access policy. The default, also for unknown paths, is <see cref="Usual"/>.</summary>
+/// <param name="IsForAnyone">Allows unauthenticated reads from anywhere.</param>
+/// <param name="TakesTokenInQuery">Accepts <c>?token=</c>, for browser requests that cannot set headers.</param>
+/// <param name="IsForOtherSites">Allows cross-site reads.</param>
+internal sealed record Access(bool IsForAnyone = false, bool TakesTokenInQuery = false, bool IsForOtherSites = false)
+{
+    /// <summary>Local callers and token holders.</summary>
+    public static Access Usual { get; } = new();
+
+    /// <summary>Load balancer probes.</summary>
+    public static Access Health { get; } = new(IsForAnyone: true, IsForOtherSites: true);
+
+    public static Access Page { get; } = new(TakesTokenInQuery: true, IsForOtherSites: true);
+
+    public static Access Feed { get; } = new(TakesTokenInQuery: true);
+}
+
+/// <summary>Enforces <see cref="AccessRule"/> and adds browser security headers.</summary>
+internal sealed class AccessMiddleware(AccessRule rule)
+{
+    /// <summary>Allows only same-origin resources, and no framing.</summary>
+    public const string ContentSecurityPolicy = "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+    public Task InvokeAsync(HttpContext context, RequestDelegate next)
+    {
+        var headers = context.Response.Headers;
+        headers.ContentSecurityPolicy = ContentSecurityPolicy;
+        headers.XContentTypeOptions = "nosniff";
+        headers["Referrer-Policy"] = "no-referrer";
+        headers["Cross-Origin-Resource-Policy"] = "same-origin";
+        headers.CacheControl = "no-store";
+
+        var verdict = rule.Judge(context);
+        if (verdict.GrantsCookie)
+        {
+            context.Response.Cookies.Append(rule.CookieName, rule.CookieValue!, new CookieOptions
+            {
+                HttpOnly = true,
+                SameSite = SameSiteMode.Strict,
+                Secure = context.Request.IsHttps,
+                Path = "/",
+            });
+        }
+
+        if (verdict.IsAllowed)
+            return next(context);
+        if (verdict.Status == StatusCodes.Status401Unauthorized)
+            headers.WWWAuthenticate = "Bearer";
+        return Problems.Of(verdict.Status, verdict.Reason).ExecuteAsync(context);
     }
 }

@@ -1,6 +1,7 @@
 using HotStuff.Cluster;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Routing;
 
 namespace HotStuff.Web;
@@ -61,4 +62,11 @@ internal static class ApiEndpoints
     private static IResult Blocks(IOperatedNode node, int most) => most is >= 1 and <= IOperatedNode.MaxBlocks
         ? TypedResults.Ok((IReadOnlyList<BlockView>)[.. node.Blocks(most).Select(BlockView.Of)])
         : Problems.Of(StatusCodes.Status400BadRequest, $"n is {most}; allowed are 1 to {IOperatedNode.MaxBlocks}");
+}
+
+/// <summary>Errors as RFC 9457 describes them.</summary>
+internal static class Problems
+{
+    /// <summary>Takes a status of 400 to 599, which supplies the title, and a one-line detail.</summary>
+    public static ProblemHttpResult Of(int status, string detail) => TypedResults.Problem(detail, statusCode: status);
 }

@@ -1,6 +1,9 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using Microsoft.AspNetCore.Mvc;
 
 namespace HotStuff.Web;
 
@@ -202,3 +205,23 @@ internal sealed record EvidenceView(int Culprit, long View, string Kind, string 
 /// <param name="Replica">The replica's id.</param>
 /// <param name="Reason">The problem, or null.</param>
 internal sealed record HealthDescription(string Status, int Replica, string? Reason = null);
+
+/// <summary>JSON serialization without reflection.</summary>
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+[JsonSerializable(typeof(ClusterDescription))]
+[JsonSerializable(typeof(NodeDescription))]
+[JsonSerializable(typeof(IReadOnlyList<BlockView>))]
+[JsonSerializable(typeof(IReadOnlyList<EvidenceView>))]
+[JsonSerializable(typeof(HealthDescription))]
+[JsonSerializable(typeof(FeedFrame))]
+[JsonSerializable(typeof(ProblemDetails))]
+internal sealed partial class WebJson : JsonSerializerContext;
+
+/// <summary>Camel-case enum names for JSON and metrics.</summary>
+internal static class Names
+{
+    public static string Of<T>(T value)
+        where T : struct, Enum => Camel(value.ToString());
+
+    public static string Camel(string name) => JsonNamingPolicy.CamelCase.ConvertName(name);
+}

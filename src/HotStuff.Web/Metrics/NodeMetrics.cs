@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.IO.Enumeration;
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Cluster.Clients;
@@ -173,5 +174,32 @@ internal sealed class NodeMetrics : IDisposable
             .ToArray();
         _meter.CreateObservableCounter(
             name, () => reasons.Select(reason => new Measurement<long>(count(reason.Reason), _replica, reason.Tag)), unit, description);
+    }
+}
+
+/// <summary>Used and free space of the data directory.</summary>
+internal static class DataDirectory
+{
+    private static readonly EnumerationOptions Everything = new() { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.None };
+
+    /// <summary>Total bytes. Files may change during the scan.</summary>
+    public static long? Size(string directory) => Try(() =>
+        new FileSystemEnumerable<long>(directory, (ref entry) => entry.IsDirectory ? 0 : entry.Length, Everything).Sum());
+
+    /// <summary>Bytes available to this user.</summary>
+    public static long? Free(string directory) => Try(() =>
+        new DriveInfo(OperatingSystem.IsWindows() ? Path.GetPathRoot(Path.GetFullPath(directory))! : directory).AvailableFreeSpace);
+
+    // The directory may be deleted, or on a network share.
+    private static long? Try(Func<long> measure)
+    {
+        try
+        {
+            return measure();
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
     }
 }
