@@ -12,22 +12,17 @@ internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClien
     private readonly CancellationTokenSource _closed = new();
     private volatile HotStuffClient? _client;
 
-    /// <inheritdoc/>
     public ClientStatistics Statistics => _client?.Statistics ?? new ClientStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0);
 
-    /// <inheritdoc/>
     public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
         new(UseAsync(client => client.SubmitAsync(command, cancellationToken).AsTask(), cancellationToken));
 
-    /// <inheritdoc/>
     public Task<ProvenCommand> SubmitWithReceiptAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
         UseAsync(client => client.SubmitWithReceiptAsync(command, cancellationToken), cancellationToken);
 
-    /// <inheritdoc/>
     public Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
         UseAsync(client => client.ReadAsync(command, cancellationToken), cancellationToken);
 
-    /// <inheritdoc/>
     public ValueTask SubmitManyAsync(
         ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink, long tag = 0, CancellationToken cancellationToken = default)
     {
@@ -40,24 +35,19 @@ internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClien
         }
     }
 
-    /// <inheritdoc/>
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default) =>
         UseAsync(client => client.QueryAsync(query, cancellationToken), cancellationToken);
 
-    /// <inheritdoc/>
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellationToken = default) =>
         UseAsync(client => client.QueryAsync(query, atLeast, cancellationToken), cancellationToken);
 
-    /// <inheritdoc/>
     public Task<ProvenValue> ReadWithProofAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default) =>
         UseAsync(client => client.ReadWithProofAsync(key, cancellationToken), cancellationToken);
 
-    /// <inheritdoc/>
     public Task<IReadOnlyList<NodeStatus?>> StatusAsync(
         bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) =>
         UseAsync(client => client.StatusAsync(includeDigest, timeout, cancellationToken), cancellationToken);
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _closed.CancelAsync();

@@ -57,6 +57,6 @@ public sealed class ChainHeightsTests
     private void State(params long[] heights)
     {
         for (var replica = 0; replica < heights.Length; replica++)
-            _heights.State(replica, new Height(heights[replica]));
+            _heights.Report(replica, new Height(heights[replica]));
     }
 }

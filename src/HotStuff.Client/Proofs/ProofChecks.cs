@@ -3,11 +3,11 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client;
 
-/// <summary>Verifies the handovers from the genesis file to a proof's epoch.</summary>
-internal static class ProofEpochs
+/// <summary>The checks that receipts and proofs of values share.</summary>
+internal static class ProofChecks
 {
-    /// <summary>Returns the epoch's configuration, or null with a one-line problem.</summary>
-    public static EpochConfiguration? Lead(
+    /// <summary>Follows the handovers from the genesis file to the epoch's configuration; null with a one-line problem.</summary>
+    public static EpochConfiguration? FindEpoch(
         Genesis genesis, ChainId chain, Epoch epoch, IReadOnlyList<Handover> handovers, out string problem)
     {
         problem = "";
@@ -37,13 +37,10 @@ internal static class ProofEpochs
 
         return known.Latest;
     }
-}
 
-/// <summary>Checks that f+1 replicas signed a proof, so that one is honest.</summary>
-internal static class ProofSigners
-{
-    /// <summary>Returns a one-line problem, or empty. <paramref name="signed"/> names the signed fields for that message.</summary>
-    public static string Problem(
+    /// <summary>Checks that f+1 replicas signed, so that one is honest.</summary>
+    /// <returns>A one-line problem, or empty. <paramref name="signed"/> names the signed fields for that message.</returns>
+    public static string SignersProblem(
         EpochConfiguration epoch, IReadOnlyList<(ReplicaId Replica, byte[] Statement, Signature Signature)> signatures, string signed)
     {
         var seen = new HashSet<ReplicaId>();

@@ -40,9 +40,12 @@ internal static class ProofFile
 
     public static JsonArray Digests(IEnumerable<Digest> digests) => new([.. digests.Select(digest => (JsonNode)digest.ToString())]);
 
-    /// <summary>Called last, since handovers are not for human readers.</summary>
-    public static void AddHandovers(JsonObject json, IEnumerable<Handover> handovers) =>
+    /// <summary>Returns the file's content. Handovers come last, since they are not for human readers.</summary>
+    public static byte[] End(JsonObject json, IEnumerable<Handover> handovers)
+    {
         json["handovers"] = new JsonArray([.. handovers.Select(handover => (JsonNode)Hex(HandoverCodec.Encode(handover)))]);
+        return GenesisFile.ToBytes(json);
+    }
 
     /// <summary>Reads handovers without verifying them.</summary>
     public static ImmutableArray<Handover> Handovers(JsonFields fields) =>

@@ -37,7 +37,7 @@ public sealed class Receipt
     public ProvenCommand? Verify(Genesis genesis, out string problem)
     {
         ArgumentNullException.ThrowIfNull(genesis);
-        if (ProofEpochs.Lead(genesis, Content.Chain, Content.Epoch, Content.Handovers, out problem) is not { } epoch)
+        if (ProofChecks.FindEpoch(genesis, Content.Chain, Content.Epoch, Content.Handovers, out problem) is not { } epoch)
             return null;
         if (!genesis.Limits.SignedCommands)
         {
@@ -45,7 +45,7 @@ public sealed class Receipt
             return null;
         }
 
-        problem = ProofSigners.Problem(
+        problem = ProofChecks.SignersProblem(
             epoch,
             [.. Content.Signatures.Select(signature => (signature.Replica, Content.StatementOf(signature), signature.Signature))],
             "command, result, height, client, number or epoch");
@@ -83,29 +83,19 @@ public sealed class ProvenCommand
     public IReadOnlyList<ReplicaId> Signers => [.. Receipt.Content.Signatures.Select(signature => signature.Replica).Order()];
 }
 
-/// <summary>Unverified content of a <see cref="Receipt"/>.</summary>
-internal sealed class ReceiptContent
+/// <summary>Unverified content of a <see cref="Receipt"/>. The epoch is that of the signers.</summary>
+internal sealed record ReceiptContent(
+    ChainId Chain,
+    Epoch Epoch,
+    Height Height,
+    ClientId Client,
+    long Sequence,
+    ReadOnlyMemory<byte> Command,
+    ReadOnlyMemory<byte> Result,
+    ImmutableArray<ReceiptSignature> Signatures,
+    ImmutableArray<Handover> Handovers)
 {
     private Digest? _own;
-
-    public required ChainId Chain { get; init; }
-
-    /// <summary>The signers' epoch.</summary>
-    public required Epoch Epoch { get; init; }
-
-    public required Height Height { get; init; }
-
-    public required ClientId Client { get; init; }
-
-    public required long Sequence { get; init; }
-
-    public required ReadOnlyMemory<byte> Command { get; init; }
-
-    public required ReadOnlyMemory<byte> Result { get; init; }
-
-    public required ImmutableArray<ReceiptSignature> Signatures { get; init; }
-
-    public required ImmutableArray<Handover> Handovers { get; init; }
 
     /// <summary>Rebuilds the bytes that the signature must cover.</summary>
     public byte[] StatementOf(ReceiptSignature signature)
@@ -130,7 +120,7 @@ internal sealed class ReceiptContent
 
 /// <summary>
 /// An identity-key signature over a batch of results, with the digests before and after the receipt's own
-/// (<see cref="StateMachine.SegmentResults.ReceiptsOf"/>).
+/// (<see cref="SegmentResults.ReceiptsOf"/>).
 /// </summary>
 internal sealed record ReceiptSignature(
     ReplicaId Replica, ImmutableArray<Digest> Before, ImmutableArray<Digest> After, Signature Signature);
@@ -148,8 +138,7 @@ internal static class ReceiptFile
         json["command"] = ProofFile.Hex(receipt.Command);
         json["result"] = ProofFile.Hex(receipt.Result);
         json["signatures"] = new JsonArray([.. receipt.Signatures.Select(Encode)]);
-        ProofFile.AddHandovers(json, receipt.Handovers);
-        return GenesisFile.ToBytes(json);
+        return ProofFile.End(json, receipt.Handovers);
     }
 
     /// <exception cref="ConfigurationProblemException">It is not a receipt.</exception>
@@ -157,18 +146,16 @@ internal static class ReceiptFile
     {
         var fields = JsonFields.Parse(file, content);
         var (chain, epoch, height) = ProofFile.ReadBegin(fields, Proves);
-        var receipt = new ReceiptContent
-        {
-            Chain = chain,
-            Epoch = epoch,
-            Height = height,
-            Client = new ClientId(BinaryPrimitives.ReadUInt128BigEndian(fields.Bytes("client", ClientId.Size))),
-            Sequence = fields.Long("sequence", 1),
-            Command = fields.Bytes("command"),
-            Result = fields.Bytes("result"),
-            Signatures = [.. fields.Objects("signatures", 0, Committee.MaxSize).Select(Decode)],
-            Handovers = ProofFile.Handovers(fields),
-        };
+        var receipt = new ReceiptContent(
+            Chain: chain,
+            Epoch: epoch,
+            Height: height,
+            Client: new ClientId(BinaryPrimitives.ReadUInt128BigEndian(fields.Bytes("client", ClientId.Size))),
+            Sequence: fields.Long("sequence", 1),
+            Command: fields.Bytes("command"),
+            Result: fields.Bytes("result"),
+            Signatures: [.. fields.Objects("signatures", 0, Committee.MaxSize).Select(Decode)],
+            Handovers: ProofFile.Handovers(fields));
         fields.NoOthers();
         return receipt;
     }

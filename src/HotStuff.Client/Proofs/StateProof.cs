@@ -35,14 +35,14 @@ public sealed class StateProof
     public ProvenValue? Verify(Genesis genesis, out string problem)
     {
         ArgumentNullException.ThrowIfNull(genesis);
-        if (ProofEpochs.Lead(genesis, Content.Chain, Content.Epoch, Content.Handovers, out problem) is not { } epoch
+        if (ProofChecks.FindEpoch(genesis, Content.Chain, Content.Epoch, Content.Handovers, out problem) is not { } epoch
             || Content.FindRoot(out problem) is not { } root)
         {
             return null;
         }
 
         var statement = Content.StatementOf(root);
-        problem = ProofSigners.Problem(
+        problem = ProofChecks.SignersProblem(
             epoch,
             [.. Content.Signatures.Select(signed => (signed.Replica, statement, signed.Signature))],
             "value, key, height, block, number of entries or epoch");
@@ -96,8 +96,7 @@ internal static class StateProofFile
         json["entries"] = new JsonArray([.. proof.Entries.Select(Encode)]);
         json["signatures"] = new JsonArray(
             [.. proof.Signatures.Select(signed => (JsonNode)ProofFile.Signed(signed.Replica, signed.Signature))]);
-        ProofFile.AddHandovers(json, proof.Handovers);
-        return GenesisFile.ToBytes(json);
+        return ProofFile.End(json, proof.Handovers);
     }
 
     /// <exception cref="ConfigurationProblemException">It is not a state proof.</exception>

@@ -6,7 +6,7 @@ namespace HotStuff.Client.Sessions;
 internal sealed class ChainHeights(Committee committee)
 {
     private readonly Lock _lock = new();
-    private long[] _stated = new long[committee.Size];
+    private long[] _reported = new long[committee.Size];
     private Committee _committee = committee;
     private long _start;
 
@@ -19,18 +19,18 @@ internal sealed class ChainHeights(Committee committee)
         {
             lock (_lock)
             {
-                Span<long> ascending = stackalloc long[_stated.Length];
-                _stated.CopyTo(ascending);
+                Span<long> ascending = stackalloc long[_reported.Length];
+                _reported.CopyTo(ascending);
                 ascending.Sort();
                 return new Height(Math.Max(_start, ascending[^_committee.OneHonest]));
             }
         }
     }
 
-    public void State(int position, Height height)
+    public void Report(int position, Height height)
     {
         lock (_lock)
-            _stated[position] = Math.Max(_stated[position], height.Number);
+            _reported[position] = Math.Max(_reported[position], height.Number);
     }
 
     /// <summary>Enters an epoch at its proven start. Earlier reports are void: a salvage may have rolled the chain back.</summary>
@@ -39,7 +39,7 @@ internal sealed class ChainHeights(Committee committee)
         lock (_lock)
         {
             _start = start.Number;
-            (_stated, _committee) = (new long[next.Size], next);
+            (_reported, _committee) = (new long[next.Size], next);
         }
     }
 }

@@ -8,7 +8,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>A session's identity: a fresh key with signed commands, otherwise a number. Only <see cref="Client"/> is thread-safe.</summary>
-internal sealed class ClientIdentity : IDisposable
+internal sealed class ClientIdentity(ChainId chain, ChainHeights heights, ClientId number, Lazy<ClientSigner>? key) : IDisposable
 {
     /// <summary>
     /// Validity of a batch in blocks, so that replicas eventually drop abandoned commands. At a few thousand blocks a second it lasts five
@@ -16,20 +16,12 @@ internal sealed class ClientIdentity : IDisposable
     /// </summary>
     internal const long Lifetime = 1_000_000;
 
-    private readonly ChainId _chain;
-    private readonly ChainHeights _heights;
-    private readonly ClientId _number;
-    private readonly Lazy<ClientSigner>? _key;
-
-    private ClientIdentity(ChainId chain, ChainHeights heights, ClientId number, Lazy<ClientSigner>? key) =>
-        (_chain, _heights, _number, _key) = (chain, heights, number, key);
-
     /// <summary>The session id. A signed session fixes it at first use.</summary>
-    public ClientId Client => Signer?.Client ?? _number;
+    public ClientId Client => Signer?.Client ?? number;
 
-    public int SegmentOverhead => CommandSegment.HeaderSize + (_key is null ? 0 : SegmentProof.Size);
+    public int SegmentOverhead => CommandSegment.HeaderSize + (key is null ? 0 : SegmentProof.Size);
 
-    private ClientSigner? Signer => _key?.Value;
+    private ClientSigner? Signer => key?.Value;
 
     public static ClientIdentity Unsigned(ChainId chain, ChainHeights heights, ClientId? client) =>
         new(chain, heights, client ?? RandomId(), null);
@@ -43,7 +35,7 @@ internal sealed class ClientIdentity : IDisposable
     {
         ClientId = WireValues.ToWire(Client),
         SessionKey = UnsafeByteOperations.UnsafeWrap(Signer.PublicKey),
-        Signature = UnsafeByteOperations.UnsafeWrap(Signer.Sign(ConnectionStatements.OpenSession(_chain, replica, Client, nonce)).Bytes),
+        Signature = UnsafeByteOperations.UnsafeWrap(Signer.Sign(ConnectionStatements.OpenSession(chain, replica, Client, nonce)).Bytes),
     };
 
     /// <summary>Completes a batch with its commands at offset <see cref="SegmentOverhead"/>.</summary>
@@ -52,67 +44,53 @@ internal sealed class ClientIdentity : IDisposable
         if (Signer is null)
         {
             CommandSegment.WriteHeader(encoded.Span, Client, firstSequence, count, encoded.Length - CommandSegment.HeaderSize);
-            return new PendingSegment(firstSequence, count, Message(encoded), now) { DueAt = now };
+            return new PendingSegment(firstSequence, count, Message(encoded), now);
         }
 
-        var validUntil = new Height(_heights.Known.Number + Lifetime);
-        var commands = CommandSegment.Sign(encoded.Span, _chain, Signer, firstSequence, count, validUntil);
-        return new PendingSegment(firstSequence, count, Message(encoded), now)
-        {
-            DueAt = now,
-            Commands = commands,
-            ValidUntil = validUntil
-        };
+        var validUntil = new Height(heights.Known.Number + Lifetime);
+        var commands = CommandSegment.Sign(encoded.Span, chain, Signer, firstSequence, count, validUntil);
+        return new PendingSegment(firstSequence, count, Message(encoded), now) { Commands = commands, ValidUntil = validUntil };
     }
 
     /// <summary>Signs a batch again as its expiry nears.</summary>
     /// <remarks>A false <paramref name="stated"/> height is harmless: commands that stay valid too long still execute only once.</remarks>
     public void Refresh(PendingSegment segment, Height stated = default)
     {
-        var height = Math.Max(_heights.Known.Number, Math.Min(stated.Number, long.MaxValue / 4));
+        var height = Math.Max(heights.Known.Number, Math.Min(stated.Number, long.MaxValue / 4));
         if (Signer is null || segment.ValidUntil.Number - height > Lifetime / 2)
             return;
 
         // Copy, because the earlier message may still be queued.
         var encoded = segment.Message.Segment.ToByteArray();
         segment.ValidUntil = new Height(height + Lifetime);
-        CommandSegment.Sign(encoded, _chain, Signer, segment.FirstSequence, segment.Count, segment.ValidUntil);
+        CommandSegment.Sign(encoded, chain, Signer, segment.FirstSequence, segment.Count, segment.ValidUntil);
         segment.Message = Message(encoded);
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
-        if (_key is { IsValueCreated: true })
-            _key.Value.Dispose();
+        if (key is { IsValueCreated: true })
+            key.Value.Dispose();
     }
 
     private static Submit Message(ReadOnlyMemory<byte> encoded) => new() { Segment = UnsafeByteOperations.UnsafeWrap(encoded) };
 
-    private static ClientId RandomId()
-    {
-        Span<byte> bytes = stackalloc byte[ClientId.Size];
-        RandomNumberGenerator.Fill(bytes);
-        return new ClientId(BinaryPrimitives.ReadUInt128BigEndian(bytes));
-    }
+    private static ClientId RandomId() => new(BinaryPrimitives.ReadUInt128BigEndian(RandomNumberGenerator.GetBytes(ClientId.Size)));
 }
 
 /// <summary>Collects commands with consecutive sequence numbers into one encoded <see cref="CommandSegment"/>.</summary>
-internal sealed class SegmentBuilder
+internal sealed class SegmentBuilder(ClientIdentity identity)
 {
     private const int InitialBytes = 4096;
 
-    private readonly ClientIdentity _identity;
     private byte[] _buffer = [];
     private int _length;
     private long _firstSequence;
 
-    public SegmentBuilder(ClientIdentity identity) => _identity = identity;
-
     public int Count { get; private set; }
 
     public int SizeWith(ReadOnlyMemory<byte> command) =>
-        (Count == 0 ? _identity.SegmentOverhead : _length) + Varint.SizeOf(command.Length) + command.Length;
+        (Count == 0 ? identity.SegmentOverhead : _length) + Varint.SizeOf(command.Length) + command.Length;
 
     public void Add(long sequence, ReadOnlyMemory<byte> command)
     {
@@ -120,7 +98,7 @@ internal sealed class SegmentBuilder
         if (Count == 0)
         {
             _firstSequence = sequence;
-            _length = _identity.SegmentOverhead;
+            _length = identity.SegmentOverhead;
         }
 
         if (_buffer.Length < size)
@@ -133,7 +111,7 @@ internal sealed class SegmentBuilder
 
     public PendingSegment Take(long now)
     {
-        var segment = _identity.Seal(_buffer.AsMemory(0, _length), _firstSequence, Count, now);
+        var segment = identity.Seal(_buffer.AsMemory(0, _length), _firstSequence, Count, now);
 
         // The next batch is probably as long.
         _buffer = new byte[Math.Max(InitialBytes, _length)];

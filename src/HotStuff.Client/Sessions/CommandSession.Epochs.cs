@@ -30,7 +30,7 @@ internal sealed partial class CommandSession
             foreach (var link in next.All)
             {
                 TakeHeight(link);
-                _segments.SendTo(link);
+                _segments.ResendTo(link);
             }
 
             _segments.SendDue();
@@ -38,7 +38,7 @@ internal sealed partial class CommandSession
         }
 
         foreach (var (link, replies) in early)
-            Count(link, replies, new Deliveries());
+            CountReplies(link, replies, new Deliveries());
     }
 
     /// <summary>Resends to a replica that entered the epoch after the client: its answers now count.</summary>
@@ -46,13 +46,13 @@ internal sealed partial class CommandSession
     {
         lock (_lock)
         {
-            if (link.Stated == _links.Present.Epoch && _links.Present.PositionOf(link) >= 0)
-                _segments.SendTo(link);
+            if (link.ClaimedEpoch == _links.Present.Epoch && _links.Present.PositionOf(link) >= 0)
+                _segments.ResendTo(link);
         }
     }
 
     /// <summary>Returns whether the replies are from a later epoch, and buffers those if they fit.</summary>
-    private bool Wait(ReplicaLink link, Replies replies)
+    private bool BufferIfEarly(ReplicaLink link, Replies replies)
     {
         var epoch = WireValues.Epoch(replies.Epoch);
         if (epoch <= _links.Present.Epoch)

@@ -66,7 +66,7 @@ internal sealed partial class CommandSession
             try
             {
                 await completion.Task;
-                GoOn(identity);
+                ReleaseWaiting(identity);
                 return;
             }
             catch (HotStuffClientException problem) when (
@@ -76,7 +76,7 @@ internal sealed partial class CommandSession
             }
             catch
             {
-                GoOn(identity);
+                ReleaseWaiting(identity);
                 throw;
             }
         }
@@ -89,7 +89,7 @@ internal sealed partial class CommandSession
     private static bool IsDenied(HotStuffClientException problem, string reason) =>
         problem.Reason == ClientFailure.Denied && problem.Message.EndsWith(reason, StringComparison.Ordinal);
 
-    private void GoOn(ClientIdentity identity)
+    private void ReleaseWaiting(ClientIdentity identity)
     {
         lock (_lock)
         {

@@ -7,7 +7,7 @@ namespace HotStuff.Client.Sessions;
 /// <content>Replies and rejections.</content>
 internal sealed partial class CommandSession
 {
-    public void Replied(ReplicaLink link, Replies replies) => Count(link, replies, link.Deliveries);
+    public void Replied(ReplicaLink link, Replies replies) => CountReplies(link, replies, link.Deliveries);
 
     public void Rejected(ReplicaLink link, Rejected rejected)
     {
@@ -27,7 +27,7 @@ internal sealed partial class CommandSession
             else if (position < 0 || (IsSigned && WireValues.Digest(rejected.Commands) != segment.Commands))
                 return;
             else if (rejected.Reason == Wire.Rejected.Types.Reason.Expired)
-                SendAnew(segment, link.Replica, position, WireValues.Height(rejected.Height));
+                SignAgain(segment, link.Replica, position, WireValues.Height(rejected.Height));
             else
                 Refuse(segment, position, rejected.Reason, deliveries);
             Flush();
@@ -38,9 +38,9 @@ internal sealed partial class CommandSession
     }
 
     /// <summary>Counts replies signed by a validator in the client's epoch. Replies of later epochs wait.</summary>
-    private void Count(ReplicaLink link, Replies replies, Deliveries deliveries)
+    private void CountReplies(ReplicaLink link, Replies replies, Deliveries deliveries)
     {
-        if (_identity is not { } identity || Wait(link, replies))
+        if (_identity is not { } identity || BufferIfEarly(link, replies))
             return;
         // Taken before verification, during which the command may be decided and the client become idle.
         var received = _time.GetTimestamp();
@@ -81,11 +81,11 @@ internal sealed partial class CommandSession
             if (replies.HasNextProposer)
                 _links.Suggest(link.Replica, replies.NextProposer);
             if (batch is [.., { Execution: { } execution }])
-                _heights.State(position, execution.Height);
+                _heights.Report(position, execution.Height);
             for (var i = 0; i < batch.Length; i++)
             {
                 if (_window.Find(batch[i].FirstSequence, batch[i].Count) is { Receipt: { } wanted } segment)
-                    wanted.Take(segment, new SignedReplies(present.Epoch, link.Replica, batch, replies.Signature.Memory), i);
+                    wanted.Add(segment, present.Epoch, link.Replica, new Signature(replies.Signature.Memory), batch, i);
                 _window.Vote(position, batch[i], deliveries);
             }
 
@@ -98,21 +98,19 @@ internal sealed partial class CommandSession
         deliveries.Flush(_delivering);
     }
 
-    private static SegmentResults[]? Read(ClientId client, Replies replies, Func<ClientId, SegmentResult, SegmentResults?> read)
+    private SegmentResults[]? Read(ClientId client, Replies replies)
     {
         var batch = new SegmentResults[replies.Segments.Count];
         for (var i = 0; i < batch.Length; i++)
         {
-            if (read(client, replies.Segments[i]) is not { } results)
+            var segment = replies.Segments[i];
+            if ((IsSigned ? WireValues.SignedResults(client, segment) : WireValues.Results(client, segment)) is not { } results)
                 return null;
             batch[i] = results;
         }
 
         return batch;
     }
-
-    private SegmentResults[]? Read(ClientId client, Replies replies) =>
-        Read(client, replies, IsSigned ? WireValues.SignedResults : WireValues.Results);
 
     private byte[] Statement(Epoch epoch, ReplicaId replica, ClientId client, SegmentResults[] batch) => IsSigned
         ? SignedBytes.Reply(_options.Genesis.ChainId, epoch, replica, client, SegmentResults.ReceiptsOf(batch))
@@ -133,9 +131,9 @@ internal sealed partial class CommandSession
     }
 
     // Everything below runs under the lock.
-    private void SendAnew(PendingSegment segment, ReplicaId replica, int position, Height height)
+    private void SignAgain(PendingSegment segment, ReplicaId replica, int position, Height height)
     {
-        _heights.State(position, height);
+        _heights.Report(position, height);
         _identity!.Refresh(segment, height);
         _segments.Retry(segment, replica);
     }
@@ -149,7 +147,7 @@ internal sealed partial class CommandSession
 
         var isTooLarge = reason == Wire.Rejected.Types.Reason.TooLarge;
         var failure = isTooLarge ? ClientFailure.CommandTooLarge : ClientFailure.Rejected;
-        _window.Fail(segment, failure, forGood: true, deliveries);
+        _window.Fail(segment, failure, isFinal: true, deliveries);
 
         // Replicas execute at most one window of commands beyond the gap.
         if (IsSigned)

@@ -54,7 +54,7 @@ internal sealed partial class CommandSession
                 return;
             TakeHeight(up);
             TakeLimits();
-            _segments.SendTo(up);
+            _segments.ResendTo(up);
             _segments.SendDue();
         }
     }
@@ -63,7 +63,7 @@ internal sealed partial class CommandSession
     {
         // A salvage may have rolled the chain back below an earlier epoch's height.
         if (IsSigned && link.Welcome is { } welcome && WireValues.Epoch(welcome.Epoch) >= _links.Present.Epoch)
-            _heights.State(_links.Present.PositionOf(link), WireValues.Height(welcome.Height));
+            _heights.Report(_links.Present.PositionOf(link), WireValues.Height(welcome.Height));
     }
 
     private void TakeLimits()
@@ -119,7 +119,7 @@ internal sealed partial class CommandSession
             // If the chain has not advanced, the session cannot have been evicted.
             if (_heights.Known != _window.Executed)
             {
-                BeginNext();
+                BeginNextSession();
                 begun = Begun;
             }
 
@@ -144,7 +144,7 @@ internal sealed partial class CommandSession
             {
                 if (statuses[position] is not { } status || status.Epoch < replicas.Epoch)
                     continue;
-                _heights.State(position, status.Committed);
+                _heights.Report(position, status.Committed);
                 stated++;
             }
 
@@ -159,14 +159,14 @@ internal sealed partial class CommandSession
     private void Renew(Deliveries deliveries)
     {
         if (_builder is { Count: > 0 })
-            Close();
+            SealBatch();
         foreach (var segment in _segments.TakeAll())
-            _window.Fail(segment, ClientFailure.SessionExpired, forGood: true, deliveries);
-        BeginNext();
+            _window.Fail(segment, ClientFailure.SessionExpired, isFinal: true, deliveries);
+        BeginNextSession();
     }
 
     /// <summary>Requires the lock, and all commands decided.</summary>
-    private void BeginNext()
+    private void BeginNextSession()
     {
         _window.Restart();
         var old = _identity;

@@ -137,7 +137,7 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
     public void LinkDown(ReplicaId replica)
     {
         lock (_lock)
-            _segments.SendFrom(replica);
+            _segments.Reroute(replica);
     }
 
     /// <summary>Handles timeouts and resends.</summary>
@@ -146,10 +146,10 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
         var deliveries = new Deliveries();
         lock (_lock)
         {
-            foreach (var segment in _segments.GiveUp())
+            foreach (var segment in _segments.TakeTimedOut())
             {
-                _window.Fail(
-                    segment, segment.WasOverloaded ? ClientFailure.Overloaded : ClientFailure.TimedOut, forGood: false, deliveries);
+                var failure = segment.WasOverloaded ? ClientFailure.Overloaded : ClientFailure.TimedOut;
+                _window.Fail(segment, failure, isFinal: false, deliveries);
             }
 
             // Only SubmitAsync times out here. SubmitManyAsync waits until canceled.
@@ -177,7 +177,7 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
             _ended = new HotStuffClientException(ClientFailure.Closed, "the client was disposed");
             Flush();
             foreach (var segment in _segments.TakeAll())
-                _window.Fail(segment, ClientFailure.Closed, forGood: true, deliveries);
+                _window.Fail(segment, ClientFailure.Closed, isFinal: true, deliveries);
             foreach (var submission in _waiting)
                 Abandon(submission, ClientFailure.Closed, deliveries);
             _waiting.Clear();
@@ -246,15 +246,15 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
         if (_builder is { Count: > 0 }
             && (receipt is not null || _builder.Count >= _maxBatchCommands || _builder.SizeWith(command) > _maxBatchBytes))
         {
-            Close();
+            SealBatch();
         }
 
         _builder!.Add(_window.Add(owner, tag, index), command);
         if (receipt is not null)
-            Close(receipt);
+            SealBatch(receipt);
     }
 
-    private void Close(ReceiptRequest? receipt = null)
+    private void SealBatch(ReceiptRequest? receipt = null)
     {
         var segment = _builder!.Take(_time.GetTimestamp());
         segment.Receipt = receipt;
@@ -292,7 +292,7 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
     private void Flush()
     {
         if (_builder is { Count: > 0 })
-            Close();
+            SealBatch();
         _segments.SendNew();
     }
 }

@@ -7,21 +7,15 @@ namespace HotStuff.Client.Sessions;
 
 /// <summary>Ring of commands in flight, indexed by sequence number. Not thread-safe.</summary>
 /// <remarks>f+1 equal votes decide a result. Only a replica's latest vote counts. Replicas are identified by committee position.</remarks>
-internal sealed class CommandWindow
+internal sealed class CommandWindow(int capacity, int needed)
 {
     // Grows in powers of two: most clients never fill their window.
     private Slot[] _slots = new Slot[16];
-    private int _capacity;
-    private int _needed;
+    private int _capacity = capacity;
+    private int _needed = needed;
 
     // Results that differ from a command's first. Empty unless a replica lies or has forgotten a result.
     private readonly Dictionary<long, List<Rival>> _rivals = [];
-
-    public CommandWindow(int capacity, int needed)
-    {
-        _capacity = capacity;
-        _needed = needed;
-    }
 
     /// <summary>The lowest undecided sequence number.</summary>
     public long Oldest { get; private set; } = 1;
@@ -139,8 +133,8 @@ internal sealed class CommandWindow
         Advance();
     }
 
-    /// <summary>Fails a batch's undecided commands. They stay in flight unless <paramref name="forGood"/>.</summary>
-    public void Fail(PendingSegment segment, ClientFailure failure, bool forGood, Deliveries deliveries)
+    /// <summary>Fails a batch's undecided commands. They stay in flight unless <paramref name="isFinal"/>.</summary>
+    public void Fail(PendingSegment segment, ClientFailure failure, bool isFinal, Deliveries deliveries)
     {
         for (var i = 0; i < segment.Count; i++)
         {
@@ -151,7 +145,7 @@ internal sealed class CommandWindow
             if (!ReferenceEquals(slot.Segment, segment))
                 continue;
 
-            if (forGood)
+            if (isFinal)
             {
                 Decide(ref slot, sequence, default, default, failure, deliveries);
             }

@@ -28,7 +28,7 @@ internal sealed class EpochFollower(EpochChain chain, Links links, TimeProvider 
             return _chain.UpTo(epoch);
     }
 
-    public bool IsUpToDate => links.Kept.All(link => link.Stated <= _chain.Latest.Epoch);
+    public bool IsUpToDate => links.Kept.All(link => link.ClaimedEpoch <= _chain.Latest.Epoch);
 
     /// <summary>Asks the next replica that claims a later epoch, unless a recent request is pending. Also called periodically.</summary>
     public void Ask()
@@ -44,7 +44,7 @@ internal sealed class EpochFollower(EpochChain chain, Links links, TimeProvider 
             for (var i = 0; i < kept.Length; i++)
             {
                 var link = kept[(_next + i) % kept.Length];
-                if (link.Stated <= _chain.Latest.Epoch || !link.TryAskHandovers(_chain.Latest.Epoch))
+                if (link.ClaimedEpoch <= _chain.Latest.Epoch || !link.TryAskHandovers(_chain.Latest.Epoch))
                     continue;
                 (_asked, _askedAt, _next) = (link, time.GetTimestamp(), (_next + i + 1) % kept.Length);
                 return;

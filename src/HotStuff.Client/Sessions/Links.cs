@@ -32,7 +32,7 @@ internal sealed class Links : IAsyncDisposable
     /// Creates links to the genesis replicas and those of <paramref name="guide"/>, an untrusted later epoch. The client id is for Hello;
     /// null for signed sessions.
     /// </summary>
-    public Links(ClientOptions options, EpochConfiguration? guide, ClientId? client, ILinkHandler handler)
+    public Links(ClientOptions options, EpochConfiguration? guide, ClientId? client, Session handler)
     {
         _options = options;
         _connect = (validator, keys) => new ReplicaLink(validator, options, client, keys, handler);
@@ -169,7 +169,7 @@ internal sealed class Links : IAsyncDisposable
         for (var i = 0; i < 2 * all.Length && sent < copies; i++)
         {
             var position = (first + i) % all.Length;
-            var isLate = all[position].Stated < _present.Epoch;
+            var isLate = all[position].ClaimedEpoch < _present.Epoch;
             if (position == avoided || isLate != (i >= all.Length) || !all[position].TrySubmit(message))
                 continue;
             sent++;
@@ -187,7 +187,6 @@ internal sealed class Links : IAsyncDisposable
         return (sent, last >= 0 ? committee.MemberAt(last) : new ReplicaId(-1));
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         Task[] running;
@@ -257,7 +256,7 @@ internal sealed class EpochLinks(EpochConfiguration configuration, ImmutableArra
     public Height Start => start;
 
     /// <summary>Number of connected replicas that claim this epoch.</summary>
-    public int Entered => all.Count(link => link.IsUp && link.Stated == Epoch);
+    public int Entered => all.Count(link => link.IsUp && link.ClaimedEpoch == Epoch);
 
     /// <summary>The link's committee position; negative if absent.</summary>
     public int PositionOf(ReplicaLink link) =>

@@ -4,11 +4,8 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>A batch of results with a replica's verified signature.</summary>
-internal sealed record SignedReplies(Epoch Epoch, ReplicaId Replica, IReadOnlyList<SegmentResults> Batch, ReadOnlyMemory<byte> Signature);
-
 /// <summary>
-/// Awaits a command's result and collects signatures for its receipt. <see cref="Take"/> runs under the session's lock, never after
+/// Awaits a command's result and collects signatures for its receipt. <see cref="Add"/> runs under the session's lock, never after
 /// completion.
 /// </summary>
 internal sealed class ReceiptRequest() : TaskCompletionSource<CommandResult>(TaskCreationOptions.RunContinuationsAsynchronously)
@@ -19,20 +16,17 @@ internal sealed class ReceiptRequest() : TaskCompletionSource<CommandResult>(Tas
     /// <summary>The signers' epoch.</summary>
     public Epoch Epoch { get; private set; }
 
-    /// <summary>Keeps the signature if the result at <paramref name="position"/> reports execution.</summary>
-    public void Take(PendingSegment sent, SignedReplies replies, int position)
+    /// <summary>Stores a verified signature over a batch if the result at <paramref name="index"/> reports execution.</summary>
+    public void Add(PendingSegment sent, Epoch epoch, ReplicaId replica, Signature signature, SegmentResults[] batch, int index)
     {
-        var results = replies.Batch[position];
+        var results = batch[index];
         if (results.Execution?.Commands != sent.Commands || results.Find(results.FirstSequence).Status != CommandStatus.Executed)
             return;
-        if (replies.Epoch != Epoch)
+        if (epoch != Epoch)
             _signed.Clear();
-        Epoch = replies.Epoch;
-        _signed[replies.Replica] = (results, new ReceiptSignature(
-            replies.Replica,
-            [.. replies.Batch.Take(position).Select(other => other.ToReceipt())],
-            [.. replies.Batch.Skip(position + 1).Select(other => other.ToReceipt())],
-            new Signature(replies.Signature)));
+        Epoch = epoch;
+        var digests = Array.ConvertAll(batch, other => other.ToReceipt());
+        _signed[replica] = (results, new ReceiptSignature(replica, [.. digests[..index]], [.. digests[(index + 1)..]], signature));
     }
 
     /// <summary>Builds the receipt after completion. The chain must end at <see cref="Epoch"/>.</summary>
@@ -44,17 +38,15 @@ internal sealed class ReceiptRequest() : TaskCompletionSource<CommandResult>(Tas
             .GroupBy(signed => signed.Results.Execution!.Value.Height)
             .First(height => height.Count() >= chain.Latest.Committee.OneHonest);
         var results = same.First().Results;
-        return new ProvenCommand(new Receipt(new ReceiptContent
-        {
-            Chain = chain.Latest.ChainId,
-            Epoch = Epoch,
-            Height = same.Key,
-            Client = results.Client,
-            Sequence = results.FirstSequence,
-            Command = command.ToArray(),
-            Result = result.ToArray(),
-            Signatures = [.. same.Select(signed => signed.Signature).OrderBy(signature => signature.Replica)],
-            Handovers = [.. chain.Since(Epoch.Genesis)],
-        }));
+        return new ProvenCommand(new Receipt(new ReceiptContent(
+            Chain: chain.Latest.ChainId,
+            Epoch: Epoch,
+            Height: same.Key,
+            Client: results.Client,
+            Sequence: results.FirstSequence,
+            Command: command.ToArray(),
+            Result: result.ToArray(),
+            Signatures: [.. same.Select(signed => signed.Signature).OrderBy(signature => signature.Replica)],
+            Handovers: [.. chain.Since(Epoch.Genesis)])));
     }
 }

@@ -11,7 +11,11 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>Link to one replica, which reconnects with backoff. Hostile input can at worst close the connection.</summary>
-internal sealed class ReplicaLink
+/// <remarks>
+/// Calls of <paramref name="handler"/> are serial per link and concurrent across links. Their messages are well-formed protobuf, but
+/// untrusted. <paramref name="client"/> is for Hello; null for signed sessions.
+/// </remarks>
+internal sealed class ReplicaLink(Validator validator, ClientOptions options, ClientId? client, IIdentityKeys keys, Session handler)
 {
     // A replica with this backlog is skipped.
     private const int MaxQueuedBytes = 8 * 1024 * 1024;
@@ -21,33 +25,16 @@ internal sealed class ReplicaLink
     private static readonly TimeSpan Stable = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
 
-    private volatile Validator _validator;
-    private readonly Genesis _genesis;
-    private readonly ClientId? _client;
-    private readonly IIdentityKeys _keys;
-    private readonly ReplicaDialer _dialer;
-    private readonly TimeProvider _time;
-    private readonly ClientRuntime _runtime;
-    private readonly ILinkHandler _handler;
+    private volatile Validator _validator = validator;
+    private readonly Genesis _genesis = options.Genesis;
+    private readonly ReplicaDialer _dialer = new(options.Tls, options.Genesis, keys, options.TimeProvider);
+    private readonly TimeProvider _time = options.TimeProvider;
     private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ByteString _nonce = ByteString.Empty;
     private volatile Connection? _connection;
     private volatile FrameSender? _sender;
     private volatile Asked? _asked;
-    private long _stated;
-
-    /// <summary>Creates a link. The client id is for Hello; null for signed sessions.</summary>
-    public ReplicaLink(Validator validator, ClientOptions options, ClientId? client, IIdentityKeys keys, ILinkHandler handler)
-    {
-        _dialer = new ReplicaDialer(options.Tls, options.Genesis, keys, options.TimeProvider);
-        _validator = validator;
-        _genesis = options.Genesis;
-        _client = client;
-        _keys = keys;
-        _time = options.TimeProvider;
-        _runtime = options.Runtime;
-        _handler = handler;
-    }
+    private long _claimedEpoch;
 
     /// <summary>The expected replica. Only signatures prove its identity.</summary>
     public ReplicaId Replica => _validator.Replica;
@@ -57,7 +44,7 @@ internal sealed class ReplicaLink
     /// <summary>
     /// The latest epoch claimed on this connection, or 0. The claim may be unauthenticated, if the replica has a new key.
     /// </summary>
-    public Epoch Stated => new(Volatile.Read(ref _stated));
+    public Epoch ClaimedEpoch => new(Volatile.Read(ref _claimedEpoch));
 
     /// <summary>Whether <see cref="TryAskHandovers"/> awaits an answer.</summary>
     public bool IsAsked => _asked is { } asked && asked.Sender == _sender;
@@ -91,10 +78,10 @@ internal sealed class ReplicaLink
     public bool TrySubmit(Submit message) =>
         _connection is { HasSession: true } connection && connection.Sender.TrySend(FrameType.Submit, message);
 
-    public bool IsTo(Validator validator) =>
-        validator.Replica == Replica && validator.IdentityKey == _validator.IdentityKey && validator.Address == _validator.Address;
+    public bool IsTo(Validator other) =>
+        other.Replica == Replica && other.IdentityKey == _validator.IdentityKey && other.Address == _validator.Address;
 
-    public bool IsOf(AddressNotice notice) => notice.Replica == Replica && notice.IsSigned(_genesis.ChainId, _keys);
+    public bool IsOf(AddressNotice notice) => notice.Replica == Replica && notice.IsSigned(_genesis.ChainId, keys);
 
     public bool TryAskHandovers(Epoch since)
     {
@@ -123,7 +110,7 @@ internal sealed class ReplicaLink
             Problem = await ConnectAndReadAsync(cancellation);
             if (_dialer.IsTlsRequired != wasTlsRequired)
                 continue;
-            _handler.LinkDown(this);
+            handler.LinkDown(this);
             _tried.TrySetResult();
             if (_time.GetElapsedTime(start) > Stable)
                 pause = FirstPause;
@@ -145,7 +132,7 @@ internal sealed class ReplicaLink
         _nonce = IsSigned ? ConnectionStatements.NewNonce() : ByteString.Empty;
         try
         {
-            await using var connection = await _runtime.ConnectAsync(_dialer, _validator, handshaking.Token);
+            await using var connection = await options.Runtime.ConnectAsync(_dialer, _validator, handshaking.Token);
             try
             {
                 sending = sender.RunAsync(connection, ending.Token);
@@ -154,7 +141,7 @@ internal sealed class ReplicaLink
                 {
                     ProtocolVersion = Frame.VersionOf(_genesis.Limits),
                     ChainId = WireValues.ToWire(_genesis.ChainId),
-                    ClientId = _client is { } client ? WireValues.ToWire(client) : ByteString.Empty,
+                    ClientId = client is { } id ? WireValues.ToWire(id) : ByteString.Empty,
                     Nonce = _nonce,
                     FollowsEpochs = true,
                 });
@@ -164,8 +151,8 @@ internal sealed class ReplicaLink
             {
                 _connection = null;
                 _sender = null;
-                Volatile.Write(ref _stated, 0);
-                await _runtime.CancelAsync(ending);
+                Volatile.Write(ref _claimedEpoch, 0);
+                await options.Runtime.CancelAsync(ending);
             }
         }
         catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException)
@@ -242,40 +229,41 @@ internal sealed class ReplicaLink
             return HandleMessage(type, bytes, sender);
         if (type == FrameType.Rejected && IsUp && Frame.TryParse(Parsers.Rejected, bytes, out var rejected) && rejected.IsPostponement())
         {
-            _handler.Rejected(this, rejected);
+            handler.Rejected(this, rejected);
             return true;
         }
 
         if (type != FrameType.Signed || !Frame.TryParse(Parsers.Signed, bytes, out var signed))
             return false;
-        return ConnectionStatements.TryOpen(signed, _keys, _genesis.ChainId, Replica, _nonce, out var inner, out var message)
+        return ConnectionStatements.TryOpen(signed, keys, _genesis.ChainId, Replica, _nonce, out var inner, out var message)
             ? HandleMessage(inner, message, sender)
-            : inner == FrameType.Welcome && !IsUp && Frame.TryParse(Parsers.Welcome, message, out var welcome) && HearOut(welcome);
+            : inner == FrameType.Welcome && !IsUp && Frame.TryParse(Parsers.Welcome, message, out var welcome) && AcceptEpochClaim(welcome);
     }
 
     /// <summary>Lets an unauthenticated replica do nothing but prove a later epoch, in which it may have another key.</summary>
-    private bool HearOut(Welcome welcome)
+    private bool AcceptEpochClaim(Welcome welcome)
     {
-        State(welcome.Epoch);
+        NoteEpochClaim(welcome.Epoch);
         _tried.TrySetResult();
-        return Stated > Epoch.Genesis;
+        return ClaimedEpoch > Epoch.Genesis;
     }
 
-    private void State(ulong epoch)
+    private void NoteEpochClaim(ulong epoch)
     {
         var stated = WireValues.Epoch(epoch);
-        if (stated <= Stated)
+        if (stated <= ClaimedEpoch)
             return;
-        Volatile.Write(ref _stated, stated.Number);
-        _handler.EpochStated(this);
+        Volatile.Write(ref _claimedEpoch, stated.Number);
+        handler.EpochStated(this);
     }
 
-    private bool Take(Handovers handovers)
+    /// <summary>Returns false if the handovers were not requested or prove nothing, which closes the connection.</summary>
+    private bool OnHandovers(Handovers handovers)
     {
         if (!IsAsked || _asked is not { } asked)
             return false;
         _asked = null;
-        return _handler.HandoversCame(this, asked.Since, handovers);
+        return handler.HandoversCame(this, asked.Since, handovers);
     }
 
     private bool HandleMessage(FrameType type, ReadOnlySequence<byte> bytes, FrameSender sender)
@@ -283,34 +271,34 @@ internal sealed class ReplicaLink
         switch (type, IsUp)
         {
             case (FrameType.Welcome, false) when Frame.TryParse(Parsers.Welcome, bytes, out var welcome):
-                return _dialer.Doubt is null ? Accept(welcome, sender) : HearOut(welcome);
+                return _dialer.Doubt is null ? Accept(welcome, sender) : AcceptEpochClaim(welcome);
             case (FrameType.Refused, false) when Frame.TryParse(Parsers.Refused, bytes, out var refused):
                 Refusal = refused;
                 _dialer.IsTlsRequired |= refused.Reason == Refused.Types.Reason.TlsRequired;
                 return true;
             case (FrameType.Replies, true) when Frame.TryParse(Parsers.Replies, bytes, out var replies):
-                State(replies.Epoch);
-                _handler.Replied(this, replies);
+                NoteEpochClaim(replies.Epoch);
+                handler.Replied(this, replies);
                 return true;
             case (FrameType.Rejected, true) when Frame.TryParse(Parsers.Rejected, bytes, out var rejected):
-                _handler.Rejected(this, rejected);
+                handler.Rejected(this, rejected);
                 return true;
             case (FrameType.QueryReply, true) when Frame.TryParse(Parsers.QueryReply, bytes, out var reply):
-                _handler.QueryAnswered(this, reply);
+                handler.QueryAnswered(this, reply);
                 return true;
             case (FrameType.StatusReply, true) when Frame.TryParse(Parsers.StatusReply, bytes, out var status):
-                _handler.StatusAnswered(this, status);
+                handler.StatusAnswered(this, status);
                 return true;
             case (FrameType.EpochBegan, true) when Frame.TryParse(Parsers.EpochBegan, bytes, out var began):
-                State(began.Epoch);
+                NoteEpochClaim(began.Epoch);
                 return true;
             case (FrameType.Handovers, _) when Frame.TryParse(Parsers.Handovers, bytes, out var handovers):
-                return Take(handovers);
+                return OnHandovers(handovers);
             case (FrameType.AddressNotices, true) when Frame.TryParse(Parsers.AddressNotices, bytes, out var notices):
-                _handler.AddressesCame(this, notices);
+                handler.AddressesCame(this, notices);
                 return true;
             case (FrameType.EpochProposed, true) when Frame.TryParse(Parsers.EpochProposed, bytes, out var proposed):
-                _handler.ProposalAnswered(this, proposed);
+                handler.ProposalAnswered(this, proposed);
                 return true;
             default:
                 return false;
@@ -324,28 +312,18 @@ internal sealed class ReplicaLink
             return false;
 
         Problem = "connected";
-        Volatile.Write(ref _stated, WireValues.Epoch(welcome.Epoch).Number);
+        Volatile.Write(ref _claimedEpoch, WireValues.Epoch(welcome.Epoch).Number);
         _connection = new Connection(sender, welcome);
-        _handler.LinkUp(this);
+        handler.LinkUp(this);
         _tried.TrySetResult();
         return true;
     }
 
     private sealed record Asked(Epoch Since, FrameSender Sender);
 
-    private sealed class Connection(FrameSender sender, Welcome welcome)
+    private sealed record Connection(FrameSender Sender, Welcome Welcome)
     {
-        private volatile bool _hasSession;
-
-        public FrameSender Sender { get; } = sender;
-
-        public Welcome Welcome { get; } = welcome;
-
-        public bool HasSession
-        {
-            get => _hasSession;
-            set => _hasSession = value;
-        }
+        public volatile bool HasSession;
     }
 }
 

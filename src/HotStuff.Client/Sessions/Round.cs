@@ -4,209 +4,155 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>Collects answers that need not agree, one per replica.</summary>
-internal sealed class AnswerRound<T>(EpochLinks replicas, int enough)
-    where T : class
+/// <summary>Collects the replies to one request. Only the first reply of each validator counts. Thread-safe.</summary>
+/// <param name="replicas">The recipients.</param>
+/// <param name="enough">The number of replies that ends an undecided round, if more replicas were asked.</param>
+internal abstract class Round<TReply, TResult>(EpochLinks replicas, int enough = int.MaxValue)
 {
-    private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly T?[] _answers = new T?[replicas.Committee.Size];
+    private ReplicaSet _answered;
     private int _awaited = enough;
-
-    /// <summary>Completes when enough recipients, or all, have answered.</summary>
-    public Task Completion => _completion.Task;
-
-    /// <summary>Answers by committee position.</summary>
-    public IReadOnlyList<T?> Answers
-    {
-        get
-        {
-            lock (_answers)
-                return [.. _answers];
-        }
-    }
-
-    public void Asked(int count)
-    {
-        lock (_answers)
-        {
-            _awaited = Math.Min(_awaited, count);
-            CheckAllAnswered();
-        }
-    }
-
-    public void Answer(ReplicaLink from, T answer)
-    {
-        if (replicas.PositionOf(from) is not (>= 0 and var position))
-            return;
-        lock (_answers)
-        {
-            _answers[position] ??= answer;
-            CheckAllAnswered();
-        }
-    }
-
-    private void CheckAllAnswered()
-    {
-        if (_answers.Count(answer => answer is not null) >= _awaited)
-            _completion.TrySetResult();
-    }
-}
-
-/// <summary>One round of a query. It succeeds when f+1 replicas agree.</summary>
-internal sealed class QueryRound(EpochLinks replicas, Height atLeast)
-{
-    private readonly TaskCompletionSource<QueryResult?> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly List<(Height Height, ReadOnlyMemory<byte> Result)> _answers = [];
-    private ReplicaSet _answered;
-    private ReplicaSet _failed;
-    private ReplicaSet _denied;
-    private int _asked = replicas.Committee.Size;
-
-    /// <summary>The result; null if all answered and no f+1 agree. Fails on f+1 failures or f+1 denials.</summary>
-    public Task<QueryResult?> Completion => _completion.Task;
-
-    public void Asked(int count)
-    {
-        lock (_answers)
-        {
-            _asked = count;
-            CheckAllAnswered();
-        }
-    }
-
-    public void Answer(ReplicaLink from, QueryReply.Types.Outcome outcome, Height height, ReadOnlyMemory<byte> result)
-    {
-        if (replicas.PositionOf(from) is not (>= 0 and var position))
-            return;
-        var needed = replicas.Committee.OneHonest;
-        lock (_answers)
-        {
-            if (_answered.Contains(position))
-                return;
-
-            _answered.Add(position);
-            if (outcome != QueryReply.Types.Outcome.Answered || height < atLeast)
-            {
-                if (outcome == QueryReply.Types.Outcome.Failed)
-                    _failed.Add(position);
-                if (_failed.Count >= needed)
-                    _completion.TrySetException(Failures.Query());
-                if (outcome == QueryReply.Types.Outcome.Denied && height >= atLeast)
-                    _denied.Add(position);
-                if (_denied.Count >= needed)
-                    _completion.TrySetException(Failures.Denied(result.Span));
-                CheckAllAnswered();
-                return;
-            }
-
-            _answers.Add((height, result));
-            var same = _answers.FindAll(answer => answer.Result.Span.SequenceEqual(result.Span));
-            if (same.Count >= needed)
-                _completion.TrySetResult(new QueryResult(result, same.Min(answer => answer.Height)));
-            else
-                CheckAllAnswered();
-        }
-    }
-
-    private void CheckAllAnswered()
-    {
-        if (_answered.Count >= _asked)
-            _completion.TrySetResult(null);
-    }
-}
-
-/// <summary>One request for a key's proof. It succeeds when f+1 replicas prove the same checkpoint.</summary>
-internal sealed class ProofRound(EpochLinks replicas, ReadOnlyMemory<byte> key, Height atLeast)
-{
-    private readonly Lock _lock = new();
-    private readonly TaskCompletionSource<StateProofContent?> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly List<(Digest Root, StateProofContent Proof)> _proofs = [];
-    private ReplicaSet _answered;
-    private int _lacking;
-    private int _denied;
-    private int _asked = replicas.Committee.Size;
 
     public EpochLinks Replicas => replicas;
 
-    /// <summary>The proof without handovers; null if all answered and no f+1 agree. Fails if a quorum has no proof.</summary>
-    public Task<StateProofContent?> Completion => _completion.Task;
+    /// <summary>The result; null if the replies have decided nothing.</summary>
+    public TaskCompletionSource<TResult?> Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Whether f+1 replicas proved the key at some checkpoint.</summary>
-    public bool IsProven
-    {
-        get
-        {
-            lock (_lock)
-                return _proofs.DistinctBy(one => one.Proof.Signatures[0].Replica).Count() >= replicas.Committee.OneHonest;
-        }
-    }
+    protected Lock Gate { get; } = new();
 
+    /// <summary>Sets the number of replicas that the request was sent to. Replies may arrive before this call.</summary>
     public void Asked(int count)
     {
-        lock (_lock)
+        lock (Gate)
         {
-            _asked = count;
-            CheckAllAnswered();
+            _awaited = Math.Min(_awaited, count);
+            EndIfAllAnswered();
         }
     }
 
-    public void Answer(ReplicaLink from, QueryReply reply)
+    public void Answer(ReplicaLink from, TReply reply)
     {
-        if (replicas.PositionOf(from) is not (>= 0 and var position))
-            return;
-        var answer = reply.Outcome == QueryReply.Types.Outcome.Answered
-            && Frame.TryParse(Parsers.KeyProofs, new ReadOnlySequence<byte>(reply.Result.Memory), out var read) ? read : null;
-        var proofs = answer?.Proofs.Take(KeyProofValues.MostCheckpoints)
-            .Select(proof => Verify(from.Replica, proof))
-            .OfType<(Digest, StateProofContent)>()
-            .ToList();
-        lock (_lock)
+        var position = replicas.PositionOf(from);
+        lock (Gate)
         {
-            if (_answered.Contains(position))
+            if (position < 0 || _answered.Contains(position))
                 return;
             _answered.Add(position);
-            foreach (var (root, proof) in proofs ?? [])
-                Add(root, proof);
-            if (reply.Outcome == QueryReply.Types.Outcome.Denied)
-            {
-                // A lagging replica may not know the client's grant.
-                if (WireValues.Height(reply.Height) >= atLeast && ++_denied >= replicas.Committee.OneHonest)
-                    _completion.TrySetException(Failures.Denied(reply.Result.Span));
-            }
-            else if (answer is null or { Lack: not KeyProofs.Types.Lack.Nothing } && ++_lacking >= replicas.Committee.Quorum)
-            {
-                _completion.TrySetException(Failures.NoProof(answer?.Lack, replicas.Configuration.Limits));
-            }
-
-            CheckAllAnswered();
+            Count(position, reply);
+            EndIfAllAnswered();
         }
     }
 
-    private (Digest Root, StateProofContent Proof)? Verify(ReplicaId replica, KeyProof proof) =>
-        KeyProofValues.Read(replicas.Committee.Chain, replica, key, proof) is { } content
-        && content.Epoch == replicas.Epoch
-        && content.FindRoot(out _) is { } root
-        && replicas.Configuration.Identities.Verify(replica, content.StatementOf(root), content.Signatures[0].Signature)
-            ? (root, content)
-            : null;
+    /// <summary>Counts the reply of the validator at a committee position. Runs under <see cref="Gate"/>.</summary>
+    protected abstract void Count(int position, TReply reply);
 
-    private void Add(Digest root, StateProofContent proof)
+    private void EndIfAllAnswered()
     {
+        if (_answered.Count >= _awaited)
+            Completion.TrySetResult(default);
+    }
+}
+
+/// <summary>A round whose replies need not agree.</summary>
+internal sealed class AnswerRound<T>(EpochLinks replicas, int enough = int.MaxValue) : Round<T, T>(replicas, enough)
+    where T : class
+{
+    private readonly T?[] _answers = new T?[replicas.Committee.Size];
+
+    /// <summary>The replies by committee position; null where one is missing.</summary>
+    public IReadOnlyList<T?> Answers()
+    {
+        lock (Gate)
+            return [.. _answers];
+    }
+
+    protected override void Count(int position, T reply) => _answers[position] = reply;
+}
+
+/// <summary>One round of a query. It succeeds when f+1 replicas agree, and fails on f+1 failures or f+1 denials.</summary>
+internal sealed class QueryRound(EpochLinks replicas, Height atLeast) : Round<QueryReply, QueryResult?>(replicas)
+{
+    private readonly List<QueryResult> _answers = [];
+    private int _failed;
+    private int _denied;
+
+    protected override void Count(int position, QueryReply reply)
+    {
+        var (height, result, needed) = (WireValues.Height(reply.Height), reply.Result.Memory, Replicas.Committee.OneHonest);
+        switch (reply.Outcome)
+        {
+            case QueryReply.Types.Outcome.Failed:
+                if (++_failed >= needed)
+                    Completion.TrySetException(Failures.Query());
+                break;
+            case QueryReply.Types.Outcome.Denied when height >= atLeast:
+                if (++_denied >= needed)
+                    Completion.TrySetException(Failures.Denied(result.Span));
+                break;
+            case QueryReply.Types.Outcome.Answered when height >= atLeast:
+                _answers.Add(new QueryResult(result, height));
+                var same = _answers.FindAll(answer => answer.Result.Span.SequenceEqual(result.Span));
+                if (same.Count >= needed)
+                    Completion.TrySetResult(same.MinBy(answer => answer.Height));
+                break;
+        }
+    }
+}
+
+/// <summary>
+/// One request for a key's proof. It succeeds when f+1 replicas prove the same checkpoint, and fails if a quorum has no proof. The result
+/// lacks handovers.
+/// </summary>
+internal sealed class ProofRound(EpochLinks replicas, ReadOnlyMemory<byte> key, Height atLeast)
+    : Round<QueryReply, StateProofContent>(replicas)
+{
+    private readonly List<(Digest Root, StateProofContent Proof)> _proofs = [];
+    private int _lacking;
+    private int _denied;
+
+    /// <summary>Whether f+1 replicas proved the key at some checkpoint.</summary>
+    public bool IsProven()
+    {
+        lock (Gate)
+            return _proofs.DistinctBy(one => one.Proof.Signatures[0].Replica).Count() >= Replicas.Committee.OneHonest;
+    }
+
+    protected override void Count(int position, QueryReply reply)
+    {
+        if (reply.Outcome == QueryReply.Types.Outcome.Denied)
+        {
+            // A lagging replica may not know the client's grant.
+            if (WireValues.Height(reply.Height) >= atLeast && ++_denied >= Replicas.Committee.OneHonest)
+                Completion.TrySetException(Failures.Denied(reply.Result.Span));
+            return;
+        }
+
+        var answer = reply.Outcome == QueryReply.Types.Outcome.Answered
+            && Frame.TryParse(Parsers.KeyProofs, new ReadOnlySequence<byte>(reply.Result.Memory), out var read) ? read : null;
+        foreach (var proof in answer?.Proofs.Take(KeyProofValues.MostCheckpoints) ?? [])
+            AddIfValid(Replicas.Committee.MemberAt(position), proof);
+        if (answer is null or { Lack: not KeyProofs.Types.Lack.Nothing } && ++_lacking >= Replicas.Committee.Quorum)
+            Completion.TrySetException(Failures.NoProof(answer?.Lack, Replicas.Configuration.Limits));
+    }
+
+    private void AddIfValid(ReplicaId replica, KeyProof received)
+    {
+        if (KeyProofValues.Read(Replicas.Committee.Chain, replica, key, received) is not { } proof
+            || proof.Epoch != Replicas.Epoch
+            || proof.FindRoot(out _) is not { } root
+            || !Replicas.Configuration.Identities.Verify(replica, proof.StatementOf(root), proof.Signatures[0].Signature))
+        {
+            return;
+        }
+
         var same = _proofs.FindAll(other => other.Root == root
             && (other.Proof.Height, other.Proof.Block, other.Proof.Count) == (proof.Height, proof.Block, proof.Count));
-        if (same.Exists(other => other.Proof.Signatures[0].Replica == proof.Signatures[0].Replica))
+        if (same.Exists(other => other.Proof.Signatures[0].Replica == replica))
             return;
         _proofs.Add((root, proof));
         same.Add((root, proof));
-        if (same.Count < replicas.Committee.OneHonest)
+        if (same.Count < Replicas.Committee.OneHonest)
             return;
         var signatures = same.Select(one => one.Proof.Signatures[0]).OrderBy(signed => signed.Replica);
-        _completion.TrySetResult(proof with { Signatures = [.. signatures] });
-    }
-
-    private void CheckAllAnswered()
-    {
-        if (_answered.Count >= _asked)
-            _completion.TrySetResult(null);
+        Completion.TrySetResult(proof with { Signatures = [.. signatures] });
     }
 }

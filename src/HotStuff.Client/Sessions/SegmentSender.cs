@@ -4,23 +4,14 @@ using HotStuff.Consensus;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>Sends an unanswered batch to one replica, then to f+1 (one is honest), then to all, with backoff. Not thread-safe.</summary>
-internal sealed class SegmentSender
+internal sealed class SegmentSender(ClientOptions options, Links links)
 {
     // A replica's retry hint is clamped between this and ResendAfter.
     private static readonly TimeSpan ShortestRetry = TimeSpan.FromMilliseconds(10);
 
-    private readonly ClientOptions _options;
-    private readonly Links _links;
-    private readonly TimeProvider _time;
+    private readonly TimeProvider _time = options.TimeProvider;
     private readonly List<PendingSegment> _pending = [];
     private readonly List<PendingSegment> _new = [];
-
-    public SegmentSender(ClientOptions options, Links links)
-    {
-        _options = options;
-        _links = links;
-        _time = options.TimeProvider;
-    }
 
     public long Sent { get; private set; }
 
@@ -28,7 +19,7 @@ internal sealed class SegmentSender
 
     public ClientIdentity? Identity { get; set; }
 
-    private Committee Committee => _links.Present.Committee;
+    private Committee Committee => links.Present.Committee;
 
     public void Add(PendingSegment segment)
     {
@@ -58,7 +49,7 @@ internal sealed class SegmentSender
     }
 
     /// <summary>Reroutes batches sent only to this replica.</summary>
-    public void SendFrom(ReplicaId replica)
+    public void Reroute(ReplicaId replica)
     {
         var now = _time.GetTimestamp();
         foreach (var segment in _pending)
@@ -80,11 +71,11 @@ internal sealed class SegmentSender
     /// <summary>
     /// Resends batches of earlier epochs to a replica that entered the client's epoch: its earlier answers no longer count.
     /// </summary>
-    public void SendTo(ReplicaLink link)
+    public void ResendTo(ReplicaLink link)
     {
         foreach (var segment in _pending)
         {
-            var isLeft = segment is { Undecided: > 0, Attempts: > 0 } && segment.SentIn < _links.Present.Epoch;
+            var isLeft = segment is { Undecided: > 0, Attempts: > 0 } && segment.SentIn < links.Present.Epoch;
             if (!isLeft || !link.TrySubmit(segment.Message))
                 continue;
             Resends++;
@@ -100,7 +91,7 @@ internal sealed class SegmentSender
 
         segment.WasOverloaded = true;
         segment.IsPostponed = true;
-        var longest = _options.ResendAfter > ShortestRetry ? _options.ResendAfter : ShortestRetry;
+        var longest = options.ResendAfter > ShortestRetry ? options.ResendAfter : ShortestRetry;
         segment.DueAt = _time.GetTimestamp()
             + Timestamps(TimeSpan.FromTicks(Math.Clamp(retryAfter.Ticks, ShortestRetry.Ticks, longest.Ticks)));
     }
@@ -115,12 +106,12 @@ internal sealed class SegmentSender
     }
 
     /// <summary>Returns batches that newly timed out. Resending continues, to avoid a sequence gap.</summary>
-    public IReadOnlyList<PendingSegment> GiveUp()
+    public IReadOnlyList<PendingSegment> TakeTimedOut()
     {
         _pending.RemoveAll(segment => segment.Undecided == 0);
-        var old = _pending.FindAll(segment => !segment.IsGivenUp && _time.GetElapsedTime(segment.CreatedAt) >= _options.OverallTimeout);
+        var old = _pending.FindAll(segment => !segment.HasTimedOut && _time.GetElapsedTime(segment.CreatedAt) >= options.OverallTimeout);
         foreach (var segment in old)
-            segment.IsGivenUp = true;
+            segment.HasTimedOut = true;
         return old;
     }
 
@@ -137,16 +128,16 @@ internal sealed class SegmentSender
         var copies = segment.Attempts == 0 || segment.IsPostponed ? 1 : segment.Attempts == 1 ? Committee.OneHonest : Committee.Size;
         if (segment.Attempts > 0)
             Identity?.Refresh(segment);
-        var (sent, last) = _links.Send(segment.Message, copies, segment.Gateway, toProposer: segment.Attempts == 0 && IsAlone(segment));
+        var (sent, last) = links.Send(segment.Message, copies, segment.Gateway, toProposer: segment.Attempts == 0 && IsAlone(segment));
         if (sent == 0)
         {
-            segment.DueAt = now + Timestamps(_options.ResendAfter / 4);
+            segment.DueAt = now + Timestamps(options.ResendAfter / 4);
             return;
         }
 
         if (segment.Attempts == 0)
         {
-            segment.SentIn = _links.Present.Epoch;
+            segment.SentIn = links.Present.Epoch;
             Sent++;
         }
         else
@@ -154,7 +145,7 @@ internal sealed class SegmentSender
             Resends++;
         }
 
-        segment.DueAt = now + Timestamps(_options.ResendAfter * (1 << Math.Min(segment.Attempts, 3)));
+        segment.DueAt = now + Timestamps(options.ResendAfter * (1 << Math.Min(segment.Attempts, 3)));
         segment.Attempts++;
         segment.Gateway = sent == 1 ? last : null;
         segment.IsPostponed = false;
@@ -170,25 +161,16 @@ internal sealed class SegmentSender
 }
 
 /// <summary>A batch with undecided commands. Times are TimeProvider timestamps.</summary>
-internal sealed class PendingSegment
+internal sealed class PendingSegment(long firstSequence, int count, Submit message, long createdAt)
 {
-    public PendingSegment(long firstSequence, int count, Submit message, long createdAt)
-    {
-        FirstSequence = firstSequence;
-        Count = count;
-        Undecided = count;
-        Message = message;
-        CreatedAt = createdAt;
-    }
+    public long FirstSequence { get; } = firstSequence;
 
-    public long FirstSequence { get; }
+    public int Count { get; } = count;
 
-    public int Count { get; }
-
-    public int Undecided { get; set; }
+    public int Undecided { get; set; } = count;
 
     /// <summary>Always the same commands, signed again before they expire.</summary>
-    public Submit Message { get; set; }
+    public Submit Message { get; set; } = message;
 
     /// <summary>The commands' digest; zero if they are unsigned.</summary>
     public Digest Commands { get; init; }
@@ -199,10 +181,10 @@ internal sealed class PendingSegment
     /// <summary>The last height at which a block may order the commands.</summary>
     public Height ValidUntil { get; set; } = new(long.MaxValue);
 
-    public long CreatedAt { get; }
+    public long CreatedAt { get; } = createdAt;
 
     /// <summary>Time of the next send.</summary>
-    public long DueAt { get; set; }
+    public long DueAt { get; set; } = createdAt;
 
     public int Attempts { get; set; }
 
@@ -215,7 +197,7 @@ internal sealed class PendingSegment
     public bool IsPostponed { get; set; }
 
     /// <summary>Whether it timed out. Resending continues, to avoid a sequence gap.</summary>
-    public bool IsGivenUp { get; set; }
+    public bool HasTimedOut { get; set; }
 
     /// <summary>The client's epoch at the first send.</summary>
     public Epoch SentIn { get; set; }

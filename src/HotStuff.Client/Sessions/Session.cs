@@ -5,7 +5,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>A client's links, commands and queries.</summary>
-internal sealed class Session : ILinkHandler, IAsyncDisposable
+internal sealed class Session : IAsyncDisposable
 {
     private static readonly TimeSpan LongestTick = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan ShortestTick = TimeSpan.FromMilliseconds(5);
