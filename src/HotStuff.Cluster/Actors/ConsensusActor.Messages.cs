@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Akka.Actor;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -5,7 +6,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <content>Dependencies.</content>
+/// <content>Dependencies, followed by the messages that this actor exchanges with others.</content>
 public sealed partial class ConsensusActor
 {
     /// <summary>The actor's dependencies.</summary>
@@ -46,3 +47,21 @@ public sealed partial class ConsensusActor
         internal StepRecorder? Recorder { get; init; }
     }
 }
+
+/// <summary>Tells the crypto actor that a step is certified, so its votes need no more verification.</summary>
+internal sealed record StepCertified(Step Step);
+
+/// <summary>An event caused by a peer. The consensus mailbox bounds these.</summary>
+/// <param name="Event">The event.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record PeerEvent(ReplicaEvent Event) : IPeerTraffic;
+
+/// <summary>Arrived commands. The consensus mailbox bounds them and serves them after protocol messages.</summary>
+/// <param name="Event">The event.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record ClientEvent(ReplicaEvent.CommandsArrived Event) : IClientTraffic;
+
+/// <summary>Introduces the consensus actor to an earlier actor, which drops its input until then, as a network may.</summary>
+/// <param name="Consensus">The consensus actor.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record ConsensusReady(IActorRef Consensus);
