@@ -10,7 +10,7 @@ namespace HotStuff.Cluster;
 /// Exchanges feed frames by publish-subscribe in the management cluster. Any member can forge them, so they are for display only.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FeedExchange : UntypedActor
+public sealed class FeedExchange(int self, Func<int> replicas, IActorRef feed) : UntypedActor
 {
     private const string FramesTopic = "frames";
     private const string WatchersTopic = "watchers";
@@ -18,9 +18,6 @@ public sealed class FeedExchange : UntypedActor
     // Reject nulls in non-nullable properties of untrusted JSON.
     private static readonly JsonSerializerOptions Format = new(JsonSerializerDefaults.Web) { RespectNullableAnnotations = true };
 
-    private readonly int _self;
-    private readonly Func<int> _replicas;
-    private readonly IActorRef _feed;
     private readonly IActorRef _mediator = DistributedPubSub.Get(Context.System).Mediator;
     private bool _warned;
 
@@ -30,17 +27,8 @@ public sealed class FeedExchange : UntypedActor
     {
     }
 
-    /// <summary>Made by <c>Props</c>.</summary>
-    public FeedExchange(int self, Func<int> replicas, IActorRef feed)
-    {
-        _self = self;
-        _replicas = replicas;
-        _feed = feed;
-    }
-
     /// <summary>Props of the actor, for a replica index, the replica count and the <see cref="FeedActor"/>.</summary>
-    public static Props Props(int self, int replicas, IActorRef feed) =>
-        Akka.Actor.Props.Create(() => new FeedExchange(self, replicas, feed));
+    public static Props Props(int self, int replicas, IActorRef feed) => Props(self, () => replicas, feed);
 
     /// <remarks><paramref name="replicas"/> returns the lowest index that no replica ever had.</remarks>
     internal static Props Props(int self, Func<int> replicas, IActorRef feed) =>
@@ -53,21 +41,18 @@ public sealed class FeedExchange : UntypedActor
     internal sealed record Others(FeedFrame Frame);
 
     /// <summary>This node has a viewer.</summary>
-    internal sealed record WatchedHere
-    {
-        public static WatchedHere Instance { get; } = new();
-    }
+    internal sealed record WatchedHere;
 
     /// <inheritdoc/>
     protected override void PreStart()
     {
         _mediator.Tell(new Subscribe(FramesTopic, Self));
         _mediator.Tell(new Subscribe(WatchersTopic, Self));
-        _feed.Tell(new FeedActor.ExchangeReady(Self));
+        feed.Tell(new FeedActor.ExchangeReady(Self));
     }
 
     /// <inheritdoc/>
-    protected override void PostStop() => _feed.Tell(new FeedActor.ExchangeReady(ActorRefs.Nobody));
+    protected override void PostStop() => feed.Tell(new FeedActor.ExchangeReady(ActorRefs.Nobody));
 
     /// <inheritdoc/>
     protected override void OnReceive(object message)
@@ -76,16 +61,16 @@ public sealed class FeedExchange : UntypedActor
         {
             case Own own:
                 _mediator.Tell(new Publish(
-                    FramesTopic, new OpsMessages.Frame { Replica = _self, Json = JsonSerializer.SerializeToUtf8Bytes(own.Frame, Format) }));
+                    FramesTopic, new OpsMessages.Frame { Replica = self, Json = JsonSerializer.SerializeToUtf8Bytes(own.Frame, Format) }));
                 break;
             case WatchedHere:
-                _mediator.Tell(new Publish(WatchersTopic, new OpsMessages.Watcher { Replica = _self }));
+                _mediator.Tell(new Publish(WatchersTopic, new OpsMessages.Watcher { Replica = self }));
                 break;
-            case OpsMessages.Frame frame when frame.Replica != _self:
+            case OpsMessages.Frame frame when frame.Replica != self:
                 OnFrame(frame);
                 break;
-            case OpsMessages.Watcher watcher when watcher.Replica != _self:
-                _feed.Tell(FeedActor.WatchedElsewhere.Instance);
+            case OpsMessages.Watcher watcher when watcher.Replica != self:
+                feed.Tell(new FeedActor.WatchedElsewhere());
                 break;
             case OpsMessages.Frame or OpsMessages.Watcher or SubscribeAck:
                 break;
@@ -97,9 +82,9 @@ public sealed class FeedExchange : UntypedActor
 
     private void OnFrame(OpsMessages.Frame frame)
     {
-        if (TryRead(frame, _replicas()) is { } read)
+        if (TryRead(frame, replicas()) is { } read)
         {
-            _feed.Tell(new Others(read));
+            feed.Tell(new Others(read));
         }
         else if (!_warned)
         {

@@ -5,14 +5,11 @@ using Akka.Cluster;
 namespace HotStuff.Cluster;
 
 /// <summary>Maintains the member list from cluster events and publishes its changes.</summary>
-internal sealed class OpsMembers : UntypedActor
+internal sealed class OpsMembers(OpsMembers.Listing listing) : UntypedActor
 {
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
     private readonly Dictionary<UniqueAddress, Member> _members = [];
     private readonly HashSet<UniqueAddress> _unreachable = [];
-    private readonly Listing _listing;
-
-    public OpsMembers(Listing listing) => _listing = listing;
 
     public static Props Props(Listing listing) => Akka.Actor.Props.Create(() => new OpsMembers(listing));
 
@@ -25,7 +22,7 @@ internal sealed class OpsMembers : UntypedActor
     protected override void PostStop()
     {
         _cluster.Unsubscribe(Self);
-        _listing.Changes.Complete();
+        listing.Changes.Complete();
     }
 
     protected override void OnReceive(object message)
@@ -35,19 +32,19 @@ internal sealed class OpsMembers : UntypedActor
             case ClusterEvent.MemberRemoved removed:
                 _members.Remove(removed.Member.UniqueAddress);
                 _unreachable.Remove(removed.Member.UniqueAddress);
-                Tell(removed.Member, "removed");
+                Publish(removed.Member, "removed");
                 break;
             case ClusterEvent.IMemberEvent changed:
                 _members[changed.Member.UniqueAddress] = changed.Member;
-                Tell(changed.Member, StatusOf(changed.Member));
+                Publish(changed.Member, StatusOf(changed.Member));
                 break;
             case ClusterEvent.UnreachableMember unreachable:
                 _unreachable.Add(unreachable.Member.UniqueAddress);
-                Tell(unreachable.Member, "unreachable");
+                Publish(unreachable.Member, "unreachable");
                 break;
             case ClusterEvent.ReachableMember reachable:
                 _unreachable.Remove(reachable.Member.UniqueAddress);
-                Tell(reachable.Member, "reachable");
+                Publish(reachable.Member, "reachable");
                 break;
             default:
                 Unhandled(message);
@@ -55,10 +52,10 @@ internal sealed class OpsMembers : UntypedActor
         }
     }
 
-    private void Tell(Member member, string change)
+    private void Publish(Member member, string change)
     {
-        _listing.Members = [.. _members.Values.Select(Describe).OrderBy(known => known.Address, StringComparer.Ordinal)];
-        _listing.Changes.Publish($"{PlainText.Of(member.Address.ToString())} is {change}");
+        listing.Members = [.. _members.Values.Select(Describe).OrderBy(known => known.Address, StringComparer.Ordinal)];
+        listing.Changes.Publish($"{PlainText.Of(member.Address.ToString())} is {change}");
     }
 
     private OpsMember Describe(Member member) => new(
@@ -73,13 +70,7 @@ internal sealed class OpsMembers : UntypedActor
     /// <summary>The member list and its changes, for other threads.</summary>
     public sealed class Listing
     {
-        private volatile OpsMember[] _members = [];
-
-        public IReadOnlyList<OpsMember> Members
-        {
-            get => _members;
-            set => _members = [.. value];
-        }
+        public volatile IReadOnlyList<OpsMember> Members = [];
 
         public Broadcast<string> Changes { get; } = new(remembered: 0);
     }

@@ -133,7 +133,11 @@ public sealed class OpsSystem
     public async Task LeaveAsync()
     {
         if (Cluster.State.Members.Any(member => member.Address != Cluster.SelfAddress))
-            await AgreeToLeaveAsync();
+        {
+            using var timeout = new CancellationTokenSource(_leaveTimeout);
+            await Cluster.LeaveAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         await AkkaLogs.DrainAsync(System);
         await System.Terminate();
     }
@@ -164,19 +168,6 @@ public sealed class OpsSystem
 
     /// <summary>Removes a member, running or not. This does not affect consensus.</summary>
     public void Down(OpsMember member) => Cluster.Down(Akka.Actor.Address.Parse(member.Address));
-
-    private async Task AgreeToLeaveAsync()
-    {
-        using var timeout = new CancellationTokenSource(_leaveTimeout);
-        try
-        {
-            await Cluster.LeaveAsync(timeout.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            // Timed out; terminate anyway.
-        }
-    }
 
     private static string Quoted(IEnumerable<string> values) => string.Join(", ", values.Select(value => $"\"{value}\""));
 }

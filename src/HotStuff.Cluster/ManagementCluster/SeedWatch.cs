@@ -8,15 +8,12 @@ namespace HotStuff.Cluster;
 /// Detects that all seeds have restarted and formed a new cluster; Akka never merges clusters. <see cref="Setup.Found"/> completes when no
 /// other seed has been a reachable member for a while, yet one accepts connections. The owner then rejoins.
 /// </summary>
-internal sealed class SeedWatch : UntypedActor, IWithTimers
+internal sealed class SeedWatch(SeedWatch.Setup setup) : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly Setup _setup;
     private int _missed;
     private bool _isSearching;
-
-    public SeedWatch(Setup setup) => _setup = setup;
 
     /// <summary>The actor's dependencies. <paramref name="Answers"/> probes an address and must not throw.</summary>
     public sealed record Setup(
@@ -28,7 +25,6 @@ internal sealed class SeedWatch : UntypedActor, IWithTimers
         public int Patience { get; init; } = 6;
     }
 
-    /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new SeedWatch(setup));
@@ -53,19 +49,19 @@ internal sealed class SeedWatch : UntypedActor, IWithTimers
         }
     }
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(Look.Instance, Look.Instance, _setup.Interval, _setup.Interval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), new Tick(), setup.Interval, setup.Interval);
 
     protected override void OnReceive(object message)
     {
         switch (message)
         {
-            case Look:
-                OnLook();
+            case Tick:
+                OnTick();
                 break;
             case Searched searched:
                 _isSearching = false;
-                if (searched.Answered && _missed >= _setup.Patience)
-                    _setup.Found.TrySetResult();
+                if (searched.Answered && _missed >= setup.Patience)
+                    setup.Found.TrySetResult();
                 break;
             default:
                 Unhandled(message);
@@ -73,21 +69,18 @@ internal sealed class SeedWatch : UntypedActor, IWithTimers
         }
     }
 
-    private void OnLook()
+    private void OnTick()
     {
-        _missed = _setup.Reachable().Intersect(_setup.Seeds).Any() ? 0 : _missed + 1;
-        if (_missed < _setup.Patience || _isSearching)
+        _missed = setup.Reachable().Intersect(setup.Seeds).Any() ? 0 : _missed + 1;
+        if (_missed < setup.Patience || _isSearching)
             return;
         _isSearching = true;
         _ = SearchAsync().PipeTo(Self);
     }
 
-    private async Task<Searched> SearchAsync() => new((await Task.WhenAll(_setup.Seeds.Select(_setup.Answers))).Contains(true));
+    private async Task<Searched> SearchAsync() => new((await Task.WhenAll(setup.Seeds.Select(setup.Answers))).Contains(true));
 
     private sealed record Searched(bool Answered);
 
-    private sealed class Look
-    {
-        public static readonly Look Instance = new();
-    }
+    private sealed record Tick;
 }

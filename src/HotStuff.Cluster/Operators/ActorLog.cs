@@ -18,38 +18,21 @@ internal sealed class ActorLog(Action<LogEvent, string> write) : Setup
 
     public static ActorSystemSetup AddTo(ActorSystemSetup setup, NodeSettings settings) => settings.Log is { } log ? setup.And(log) : setup;
 
-    private sealed class Logger : UntypedActor
+    private void Write(LogEvent entry, string text) => write(entry, text);
+
+    private sealed class Logger : ConsoleLogger
     {
         private readonly ActorLog? _log = Context.System.Settings.Setup.Get<ActorLog>() is { HasValue: true } log ? log.Value : null;
 
-        protected override void OnReceive(object message)
-        {
-            switch (message)
-            {
-                case InitializeLogger:
-                    Sender.Tell(new LoggerInitialized());
-                    break;
-                case LogEvent entry:
-                    // Akka leaves it to each logger to apply the filters of the system's setup.
-                    if (Context.System.Settings.LogFilter.ShouldTryKeepMessage(entry, out var text))
-                        _log?.Write(entry, text);
-                    break;
-                default:
-                    Unhandled(message);
-                    break;
-            }
-        }
+        protected override void Write(LogEvent entry, string text) => _log?.Write(entry, text);
     }
-
-    private void Write(LogEvent entry, string text) => write(entry, text);
 }
 
 /// <summary>
 /// The default logger. Akka's console logger omits time, level and exception when a filter is set (<see cref="QuietRemoting"/>).
 /// </summary>
-internal sealed class ConsoleLogger : UntypedActor
+internal class ConsoleLogger : UntypedActor
 {
-    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         switch (message)
@@ -58,8 +41,9 @@ internal sealed class ConsoleLogger : UntypedActor
                 Sender.Tell(new LoggerInitialized());
                 break;
             case LogEvent entry:
+                // Akka leaves it to each logger to apply the filters of the system's setup.
                 if (Context.System.Settings.LogFilter.ShouldTryKeepMessage(entry, out var text))
-                    Console.Out.WriteLine(Line(entry, text));
+                    Write(entry, text);
                 break;
             default:
                 Unhandled(message);
@@ -67,10 +51,10 @@ internal sealed class ConsoleLogger : UntypedActor
         }
     }
 
-    private static string Line(LogEvent entry, string text)
+    protected virtual void Write(LogEvent entry, string text)
     {
         var line = $"{LogTime.Of(new DateTimeOffset(entry.Timestamp))} {NameOf(entry.LogLevel())} {text}";
-        return entry.Cause is { } cause ? $"{line}{Environment.NewLine}{cause}" : line;
+        Console.Out.WriteLine(entry.Cause is { } cause ? $"{line}{Environment.NewLine}{cause}" : line);
     }
 
     private static string NameOf(LogLevel level) => level switch

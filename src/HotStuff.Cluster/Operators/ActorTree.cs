@@ -35,16 +35,10 @@ public static class ActorTree
         return found;
     }
 
-    private static IEnumerable<IActorRef> Below(IActorRef actor, int depth)
-    {
-        yield return actor;
-        if (depth == 0)
-            yield break;
-        foreach (var below in Children(actor)
-            .OrderBy(child => child.Path.Name, StringComparer.Ordinal)
-            .SelectMany(child => Below(child, depth - 1)))
-            yield return below;
-    }
+    private static IEnumerable<IActorRef> Below(IActorRef actor, int depth) => (depth == 0 ? [] : Children(actor))
+        .OrderBy(child => child.Path.Name, StringComparer.Ordinal)
+        .SelectMany(child => Below(child, depth - 1))
+        .Prepend(actor);
 
     internal static IEnumerable<IActorRef> Children(IActorRef actor) => actor is ActorRefWithCell cell ? cell.Children : [];
 }

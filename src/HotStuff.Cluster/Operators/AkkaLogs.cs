@@ -24,14 +24,8 @@ public static class AkkaLogs
     {
         var loggers = ActorTree.Children(((ExtendedActorSystem)system).SystemGuardian)
             .Where(child => child.Path.Name.StartsWith("log", StringComparison.Ordinal));
-        try
-        {
-            // Every actor answers Identify, in mailbox order.
-            await Task.WhenAll(loggers.Select(logger => logger.Ask<ActorIdentity>(new Identify(null), DrainBound)));
-        }
-        catch (AskTimeoutException)
-        {
-            // A hung logger must not block shutdown.
-        }
+        // Every actor answers Identify, in mailbox order. A hung logger must not block shutdown.
+        Task drained = Task.WhenAll(loggers.Select(logger => logger.Ask<ActorIdentity>(new Identify(null), DrainBound)));
+        await drained.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -27,6 +27,8 @@ public sealed class CommandTraces
         _replica = replica.ToString();
     }
 
+    private static DateTimeOffset Now => TimeProvider.System.GetUtcNow();
+
     /// <summary>Creates a replica's tracer; null if tracing is off.</summary>
     public static CommandTraces? Create(TracesSettings settings, ReplicaId replica) =>
         settings.Enabled ? new CommandTraces(settings.Sample, replica) : null;
@@ -56,33 +58,18 @@ public sealed class CommandTraces
 
     /// <summary>Records the span from arrival at the gateway to the result.</summary>
     internal void Received(CommandSegment segment, TimeSpan ago) =>
-        Span(
-            "received",
-            ActivityKind.Server,
-            segment.Client,
-            segment.FirstSequence,
-            segment.Count,
-            TimeProvider.System.GetUtcNow() - ago,
-            block: null);
+        Span("received", ActivityKind.Server, segment.Client, segment.FirstSequence, segment.Count, Now - ago, block: null);
 
-    internal void Proposed(Block block) => Each("proposed", ActivityKind.Producer, block, TimeProvider.System.GetUtcNow());
+    internal void Proposed(Block block) => Each("proposed", ActivityKind.Producer, block, Now);
 
-    internal void Executed(Block block, TimeSpan ago) =>
-        Each("executed", ActivityKind.Consumer, block, TimeProvider.System.GetUtcNow() - ago);
+    internal void Executed(Block block, TimeSpan ago) => Each("executed", ActivityKind.Consumer, block, Now - ago);
 
     internal void Replied(IReadOnlyList<SegmentResults> replies)
     {
         if (!Source.HasListeners())
             return;
         foreach (var results in replies)
-            Span(
-                "replied",
-                ActivityKind.Server,
-                results.Client,
-                results.FirstSequence,
-                results.Count,
-                TimeProvider.System.GetUtcNow(),
-                block: null);
+            Span("replied", ActivityKind.Server, results.Client, results.FirstSequence, results.Count, Now, block: null);
     }
 
     private void Each(string name, ActivityKind kind, Block block, DateTimeOffset start)
@@ -108,7 +95,7 @@ public sealed class CommandTraces
         span.SetTag("replica", _replica).SetTag("client", NameOf(client)).SetTag("sequence", firstSequence).SetTag("commands", count);
         if (block is not null)
             span.SetTag("view", block.View.Number).SetTag("height", block.Height.Number).SetTag("block", block.Id.Hash.ToString());
-        span.SetEndTime(TimeProvider.System.GetUtcNow().UtcDateTime);
+        span.SetEndTime(Now.UtcDateTime);
     }
 
     private bool IsSampled(ActivityTraceId id)

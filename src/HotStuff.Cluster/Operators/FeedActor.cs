@@ -5,28 +5,19 @@ namespace HotStuff.Cluster;
 
 /// <summary>Produces ten feed frames a second while any node has a viewer, and announces local viewers to the other nodes.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FeedActor : UntypedActor, IWithTimers
+public sealed class FeedActor(ClusterFeed feed, IActorRef consensus) : UntypedActor, IWithTimers
 {
     internal static readonly TimeSpan FrameInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>How long a remote viewer's announcement stays valid.</summary>
     internal static readonly TimeSpan WatchedFor = TimeSpan.FromSeconds(3);
 
-    private static readonly int FramesBetweenWords = 10;
+    private const int FramesPerAnnouncement = 10;
 
-    private readonly ClusterFeed _feed;
-    private readonly IActorRef _consensus;
     private IActorRef _exchange = ActorRefs.Nobody;
     private long _tick;
     private long _watchedUntil = -1;
     private bool _running;
-
-    /// <summary>Made by <see cref="Props"/>.</summary>
-    public FeedActor(ClusterFeed feed, IActorRef consensus)
-    {
-        _feed = feed;
-        _consensus = consensus;
-    }
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
@@ -38,13 +29,10 @@ public sealed class FeedActor : UntypedActor, IWithTimers
     internal sealed record ExchangeReady(IActorRef Exchange);
 
     /// <summary>Another node has a viewer.</summary>
-    internal sealed record WatchedElsewhere
-    {
-        public static WatchedElsewhere Instance { get; } = new();
-    }
+    internal sealed record WatchedElsewhere;
 
     /// <inheritdoc/>
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, FrameInterval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), new Tick(), FrameInterval);
 
     /// <inheritdoc/>
     protected override void OnReceive(object message)
@@ -55,12 +43,12 @@ public sealed class FeedActor : UntypedActor, IWithTimers
                 OnTick();
                 break;
             case FeedFrame own:
-                _feed.Publish(own);
+                feed.Publish(own);
                 if (_tick < _watchedUntil)
                     _exchange.Tell(new FeedExchange.Own(own));
                 break;
             case FeedExchange.Others others:
-                _feed.Publish(others.Frame);
+                feed.Publish(others.Frame);
                 break;
             case WatchedElsewhere:
                 _watchedUntil = _tick + (WatchedFor.Ticks / FrameInterval.Ticks);
@@ -76,27 +64,24 @@ public sealed class FeedActor : UntypedActor, IWithTimers
 
     private void OnTick()
     {
-        var here = _feed.IsWatched;
-        if (here && _tick % FramesBetweenWords == 0)
-            _exchange.Tell(FeedExchange.WatchedHere.Instance);
+        var here = feed.IsWatched;
+        if (here && _tick % FramesPerAnnouncement == 0)
+            _exchange.Tell(new FeedExchange.WatchedHere());
         if (here || _tick < _watchedUntil)
         {
-            _consensus.Tell(new OperatorRequest.TakeFrame());
+            consensus.Tell(new OperatorRequest.TakeFrame());
             _running = true;
         }
         else if (_running)
         {
-            _consensus.Tell(new OperatorRequest.EndFeed());
+            consensus.Tell(new OperatorRequest.EndFeed());
             _running = false;
         }
 
         _tick++;
     }
 
-    private sealed class Tick
-    {
-        public static Tick Instance { get; } = new();
-    }
+    private sealed record Tick;
 }
 
 /// <summary>

@@ -13,18 +13,16 @@ namespace HotStuff.Cluster;
 /// Proves the values of keys at the latest checkpoints. It reads snapshots from disk, so it does not delay execution. Merkle trees are
 /// built only on demand.
 /// </summary>
-internal sealed class ProofActor : UntypedActor
+internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
 {
     // Requests are answered between turns.
     private const int EntriesInTurn = 4096;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly List<CheckpointTree> _trees = [];
-    private Setup _setup;
-    private CheckpointTree.Builder? _building;
+    private Setup _setup = setup;
+    private (SnapshotManifest Manifest, EntryTreeBuilder Entries)? _building;
     private Digest? _unreadable;
-
-    public ProofActor(Setup setup) => _setup = setup;
 
     /// <summary>The actor's dependencies. <paramref name="State"/> is null if the state machine does not support proofs.</summary>
     public sealed record Setup(
@@ -40,10 +38,8 @@ internal sealed class ProofActor : UntypedActor
 
     public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new ProofActor(setup));
 
-    /// <inheritdoc/>
-    protected override void PostStop() => _building?.Dispose();
+    protected override void PostStop() => _building?.Entries.Dispose();
 
-    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         switch (message)
@@ -52,7 +48,7 @@ internal sealed class ProofActor : UntypedActor
                 var proofs = Prove(ask.Key, ask.Checkpoints);
                 Sender.Tell(new ExecutorActor.Answered(ask.Asker, ask.Id, Height.Genesis, proofs.ToByteArray()));
                 break;
-            case ReadOn:
+            case ReadMore:
                 ReadEntries();
                 break;
             case PresentEpoch present:
@@ -92,26 +88,27 @@ internal sealed class ProofActor : UntypedActor
 
     private void Begin(SnapshotManifest manifest, IProvableState state)
     {
-        _building = Try(manifest, () => CheckpointTree.Begin(manifest, state, _setup));
-        if (_building is not null)
-            Self.Tell(ReadOn.Instance);
+        if (Try(manifest, () => CheckpointTree.Begin(manifest, state, _setup)) is not { } entries)
+            return;
+        _building = (manifest, entries);
+        Self.Tell(new ReadMore());
     }
 
     private void ReadEntries()
     {
         if (_building is not { } building)
             return;
-        if (Try(building.Manifest, () => building.Read(EntriesInTurn)) is { } done)
+        if (Try(building.Manifest, () => building.Entries.Read(EntriesInTurn)) is { } done)
         {
             End();
-            _trees.Add(done);
+            _trees.Add(new CheckpointTree(building.Manifest, done));
             _trees.Sort((a, b) => b.Manifest.Height.CompareTo(a.Manifest.Height));
             if (_trees.Count > KeyProofValues.MostCheckpoints)
                 _trees.RemoveAt(KeyProofValues.MostCheckpoints);
         }
         else if (_building is not null)
         {
-            Self.Tell(ReadOn.Instance);
+            Self.Tell(new ReadMore());
         }
     }
 
@@ -145,14 +142,11 @@ internal sealed class ProofActor : UntypedActor
 
     private void End()
     {
-        _building?.Dispose();
+        _building?.Entries.Dispose();
         _building = null;
     }
 
-    private sealed class ReadOn
-    {
-        public static readonly ReadOn Instance = new();
-    }
+    private sealed record ReadMore;
 }
 
 /// <summary>The Merkle tree over the entries of a checkpoint, and the snapshot that has them.</summary>
@@ -163,11 +157,11 @@ internal sealed class CheckpointTree(SnapshotManifest manifest, EntryTree tree)
     public SnapshotManifest Manifest => manifest;
 
     /// <exception cref="InvalidDataException">The snapshot is unreadable or pruned.</exception>
-    public static Builder Begin(SnapshotManifest manifest, IProvableState state, ProofActor.Setup setup)
+    public static EntryTreeBuilder Begin(SnapshotManifest manifest, IProvableState state, ProofActor.Setup setup)
     {
         using var whole = Open(setup.Snapshots, manifest, 0);
         var start = ReplicatedState.FindMachine(whole, setup.Chain, setup.LimitsIn);
-        return new Builder(manifest, new EntryTreeBuilder(state, Open(setup.Snapshots, manifest, start), start));
+        return new EntryTreeBuilder(state, Open(setup.Snapshots, manifest, start), start);
     }
 
     /// <summary>Proves a key, signed by this replica.</summary>
@@ -191,17 +185,5 @@ internal sealed class CheckpointTree(SnapshotManifest manifest, EntryTree tree)
         }
 
         return signed.Signature;
-    }
-
-    /// <summary>Builds a tree incrementally.</summary>
-    internal sealed class Builder(SnapshotManifest manifest, EntryTreeBuilder entries) : IDisposable
-    {
-        public SnapshotManifest Manifest => manifest;
-
-        /// <summary>Reads more entries; returns the tree once complete.</summary>
-        /// <exception cref="InvalidDataException">The snapshot cannot be read any more.</exception>
-        public CheckpointTree? Read(int most) => entries.Read(most) is { } tree ? new CheckpointTree(manifest, tree) : null;
-
-        public void Dispose() => entries.Dispose();
     }
 }

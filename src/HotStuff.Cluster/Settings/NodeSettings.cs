@@ -257,8 +257,6 @@ public sealed record NodeSettings
             return Config.Empty;
         var top = new HoconObject();
         top.Items.Add("akka", section);
-        var value = new HoconValue();
-        value.Values.Add(top);
-        return new Config(new HoconRoot(value));
+        return new Config(new HoconRoot(HoconSubstitution.Of(top)));
     }
 }

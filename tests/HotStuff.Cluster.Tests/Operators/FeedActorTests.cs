@@ -50,7 +50,7 @@ public sealed class FeedActorTests : ActorTests
     {
         var exchange = CreateTestProbe();
         _actor.Tell(new FeedActor.ExchangeReady(exchange));
-        _actor.Tell(FeedActor.WatchedElsewhere.Instance);
+        _actor.Tell(new FeedActor.WatchedElsewhere());
         Clock.Advance(FeedActor.FrameInterval);
         ExpectMsg<OperatorRequest.TakeFrame>();
         _actor.Tell(Frame(replica: 0));

@@ -1,53 +1,29 @@
 namespace HotStuff.Cluster;
 
 /// <summary>A value of a HOCON text before its substitutions are made.</summary>
-internal abstract class HoconNode;
+internal abstract record HoconNode;
 
-/// <summary>Text, quoted or not.</summary>
-/// <param name="text">The text, without quotes and escapes.</param>
-/// <param name="isBlank">Whether it is the white space between two other parts of a value.</param>
-internal sealed class HoconText(string text, bool isBlank = false) : HoconNode
-{
-    public string Text { get; } = text;
-
-    public bool IsBlank { get; } = isBlank;
-}
+/// <summary>Text without quotes and escapes. A blank is the white space between two other parts of a value.</summary>
+internal sealed record HoconText(string Text, bool IsBlank = false) : HoconNode;
 
 /// <summary>A substitution: <c>${path}</c>, or <c>${?path}</c>, which may stand for nothing.</summary>
-internal sealed class HoconReference(string path, bool isOptional, int line) : HoconNode
-{
-    public string Path { get; } = path;
-
-    /// <summary>The key that contains this file's include, or empty. The path may be relative to it.</summary>
-    public string Place { get; init; } = "";
-
-    public bool IsOptional { get; } = isOptional;
-
-    public int Line { get; } = line;
-}
+/// <remarks><paramref name="Place"/> is the key that contains this file's include, or empty. The path may be relative to it.</remarks>
+internal sealed record HoconReference(string Path, bool IsOptional, int Line, string Place) : HoconNode;
 
 /// <summary>The key's previous value, for <c>key += element</c>.</summary>
-internal sealed class HoconEarlier : HoconNode;
+internal sealed record HoconEarlier : HoconNode;
 
 /// <summary>The literal null, which unsets a key.</summary>
-internal sealed class HoconNull : HoconNode;
+internal sealed record HoconNull : HoconNode;
 
 /// <summary>A list.</summary>
-internal sealed class HoconItems(IReadOnlyList<HoconNode> items) : HoconNode
-{
-    public IReadOnlyList<HoconNode> Items { get; } = items;
-}
+internal sealed record HoconItems(IReadOnlyList<HoconNode> Items) : HoconNode;
 
 /// <summary>A value concatenation.</summary>
-internal sealed class HoconParts(IReadOnlyList<HoconNode> parts, int line) : HoconNode
-{
-    public IReadOnlyList<HoconNode> Parts { get; } = parts;
-
-    public int Line { get; } = line;
-}
+internal sealed record HoconParts(IReadOnlyList<HoconNode> Parts, int Line) : HoconNode;
 
 /// <summary>An object with all assignments to its keys, in order. The last one that resolves wins.</summary>
-internal sealed class HoconFields : HoconNode
+internal sealed record HoconFields : HoconNode
 {
     private readonly Dictionary<string, List<HoconNode>> _fields = new(StringComparer.Ordinal);
 

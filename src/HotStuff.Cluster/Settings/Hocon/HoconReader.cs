@@ -190,14 +190,14 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
         if (path.IsEmpty)
             throw new HoconException($"the '${{' in line {_line} names nothing");
         _at += end + 1;
-        return new HoconReference(path.ToString(), isOptional, _line) { Place = place };
+        return new HoconReference(path.ToString(), isOptional, _line, place);
     }
 
     private HoconText ReadBlanks()
     {
         var start = _at;
         SkipBlanks();
-        return new HoconText(text[start.._at], isBlank: true);
+        return new HoconText(text[start.._at], IsBlank: true);
     }
 
     /// <summary>Reads unquoted text. An inner colon, as in host:port or a URL, is unambiguous and allowed.</summary>
