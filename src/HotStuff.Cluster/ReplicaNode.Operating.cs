@@ -59,7 +59,8 @@ public sealed partial class ReplicaNode : IOperatedNode
     /// <inheritdoc/>
     public async Task<NodeReport> ReportAsync(bool withDigest, CancellationToken cancellation)
     {
-        var report = (await AskAsync(withDigest, cancellation)).Report;
+        var inquiry = await AskAsync(withDigest, cancellation);
+        var report = new NodeReport(DescribeNode(inquiry), inquiry.Holdings) { Protocol = inquiry.Replica };
         var bound = CommitWatch.Bound(Configuration.Committee, _settings.Pacemaker);
         return report with { Stalled = _commits.Look(report.Status.Committed, report.Status.PendingCommands, bound) };
     }
@@ -111,7 +112,7 @@ public sealed partial class ReplicaNode : IOperatedNode
     }
 
     /// <inheritdoc/>
-    public void GiveUpView() => _consensus.Tell(new OperatorRequest.GiveUpView());
+    public void GiveUpView() => _consensus.Tell(new OperatorRequest.TimeOutView());
 
     /// <inheritdoc/>
     /// <exception cref="SettingsException">The port cannot be listened on.</exception>
@@ -176,10 +177,10 @@ public sealed partial class ReplicaNode : IOperatedNode
     private static BlockDescription Describe(Block block, BlockState state) => new(
         block.Id, block.Parent, block.Height, block.View, block.Proposer, block.CommandCount, block.Encoded.Length, state);
 
-    private async Task<OperatedNodeReport> AskAsync(bool withDigest, CancellationToken cancellation)
+    private async Task<StatusInquiry> AskAsync(bool withDigest, CancellationToken cancellation)
     {
         using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         bound.CancelAfter(AnswerBound);
-        return await _gateway.Ask<OperatedNodeReport>(new ReportAsked(withDigest), bound.Token);
+        return await _gateway.Ask<StatusInquiry>(new StatusInquiry(this, 0, withDigest), bound.Token);
     }
 }

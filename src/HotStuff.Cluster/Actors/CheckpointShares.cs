@@ -16,17 +16,16 @@ internal sealed class CheckpointShares(int quorum)
     /// <summary>Keeps a signer's first verified share for each height.</summary>
     public void Add(CheckpointShare share)
     {
-        if (!_bySigner.TryGetValue(share.Share.Signer, out var said))
-            _bySigner.Add(share.Share.Signer, said = []);
-        if (!said.TryAdd(share.Statement.Height, share) || said.Count <= HeightsPerSigner)
+        if (!_bySigner.TryGetValue(share.Share.Signer, out var signed))
+            _bySigner.Add(share.Share.Signer, signed = []);
+        if (!signed.TryAdd(share.Statement.Height, share) || signed.Count <= HeightsPerSigner)
             return;
-        said.Remove(SnapshotRank.LeastOf(said.Values, kept => kept.Statement.Block).Statement.Height);
+        signed.Remove(SnapshotRank.LeastOf(signed.Values, kept => kept.Statement.Block).Statement.Height);
     }
 
     public (CheckpointStatement Statement, ImmutableArray<SignatureShare> Shares)? QuorumAt(Height height)
     {
-        foreach (var alike in _bySigner.Values.Select(said => said.GetValueOrDefault(height)).OfType<CheckpointShare>()
-            .GroupBy(share => share.Statement))
+        foreach (var alike in ByStatement(height))
         {
             ImmutableArray<SignatureShare> shares = [.. alike.Select(share => share.Share)];
             if (shares.Length >= quorum)
@@ -39,20 +38,19 @@ internal sealed class CheckpointShares(int quorum)
     /// <summary>The replicas that signed another statement for the same height.</summary>
     public IReadOnlyList<ReplicaId> Differing(CheckpointStatement own) =>
     [
-        .. _bySigner.Where(said => said.Value.TryGetValue(own.Height, out var share) && share.Statement != own)
-            .Select(said => said.Key).Order(),
+        .. _bySigner.Where(signed => signed.Value.TryGetValue(own.Height, out var share) && share.Statement != own)
+            .Select(signed => signed.Key).Order(),
     ];
 
     /// <summary>Whether a quorum can still agree at this height.</summary>
     public bool MayAgree(Height height, int replicas)
     {
-        var groups = _bySigner.Values.Select(said => said.GetValueOrDefault(height)).OfType<CheckpointShare>()
-            .GroupBy(share => share.Statement).Select(alike => alike.Count()).ToList();
+        var groups = ByStatement(height).Select(alike => alike.Count()).ToList();
         return groups.Count == 0 || groups.Max() + replicas - groups.Sum() >= quorum;
     }
 
     /// <summary>Removes invalid shares.</summary>
-    public void Refuse(Height height, IEnumerable<ReplicaId> signers)
+    public void Remove(Height height, IEnumerable<ReplicaId> signers)
     {
         foreach (var signer in signers)
             _bySigner[signer].Remove(height);
@@ -61,10 +59,13 @@ internal sealed class CheckpointShares(int quorum)
     /// <summary>Removes all shares up to and including a height.</summary>
     public void Prune(Height height)
     {
-        foreach (var said in _bySigner.Values)
+        foreach (var signed in _bySigner.Values)
         {
-            while (said.Count > 0 && said.Keys[0] <= height)
-                said.RemoveAt(0);
+            while (signed.Count > 0 && signed.Keys[0] <= height)
+                signed.RemoveAt(0);
         }
     }
+
+    private IEnumerable<IGrouping<CheckpointStatement, CheckpointShare>> ByStatement(Height height) =>
+        _bySigner.Values.Select(signed => signed.GetValueOrDefault(height)).OfType<CheckpointShare>().GroupBy(share => share.Statement);
 }

@@ -19,20 +19,20 @@ public sealed partial class ConsensusActor
             return;
         }
 
-        Enter(epochs.GoOnFrom(checkpoint.Root.Value), []);
-        TakeFollowing();
+        EnterEpoch(epochs.GoOnFrom(checkpoint.Root.Value), []);
+        DrainFollowUps();
     }
 
     /// <summary>Switches to the next epoch's replica if this epoch has ended.</summary>
-    private void BeginNext()
+    private void BeginNextEpoch()
     {
-        if (_interpreter.Next is not { } begin)
+        if (_interpreter.NextEpoch is not { } begin)
             return;
         var epochs = _setup.Epochs ?? throw new InvalidOperationException("the epoch ended where there is only one");
-        Enter(epochs.Begin(begin), begin.Waiting);
+        EnterEpoch(epochs.Begin(begin), begin.Waiting);
     }
 
-    private void Enter((Replica Replica, Effect Executed) next, ImmutableArray<CommandSegment> waiting)
+    private void EnterEpoch((Replica Replica, Effect Executed) next, ImmutableArray<CommandSegment> waiting)
     {
         _setup.Executor.Tell(next.Executed);
         _setup = _setup with
@@ -43,9 +43,9 @@ public sealed partial class ConsensusActor
         };
         _interpreter = new EffectInterpreter(_setup, Context.GetLogger()) { Peers = _interpreter.Peers };
         _operated.Enter(_setup);
-        Take(new ReplicaEvent.Started());
-        TellWhoIsLost(except: PeersSnapshot.Empty);
+        Step(new ReplicaEvent.Started());
+        ReportLostPeers(except: PeersSnapshot.Empty);
         if (!waiting.IsEmpty)
-            Take(new ReplicaEvent.CommandsArrived(waiting, PassedOn: false));
+            Step(new ReplicaEvent.CommandsArrived(waiting, PassedOn: false));
     }
 }

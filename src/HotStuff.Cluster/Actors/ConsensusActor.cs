@@ -46,7 +46,7 @@ public sealed partial class ConsensusActor : UntypedActor
         _setup.Crypto.Tell(new ConsensusReady(Self));
         _setup.Gateway.Tell(new ConsensusReady(Self));
         _setup.Recorder?.Start(_setup.Replica);
-        Advance(new ReplicaEvent.Started());
+        Process(new ReplicaEvent.Started());
     }
 
     /// <inheritdoc/>
@@ -92,14 +92,14 @@ public sealed partial class ConsensusActor : UntypedActor
             case PeerEvent peer:
                 if (peer.Event is ReplicaEvent.EpochEndReceived { End.Value: var end })
                     _setup.Epochs?.OnEnd(end, _interpreter.Peers);
-                Advance(peer.Event);
+                Process(peer.Event);
                 break;
             case OtherEpoch other:
                 _setup.Counters.Refused(Refusal.WrongEpoch);
                 _setup.Epochs?.OnOther(other, _interpreter.Peers);
                 break;
             case WriterActor.Written:
-                Written();
+                OnWritten();
                 break;
             case Invite invite:
                 _setup.Epochs?.Invite(invite);
@@ -107,10 +107,10 @@ public sealed partial class ConsensusActor : UntypedActor
             case ClientEvent client:
                 if (client.Event.PassedOn)
                     _setup.Epochs?.OnForwarded(client.Event, _interpreter.Peers);
-                Advance(client.Event);
+                Process(client.Event);
                 break;
             case ReplicaEvent happened:
-                OnOwn(happened, Sender);
+                OnLocalEvent(happened, Sender);
                 break;
             case PeersChanged changed:
                 OnPeersChanged(changed);
@@ -128,13 +128,13 @@ public sealed partial class ConsensusActor : UntypedActor
     }
 
     /// <summary>Handles a local event. Fetched blocks are always acknowledged, even if their epoch is over.</summary>
-    private void OnOwn(ReplicaEvent happened, IActorRef? sender)
+    private void OnLocalEvent(ReplicaEvent happened, IActorRef? sender)
     {
         if (happened is ReplicaEvent.CheckpointFetched fetched && fetched.Root.Value.Epoch > _setup.Replica.Epoch
             && _setup.Epochs is { } epochs)
             EnterFrom(fetched, epochs);
         else if (happened.InEpoch is not { } epoch || epoch == _setup.Replica.Epoch)
-            Advance(happened);
+            Process(happened);
         if (happened is ReplicaEvent.BlocksFetched)
             sender!.Tell(SyncActor.ChunkTaken.Instance);
     }
@@ -147,14 +147,14 @@ public sealed partial class ConsensusActor : UntypedActor
                 _operated.Pause();
                 break;
             case OperatorRequest.Resume:
-                foreach (var (message, sender) in _operated.Resume())
-                    OnOwn((ReplicaEvent)message, sender);
-                TellWhoIsLost(except: PeersSnapshot.Empty);
-                TakeFollowing();
+                foreach (var (held, sender) in _operated.Resume())
+                    OnLocalEvent(held, sender);
+                ReportLostPeers(except: PeersSnapshot.Empty);
+                DrainFollowUps();
                 break;
-            case OperatorRequest.GiveUpView when !_operated.Paused:
+            case OperatorRequest.TimeOutView when !_operated.Paused:
                 var timer = new TimerKey(TimerKind.View, _setup.Replica.Epoch, _setup.Replica.Status.View);
-                Advance(new ReplicaEvent.TimerFired(timer));
+                Process(new ReplicaEvent.TimerFired(timer));
                 break;
             case OperatorRequest.TakeFrame:
                 Sender.Tell(_operated.TakeFrame(_interpreter.Peers));
@@ -165,71 +165,73 @@ public sealed partial class ConsensusActor : UntypedActor
         }
     }
 
-    private void Advance(ReplicaEvent happened)
+    /// <summary>Processes an event and all its follow-up events.</summary>
+    private void Process(ReplicaEvent happened)
     {
-        Take(happened);
-        TakeFollowing();
+        Step(happened);
+        DrainFollowUps();
     }
 
-    private void TakeFollowing()
+    /// <summary>Drains the queue of follow-up events, then starts the next write. It must follow each series of steps.</summary>
+    private void DrainFollowUps()
     {
-        while (_interpreter.Following.TryDequeue(out var following))
-            Take(following);
+        while (_interpreter.FollowUps.TryDequeue(out var followUp))
+            Step(followUp);
         if (_group?.NextWrite() is var (record, blocks))
             _setup.Writer.Tell(new WriterActor.Write(record, blocks));
     }
 
-    private void Take(ReplicaEvent happened)
+    /// <summary>Gives one event to the replica and runs its effects, which may queue follow-up events.</summary>
+    private void Step(ReplicaEvent happened)
     {
         var effects = _setup.Replica.Advance(happened, TimeProvider.System.GetUtcNow());
         if (_setup.Filter is { } filter)
             effects = [.. filter(happened, effects)];
-        _operated.See(happened, effects);
+        _operated.Observe(happened, effects);
         foreach (var effect in effects)
         {
             if (_group is null || _group.MayDo(effect))
-                _interpreter.Do(effect);
+                _interpreter.Run(effect);
         }
 
-        BeginNext();
+        BeginNextEpoch();
     }
 
     /// <summary>Runs the effects that waited for the completed write, and starts the next write.</summary>
-    private void Written()
+    private void OnWritten()
     {
         _setup.Counters.Flushed();
         foreach (var effect in _group!.Written(_interpreter.Record))
-            _interpreter.Do(effect);
-        BeginNext();
-        TakeFollowing();
+            _interpreter.Run(effect);
+        BeginNextEpoch();
+        DrainFollowUps();
         if (_checkpointAfterWrite is not { } checkpoint)
             return;
         _checkpointAfterWrite = null;
-        OnOwn(checkpoint, sender: null);
+        OnLocalEvent(checkpoint, sender: null);
     }
 
     private void OnPeersChanged(PeersChanged changed)
     {
         var before = _interpreter.Peers;
         _interpreter.Peers = changed.Peers;
-        TellWhoIsLost(except: before);
+        ReportLostPeers(except: before);
         foreach (var peer in changed.ToCatchUp(before))
-            OnOwnUnlessWithheld(new ReplicaEvent.PeerProven(peer));
-        TakeFollowing();
+        {
+            var authenticated = new ReplicaEvent.PeerProven(peer);
+            if (!_operated.Withholds(authenticated, ActorRefs.NoSender))
+                Process(authenticated);
+        }
+
+        DrainFollowUps();
     }
 
     /// <summary>Reports lost peers to the replica. This must be repeated in each new epoch and after a pause.</summary>
-    private void TellWhoIsLost(PeersSnapshot except)
+    private void ReportLostPeers(PeersSnapshot except)
     {
         if (_operated.Paused)
             return;
         foreach (var peer in _interpreter.Peers.Lost.Except(except.Lost))
-            Take(new ReplicaEvent.PeerLost(peer));
-    }
-
-    private void OnOwnUnlessWithheld(ReplicaEvent happened)
-    {
-        if (!_operated.Withholds(happened, ActorRefs.NoSender))
-            Advance(happened);
+            Step(new ReplicaEvent.PeerLost(peer));
     }
 }

@@ -12,10 +12,10 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
     public PeersSnapshot Peers { get; set; } = PeersSnapshot.Empty;
 
     /// <summary>The epoch to begin; null while the current one continues.</summary>
-    public Effect.BeginEpoch? Next { get; private set; }
+    public Effect.BeginEpoch? NextEpoch { get; private set; }
 
     /// <summary>Follow-up events: the replica's own messages, and the results of combining shares inline.</summary>
-    public Queue<ReplicaEvent> Following { get; } = [];
+    public Queue<ReplicaEvent> FollowUps { get; } = [];
 
     /// <summary>Combines shares in the crypto actor, or inline if that is cheaper than switching threads.</summary>
     private void Combine(Effect shares)
@@ -27,13 +27,13 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
         }
 
         var combined = setup.Verifier.Combine(shares);
-        Following.Enqueue(combined);
+        FollowUps.Enqueue(combined);
         if (combined is ReplicaEvent.CertificateFormed formed)
             setup.Crypto.Tell(new StepCertified(formed.Certificate.Value.Step));
     }
 
     /// <summary>Runs one effect, after all earlier ones have completed.</summary>
-    public void Do(Effect effect)
+    public void Run(Effect effect)
     {
         // A Persist is recorded once it is written; other effects are recorded before they run.
         if (effect is not Effect.Persist)
@@ -43,7 +43,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
             Record(effect);
     }
 
-    public void Record(Effect effect) => setup.Recorder?.Do(setup.Replica, effect);
+    public void Record(Effect effect) => setup.Recorder?.Record(setup.Replica, effect);
 
     private void Interpret(Effect effect)
     {
@@ -60,10 +60,10 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
                     peer.Target.Tell(WireEncoder.Encode(send.Message, peer.Own), ActorRefs.NoSender);
                 break;
             case Effect.Echo echo:
-                Following.Enqueue(new ReplicaEvent.Echoed(echo.Message));
+                FollowUps.Enqueue(new ReplicaEvent.Echoed(echo.Message));
                 break;
             case Effect.BeginEpoch begin:
-                Next = begin;
+                NextEpoch = begin;
                 break;
             case Effect.Broadcast { Message: EndShare share }:
                 foreach (var link in Peers.Links)
@@ -77,7 +77,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
                     setup.Traces?.Proposed(proposal.Block);
                 break;
             case Effect.PassOn passOn:
-                PassOn(passOn);
+                Forward(passOn);
                 break;
             case Effect.CombineVotes or Effect.CombineComplaints or Effect.CombineEnds:
                 Combine(effect);
@@ -88,7 +88,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
                 // Sent before the results, because replies name the next proposer.
                 setup.Gateway.Tell(new GatewayActor.Proposes(setup.Replica.NextProposer));
                 setup.Executor.Tell(commit);
-                Measure(commit);
+                RecordBlockSizes(commit);
                 break;
             case Effect.Restart restart:
                 setup.Store.Restart(restart.Root);
@@ -104,7 +104,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
                 setup.Gateway.Tell(effect);
                 break;
             case Effect.EnteredView entered:
-                Report(entered);
+                OnViewEntered(entered);
                 break;
             case Effect.RecordWasOld old:
                 log.Error(
@@ -118,7 +118,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
                 setup.Store.TrustRecord(trust.IsLatest);
                 break;
             case Effect.Report report:
-                Keep(report.Evidence);
+                StoreEvidence(report.Evidence);
                 break;
             case Effect.Refused refused:
                 setup.Counters.Refused(refused.Reason);
@@ -130,7 +130,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
     }
 
     /// <summary>Forwards commands on this thread, so they precede the vote that lets the next leader propose.</summary>
-    private void PassOn(Effect.PassOn passOn)
+    private void Forward(Effect.PassOn passOn)
     {
         if (Peers.Find(passOn.To) is not { } peer)
             return;
@@ -138,7 +138,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
             peer.Target.Tell(frame, ActorRefs.NoSender);
     }
 
-    private void Keep(Evidence evidence)
+    private void StoreEvidence(Evidence evidence)
     {
         // Some schemes verify shares only when combined, and a forged share is no evidence.
         if (!setup.Verifier.Proves(evidence) || !setup.Store.Keep(evidence))
@@ -146,7 +146,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
         log.Warning("{0} contradicted itself in {1}: the evidence is kept (hotstuff evidence)", evidence.Culprit, evidence.View);
     }
 
-    private void Measure(Effect.Commit commit)
+    private void RecordBlockSizes(Effect.Commit commit)
     {
         if (!NodeInstruments.BlockCommands.Enabled)
             return;
@@ -154,7 +154,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
             NodeInstruments.BlockCommands.Record(block.CommandCount, _tag);
     }
 
-    private void Report(Effect.EnteredView entered)
+    private void OnViewEntered(Effect.EnteredView entered)
     {
         setup.Counters.Entered(entered.Reason);
         if (entered.Reason == EntryReason.TimeoutCertificate)

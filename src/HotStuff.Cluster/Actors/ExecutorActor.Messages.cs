@@ -40,7 +40,10 @@ public sealed partial class ExecutorActor
         internal IReadOnlyList<TimeSpan> Took { get; init; } = [];
     }
 
-    /// <summary>Looks up a possible duplicate. The reply is <see cref="Executed"/> if all its commands ran, or else this message.</summary>
+    /// <summary>
+    /// Requests the cached results of a batch that may be a duplicate. The reply is <see cref="Executed"/> if all its commands ran.
+    /// Otherwise it is this message, and the batch must be ordered.
+    /// </summary>
     public sealed record Repeated(CommandSegment Segment) : IClientTraffic;
 
     /// <summary>A query; answers with <see cref="Answered"/>.</summary>
@@ -69,18 +72,9 @@ public sealed partial class ExecutorActor
     /// <summary>A client's highest executed sequence number; 0 if the client is new or forgotten.</summary>
     public sealed record Highest(ClientId Client, long Sequence);
 
-    private sealed class AskAgain
-    {
-        public static readonly AskAgain Instance = new();
-    }
+    private sealed record AskAgain;
 
-    private sealed class AnswerDigests
-    {
-        public static readonly AnswerDigests Instance = new();
-    }
+    private sealed record AnswerDigests;
 
-    private sealed class AnswerQuery
-    {
-        public static readonly AnswerQuery Instance = new();
-    }
+    private sealed record AnswerQuery;
 }

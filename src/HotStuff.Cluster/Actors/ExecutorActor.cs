@@ -15,10 +15,10 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Setup _setup;
     private readonly Height _committed;
-    private readonly QueryDesk _queries;
-    private readonly DigestDesk _digests;
-    private readonly UntakenResults _untaken = new();
-    private readonly BlockDesk _blocks;
+    private readonly QueryScheduler _queries;
+    private readonly DigestScheduler _digests;
+    private readonly ResultBacklog _backlog = new();
+    private readonly BlockQueue _blocks;
     private readonly StateRecovery _recovery;
     private IActorRef _sync = ActorRefs.Nobody;
     private SnapshotInProgress? _snapshot;
@@ -28,12 +28,12 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         _setup = setup;
         _committed = committed;
-        _blocks = new BlockDesk(setup, _untaken, TakeSnapshot);
+        _blocks = new BlockQueue(setup, _backlog, TakeSnapshot);
         _recovery = new StateRecovery(setup, _log);
-        var self = Self;
-        _queries = new QueryDesk(setup.State, _log, setup.Counters, _untaken, () => self.Tell(AnswerQuery.Instance));
-        _digests = new DigestDesk(
-            setup.State, setup.Time, after => Timers!.StartSingleTimer(AnswerDigests.Instance, AnswerDigests.Instance, after));
+        var (self, turn) = (Self, new AnswerQuery());
+        _queries = new QueryScheduler(setup.State, _log, setup.Counters, _backlog, () => self.Tell(turn));
+        _digests = new DigestScheduler(
+            setup.State, setup.Time, after => Timers!.StartSingleTimer(nameof(AnswerDigests), new AnswerDigests(), after));
     }
 
     /// <inheritdoc/>
@@ -55,7 +55,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         _recovery.Start(_committed);
-        TellHeight();
+        PublishHeight();
     }
 
     /// <inheritdoc/>
@@ -87,9 +87,9 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             case ReplicaEvent.CheckpointFetched:
                 break;
             case ActorIdentity receipt:
-                _untaken.Take(receipt);
+                _backlog.Acknowledge(receipt);
                 Execute();
-                _queries.GoOn();
+                _queries.ScheduleNext();
                 break;
             case Effect.Restart restart:
                 Restart(restart.Root);
@@ -102,8 +102,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 break;
             case SnapshotActor.PieceTaken:
                 break;
-            case Repeated repeated:
-                Sender.Tell(State.FindResults(repeated.Segment) is { } results ? new Executed([results]) : repeated);
+            case Repeated lookup:
+                Sender.Tell(State.FindResults(lookup.Segment) is { } results ? new Executed([results]) : lookup);
                 break;
             case HighestOf highest:
                 Sender.Tell(new Highest(highest.Client, State.HighestExecuted(highest.Client)));
@@ -130,7 +130,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 _digests.Ask(inquiry, Sender);
                 break;
             case StatusInquiry inquiry:
-                Sender.Tell(_digests.Described(inquiry, digest: null));
+                Sender.Tell(_digests.Complete(inquiry, digest: null));
                 break;
             default:
                 Unhandled(message);
@@ -144,7 +144,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         _queries.OnExecuted();
     }
 
-    private void TellHeight() => _setup.Height?.Value = State.Height;
+    private void PublishHeight() => _setup.Height?.Value = State.Height;
 
     private void TakeSnapshot(Block block)
     {
@@ -175,7 +175,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         if (_recovery.IsMissing)
             AskForState();
-        TellHeight();
+        PublishHeight();
         _queries.OnExecuted();
     }
 
@@ -183,7 +183,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         if (!_recovery.IsMissing)
             return;
-        _recovery.Ask(_sync);
-        Timers.StartSingleTimer(AskAgain.Instance, AskAgain.Instance, StateRecovery.Repetition);
+        _recovery.RequestSnapshot(_sync);
+        Timers.StartSingleTimer(nameof(AskAgain), new AskAgain(), StateRecovery.Repetition);
     }
 }

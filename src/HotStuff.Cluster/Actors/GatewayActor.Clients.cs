@@ -15,7 +15,7 @@ public sealed partial class GatewayActor
     private int _pendingCommands;
     private long _pendingBytes;
 
-    private Client Of(ClientId id)
+    private Client ClientOf(ClientId id)
     {
         if (_clients.TryGetValue(id, out var client))
             return client;
@@ -31,7 +31,7 @@ public sealed partial class GatewayActor
     private void OnConnected(ClientConnection connection, ClientId id)
     {
         connection.TellEpoch(_setup.Epoch);
-        var connections = Of(id).Connections;
+        var connections = ClientOf(id).Connections;
         if (connections.Count == MaxConnections)
         {
             if (!_setup.SignedCommands)
@@ -66,15 +66,15 @@ public sealed partial class GatewayActor
             && client.Bytes + segment.Encoded.Length <= _setup.MaxPendingBytes / sharers;
     }
 
-    private void Await(Client client, Waiting waiting)
+    private void AddPending(Client client, Waiting waiting)
     {
         if (client.Pending.Count == 0)
             _waitingClients++;
         client.Pending.Add(waiting.Segment.Key, waiting);
-        Count(client, waiting.Segment.Count, waiting.Segment.Encoded.Length);
+        CountPending(client, waiting.Segment.Count, waiting.Segment.Encoded.Length);
     }
 
-    private void Count(Client client, int commands, int bytes)
+    private void CountPending(Client client, int commands, int bytes)
     {
         _pendingCommands += commands;
         _pendingBytes += bytes;
@@ -82,13 +82,13 @@ public sealed partial class GatewayActor
         client.Bytes += bytes;
     }
 
-    private Waiting? Settle(Client client, SegmentKey key)
+    private Waiting? RemovePending(Client client, SegmentKey key)
     {
         if (!client.Pending.Remove(key, out var waiting))
             return null;
         if (client.Pending.Count == 0)
             _waitingClients--;
-        Count(client, -waiting.Segment.Count, -waiting.Segment.Encoded.Length);
+        CountPending(client, -waiting.Segment.Count, -waiting.Segment.Encoded.Length);
         waiting.Connection.Release(waiting.Segment);
         return waiting;
     }
@@ -100,7 +100,7 @@ public sealed partial class GatewayActor
         // These commands cannot be answered any more, and some may never be executed.
         foreach (var waiting in client.Pending.Values.Where(waiting => waiting.Connection == connection).ToList())
         {
-            Settle(client, waiting.Segment.Key);
+            RemovePending(client, waiting.Segment.Key);
             _turns.Abandon(waiting.Turn);
         }
 

@@ -13,7 +13,7 @@ public sealed partial class GatewayActor
     private void OnSubmitted(Submitted submitted)
     {
         var (connection, segment) = submitted;
-        var client = Of(segment.Client);
+        var client = ClientOf(segment.Client);
         if (client.Pending.ContainsKey(segment.Key))
         {
             // A full mailbox may have dropped the first copy. Ordering it twice is harmless.
@@ -29,8 +29,9 @@ public sealed partial class GatewayActor
             return;
         }
 
-        Await(client, new Waiting(connection, segment, TimeProvider.System.GetTimestamp(), new ExecutionTurns.Turn(client.Costs)));
+        AddPending(client, new Waiting(connection, segment, TimeProvider.System.GetTimestamp(), new ExecutionTurns.Turn(client.Costs)));
         // Consensus refuses duplicates, so look up a possible duplicate's result in the client table first.
+        // A connection's first batch may be one. If it has not run, the executor returns the message, and the batch is ordered then.
         if (client.HighestExecuted is not { } highest || segment.FirstSequence <= highest)
             _executor.Tell(new ExecutorActor.Repeated(segment));
         else
@@ -43,7 +44,7 @@ public sealed partial class GatewayActor
             _turns.Order(waiting.Turn, segment);
     }
 
-    private void Measure(ExecutorActor.Executed executed)
+    private void ChargeExecution(ExecutorActor.Executed executed)
     {
         for (var i = 0; i < executed.Took.Count; i++)
         {
@@ -56,7 +57,7 @@ public sealed partial class GatewayActor
 
     private void Reject(CommandSegment segment)
     {
-        if (_clients.TryGetValue(segment.Client, out var client) && Settle(client, segment.Key) is { } waiting)
+        if (_clients.TryGetValue(segment.Client, out var client) && RemovePending(client, segment.Key) is { } waiting)
         {
             _turns.End(waiting.Turn);
             waiting.Connection.TrySendRejected(segment, RejectReason.Overloaded, "too many commands wait here", RetryAfter);

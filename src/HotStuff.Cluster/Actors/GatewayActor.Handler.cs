@@ -10,30 +10,23 @@ public sealed partial class GatewayActor
     /// <summary>Turns listener callbacks into actor messages.</summary>
     public sealed class Handler(IActorRef gateway) : IClientHandler
     {
-        /// <inheritdoc/>
         void IClientHandler.Connected(ClientConnection connection) => gateway.Tell(new Connected(connection, connection.ClientId));
 
-        /// <inheritdoc/>
         void IClientHandler.Submitted(ClientConnection connection, CommandSegment segment) =>
             gateway.Tell(new Submitted(connection, segment));
 
-        /// <inheritdoc/>
         void IClientHandler.Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query) =>
-            gateway.Tell(new Queried(connection, id, query, Height.Genesis));
+            gateway.Tell(new ExecutorActor.Ask(connection, id, query) { Client = connection.ClientId });
 
-        /// <inheritdoc/>
         void IClientHandler.Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast) =>
-            gateway.Tell(new Queried(connection, id, query, atLeast));
+            gateway.Tell(new ExecutorActor.Ask(connection, id, query) { Client = connection.ClientId, AtLeast = atLeast });
 
-        /// <inheritdoc/>
         void IClientHandler.ProofAsked(ClientConnection connection, long id, ReadOnlyMemory<byte> key, int checkpoints) =>
-            gateway.Tell(new ProofAsked(connection, id, key, checkpoints));
+            gateway.Tell(new ProofActor.Ask(connection, id, key, checkpoints));
 
-        /// <inheritdoc/>
         void IClientHandler.StatusAsked(ClientConnection connection, long id, bool includeDigest, bool includeEvidence) =>
-            gateway.Tell(new StatusAsked(connection, id, includeDigest, includeEvidence));
+            gateway.Tell(new StatusAsked(new StatusInquiry(connection, id, includeDigest, includeEvidence)));
 
-        /// <inheritdoc/>
         void IClientHandler.Disconnected(ClientConnection connection, ClientDisconnect reason) =>
             gateway.Tell(new Disconnected(connection, connection.ClientId));
     }
@@ -43,11 +36,7 @@ public sealed partial class GatewayActor
 
     private sealed record Submitted(ClientConnection Connection, CommandSegment Segment);
 
-    private sealed record Queried(ClientConnection Connection, long Id, ReadOnlyMemory<byte> Query, Height AtLeast);
-
-    private sealed record ProofAsked(ClientConnection Connection, long Id, ReadOnlyMemory<byte> Key, int Checkpoints);
-
-    private sealed record StatusAsked(ClientConnection Connection, long Id, bool IncludeDigest, bool IncludeEvidence);
+    private sealed record StatusAsked(StatusInquiry Inquiry);
 
     private sealed record Disconnected(ClientConnection Connection, ClientId Client);
 }

@@ -23,7 +23,7 @@ public sealed partial class GatewayActor : UntypedActor
     private IActorRef _executor = ActorRefs.Nobody;
     private IActorRef _consensus = ActorRefs.Nobody;
     private IActorRef _proofs = ActorRefs.Nobody;
-    private ReplicaId? _proposes;
+    private ReplicaId? _nextProposer;
 
     /// <summary>Made by <see cref="Props"/>.</summary>
     public GatewayActor(Setup setup)
@@ -68,6 +68,9 @@ public sealed partial class GatewayActor : UntypedActor
     /// <summary>Names the next proposer. Replies pass it to clients, because commands sent there need no forwarding.</summary>
     public sealed record Proposes(ReplicaId Replica);
 
+    /// <summary>The first actor on the way of a <see cref="StatusInquiry"/>. Consensus is absent during start-up.</summary>
+    private IActorRef StatusSource => _consensus.IsNobody() ? _executor : _consensus;
+
     /// <summary>Props of the actor.</summary>
     public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new GatewayActor(setup));
 
@@ -80,14 +83,14 @@ public sealed partial class GatewayActor : UntypedActor
                 OnSubmitted(submitted);
                 break;
             case Proposes next:
-                _proposes = next.Replica;
+                _nextProposer = next.Replica;
                 break;
             case ExecutorActor.Executed executed:
-                Measure(executed);
+                ChargeExecution(executed);
                 OnExecuted(executed.Results);
                 break;
-            case ExecutorActor.Repeated repeated:
-                Order(repeated.Segment);
+            case ExecutorActor.Repeated notExecuted:
+                Order(notExecuted.Segment);
                 break;
             case Effect.RefuseCommands refused:
                 foreach (var segment in refused.Segments)
@@ -97,33 +100,24 @@ public sealed partial class GatewayActor : UntypedActor
                 if (_clients.TryGetValue(highest.Client, out var known))
                     known.HighestExecuted = highest.Sequence;
                 break;
-            case Queried query:
-                _executor.Tell(new ExecutorActor.Ask(query.Connection, query.Id, query.Query)
-                {
-                    AtLeast = query.AtLeast,
-                    Client = query.Connection.ClientId,
-                });
+            case ExecutorActor.Ask query:
+                _executor.Tell(query);
                 break;
             case ExecutorActor.Answered answered:
                 ((ClientConnection)answered.Asker).TrySendQueryReply(answered.Id, answered.Height, answered.Result, answered.Outcome);
                 break;
-            case ProofAsked asked:
-                var question = new ProofActor.Ask(asked.Connection, asked.Id, asked.Key, asked.Checkpoints);
-                _executor.Tell(new ExecutorActor.MayProve(asked.Connection.ClientId, question, _proofs));
+            case ProofActor.Ask asked:
+                _executor.Tell(new ExecutorActor.MayProve(((ClientConnection)asked.Asker).ClientId, asked, _proofs));
                 break;
             case StatusAsked asked:
-                (_consensus.IsNobody() ? _executor : _consensus)
-                    .Tell(new StatusInquiry(asked.Connection, asked.Id, asked.IncludeDigest, asked.IncludeEvidence));
+                StatusSource.Tell(asked.Inquiry);
                 break;
-            case ReportAsked asked:
-                (_consensus.IsNobody() ? _executor : _consensus).Tell(new StatusInquiry(Sender, 0, asked.WithDigest));
+            case StatusInquiry { Asker: ClientConnection connection } answered:
+                connection.TrySendStatus(answered.Id, _setup.DescribeNode(answered));
                 break;
-            case StatusInquiry { Asker: IActorRef operated } inquiry:
-                var report = new NodeReport(_setup.DescribeNode(inquiry), inquiry.Holdings) { Protocol = inquiry.Replica };
-                operated.Tell(new OperatedNodeReport(report, inquiry.Peers));
-                break;
-            case StatusInquiry inquiry:
-                ((ClientConnection)inquiry.Asker).TrySendStatus(inquiry.Id, _setup.DescribeNode(inquiry));
+            case StatusInquiry ofOperator:
+                // It passes the gateway so that a stuck gateway counts as no answer. The executor replies to the sender.
+                StatusSource.Forward(ofOperator);
                 break;
             case Connected connected:
                 OnConnected(connected.Connection, connected.Client);
@@ -160,10 +154,10 @@ public sealed partial class GatewayActor : UntypedActor
             {
                 if (client.HighestExecuted is { } highest)
                     client.HighestExecuted = Math.Max(highest, results.LastSequence);
-                if (Settle(client, new SegmentKey(results.Client, results.FirstSequence, results.Count)) is not { } answered)
+                if (RemovePending(client, new SegmentKey(results.Client, results.FirstSequence, results.Count)) is not { } answered)
                     continue;
                 _turns.End(answered.Turn);
-                Measure(answered);
+                RecordLatency(answered);
                 if (!to.Contains(answered.Connection))
                     to = [.. to, answered.Connection];
             }
@@ -191,12 +185,12 @@ public sealed partial class GatewayActor : UntypedActor
             if (signature == Signature.None)
                 return;
             foreach (var connection in to)
-                connection.TrySendResults(batch, _setup.Epoch, signature, _proposes);
+                connection.TrySendResults(batch, _setup.Epoch, signature, _nextProposer);
             _setup.Traces?.Replied(batch);
         }
     }
 
-    private void Measure(Waiting answered)
+    private void RecordLatency(Waiting answered)
     {
         var took = TimeProvider.System.GetElapsedTime(answered.At);
         if (NodeInstruments.CommitLatency.Enabled)

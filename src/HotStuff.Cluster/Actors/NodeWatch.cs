@@ -10,13 +10,9 @@ namespace HotStuff.Cluster;
 /// restarted with fresh state could contradict its earlier messages.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeWatch : UntypedActor
+public sealed class NodeWatch(Action<string> failed) : UntypedActor
 {
-    private readonly Action<string> _failed;
     private readonly Dictionary<string, string> _errors = new(StringComparer.Ordinal);
-
-    /// <summary>Made by <see cref="Props"/>.</summary>
-    public NodeWatch(Action<string> failed) => _failed = failed;
 
     /// <summary>
     /// Creates the props. Subscribe the actor to <see cref="Error"/> before starting the watched actors, so it sees start-up failures.
@@ -43,9 +39,8 @@ public sealed class NodeWatch : UntypedActor
             case Error:
                 break;
             case Terminated terminated:
-                _failed(
-                    $"{terminated.ActorRef.Path.Name} stopped: "
-                    + $"{_errors.GetValueOrDefault(terminated.ActorRef.Path.ToString(), "no reason known")}");
+                var path = terminated.ActorRef.Path;
+                failed($"{path.Name} stopped: {_errors.GetValueOrDefault(path.ToString(), "no reason known")}");
                 break;
             default:
                 Unhandled(message);

@@ -47,8 +47,5 @@ public sealed partial class SnapshotActor
         }
     }
 
-    private sealed class Repeat
-    {
-        public static readonly Repeat Instance = new();
-    }
+    private sealed record ResendShare;
 }

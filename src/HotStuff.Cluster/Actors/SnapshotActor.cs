@@ -55,11 +55,11 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         _setup.Peers.Tell(new PeersActor.Subscribe(Self));
-        Timers.StartPeriodicTimer(Repeat.Instance, Repeat.Instance, Repetition, Repetition);
+        Timers.StartPeriodicTimer(nameof(ResendShare), new ResendShare(), Repetition, Repetition);
     }
 
     /// <inheritdoc/>
-    protected override void PostStop() => _pieces.GiveUp();
+    protected override void PostStop() => _pieces.Close();
 
     /// <inheritdoc/>
     protected override void OnReceive(object message)
@@ -67,10 +67,10 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
         switch (message)
         {
             case Piece piece:
-                Sender.Tell(new PieceTaken(piece.Block.Id, Take(piece)));
+                Sender.Tell(new PieceTaken(piece.Block.Id, StorePiece(piece)));
                 break;
             case Taken taken:
-                Take(new Piece(taken.Block, taken.Contents, IsLast: true));
+                StorePiece(new Piece(taken.Block, taken.Contents, IsLast: true));
                 Sender.Tell(Kept.Instance);
                 break;
             case Verified<CheckpointShare> share:
@@ -84,11 +84,8 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
                 _shares = new CheckpointShares(_setup.Committee.Quorum);
                 _own = null;
                 break;
-            case Repeat when _own is not null:
-                foreach (var link in _peers.Links)
-                    Say(_own, link);
-                break;
-            case Repeat:
+            case ResendShare:
+                BroadcastShare();
                 break;
             case PeersChanged changed:
                 _peers = changed.Peers;
@@ -100,22 +97,21 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Stores a piece and signs the snapshot once complete. True if no more pieces are wanted.</summary>
-    private bool Take(Piece piece)
+    private bool StorePiece(Piece piece)
     {
         if (_last is { } last && last.Height >= piece.Block.Height)
         {
-            _pieces.GiveUp();
+            _pieces.Close();
             return true;
         }
 
-        var (wantsMore, whole) = _pieces.Take(piece);
+        var (wantsMore, whole) = _pieces.Write(piece);
         if (whole is null)
             return !wantsMore;
         if (MaySign(piece.Block.Epoch) && (_own = Sign(whole)) is not null)
         {
             _shares.Add(_own);
-            foreach (var link in _peers.Links)
-                Say(_own, link);
+            BroadcastShare();
         }
 
         Certify(whole.Height);
@@ -133,7 +129,13 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
         return signature == Signature.None ? null : new CheckpointShare(statement, new SignatureShare(_setup.Signer.Replica, signature));
     }
 
-    private static void Say(CheckpointShare share, PeerLink to) => to.Target.Tell(WireEncoder.Encode(share, to.Own), ActorRefs.NoSender);
+    private void BroadcastShare()
+    {
+        if (_own is null)
+            return;
+        foreach (var link in _peers.Links)
+            link.Target.Tell(WireEncoder.Encode(_own, link.Own), ActorRefs.NoSender);
+    }
 
     private void OnShare(CheckpointShare share)
     {
@@ -168,7 +170,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
         if (combined.Certificate is { } certificate)
             OnCertificate(certificate.Value);
         else
-            _shares.Refuse(height, combined.BadSigners);
+            _shares.Remove(height, combined.BadSigners);
     }
 
     /// <summary>

@@ -27,8 +27,8 @@ internal sealed class StateRecovery(ExecutorActor.Setup setup, ILoggingAdapter l
                 break;
         }
 
-        if (!TryExecuteAgain(committed))
-            Miss();
+        if (!TryReplay(committed))
+            MarkMissing();
     }
 
     /// <summary>Restores the state from a fetched snapshot.</summary>
@@ -38,21 +38,21 @@ internal sealed class StateRecovery(ExecutorActor.Setup setup, ILoggingAdapter l
         if (TryRestore(root))
             IsMissing = false;
         else
-            Miss();
+            MarkMissing();
     }
 
     /// <summary>Restores a missing state from a fetched snapshot, and executes the blocks committed since.</summary>
-    public void RestoreMissing(Block root) => IsMissing = !(TryRestore(root) && TryExecuteAgain(setup.Store.CommittedHeight));
+    public void RestoreMissing(Block root) => IsMissing = !(TryRestore(root) && TryReplay(setup.Store.CommittedHeight));
 
     /// <summary>Has a snapshot fetched; the answer is <see cref="ReplicaEvent.CheckpointFetched"/>.</summary>
-    public void Ask(IActorRef sync)
+    public void RequestSnapshot(IActorRef sync)
     {
         // Request the newest missing block. Peers that have pruned it offer a snapshot instead.
         if (setup.Store.FindCommitted(setup.Store.OldestHeight) is { } oldest)
             sync.Tell(new SyncActor.FetchState(oldest.Parent));
     }
 
-    private bool TryExecuteAgain(Height committed)
+    private bool TryReplay(Height committed)
     {
         var restored = setup.State.Height;
         while (setup.State.Height < committed)
@@ -73,7 +73,7 @@ internal sealed class StateRecovery(ExecutorActor.Setup setup, ILoggingAdapter l
         return true;
     }
 
-    private void Miss()
+    private void MarkMissing()
     {
         if (!setup.HasPeers)
         {

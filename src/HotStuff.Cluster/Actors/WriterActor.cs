@@ -11,13 +11,8 @@ namespace HotStuff.Cluster;
 /// messages must not leave without a durable record.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WriterActor : UntypedActor
+public sealed class WriterActor(IReplicaStore store) : UntypedActor
 {
-    private readonly IReplicaStore _store;
-
-    /// <summary>Made by <see cref="Props"/>.</summary>
-    public WriterActor(IReplicaStore store) => _store = store;
-
     /// <summary>Props of the actor.</summary>
     public static Props Props(IReplicaStore store) => Akka.Actor.Props.Create(() => new WriterActor(store));
 
@@ -30,7 +25,7 @@ public sealed class WriterActor : UntypedActor
             return;
         }
 
-        _store.Persist(write.Record, write.Blocks.AsSpan());
+        store.Persist(write.Record, write.Blocks.AsSpan());
         Sender.Tell(Written.Instance);
     }
 

@@ -11,26 +11,25 @@ namespace HotStuff.Cluster;
 internal sealed class OperatedReplica(ConsensusActor.Setup setup, TimeProvider time)
 {
     private readonly FeedRecorder _recorder = new(setup.Replica.Self);
-    private readonly Queue<(object Message, IActorRef? Sender)> _held = [];
+    private readonly Queue<(ReplicaEvent Event, IActorRef? Sender)> _held = [];
+    private ConsensusActor.Setup _setup = setup;
     private bool _watched;
 
     public bool Paused { get; private set; }
 
-    public ConsensusActor.Setup Setup { get; private set; } = setup;
-
     private double Now => (time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds;
 
     /// <summary>Passes an event to the step recorder and the live feed, if they are active.</summary>
-    public void See(ReplicaEvent happened, ImmutableArray<Effect> effects)
+    public void Observe(ReplicaEvent happened, ImmutableArray<Effect> effects)
     {
-        Setup.Recorder?.See(Setup.Replica, happened);
+        _setup.Recorder?.Observe(_setup.Replica, happened);
         if (_watched)
             _recorder.Note(Now, happened, effects);
     }
 
     public void Enter(ConsensusActor.Setup next)
     {
-        Setup = next;
+        _setup = next;
         next.Recorder?.Start(next.Replica);
     }
 
@@ -42,13 +41,13 @@ internal sealed class OperatedReplica(ConsensusActor.Setup setup, TimeProvider t
             case var _ when !Paused:
                 return false;
             case PeerEvent or ClientEvent:
-                Setup.Counters.WhilePaused();
+                _setup.Counters.WhilePaused();
                 return true;
             // A peer may authenticate many times during a pause.
-            case ReplicaEvent.PeerProven when _held.Contains((message, sender)):
+            case ReplicaEvent.PeerProven proven when _held.Contains((proven, sender)):
                 return true;
-            case ReplicaEvent:
-                _held.Enqueue((message, sender));
+            case ReplicaEvent local:
+                _held.Enqueue((local, sender));
                 return true;
             default:
                 return false;
@@ -58,7 +57,7 @@ internal sealed class OperatedReplica(ConsensusActor.Setup setup, TimeProvider t
     public void Pause() => Paused = true;
 
     /// <summary>Ends the pause and returns the held events, oldest first.</summary>
-    public IReadOnlyList<(object Message, IActorRef? Sender)> Resume()
+    public IReadOnlyList<(ReplicaEvent Event, IActorRef? Sender)> Resume()
     {
         Paused = false;
         var held = _held.ToList();
@@ -71,12 +70,12 @@ internal sealed class OperatedReplica(ConsensusActor.Setup setup, TimeProvider t
         if (!_watched)
             _recorder.Begin(Now);
         _watched = true;
-        return _recorder.Take(Now, Setup.Replica.Status) with
+        return _recorder.Take(Now, _setup.Replica.Status) with
         {
-            Commands = Setup.Counters.CommandsCommitted,
-            Blocks = Setup.Counters.BlocksCommitted,
-            Refused = Setup.Counters.AllRefused,
-            Evidence = Setup.Store.Evidence.Count,
+            Commands = _setup.Counters.CommandsCommitted,
+            Blocks = _setup.Counters.BlocksCommitted,
+            Refused = _setup.Counters.AllRefused,
+            Evidence = _setup.Store.Evidence.Count,
             Peers = peers.Links.Count(link => link.Proven),
             Paused = Paused,
         };
@@ -94,8 +93,8 @@ internal abstract record OperatorRequest
     /// <summary>Take part again.</summary>
     public sealed record Resume : OperatorRequest;
 
-    /// <summary>Give up the view that the replica is in.</summary>
-    public sealed record GiveUpView : OperatorRequest;
+    /// <summary>Time out the current view.</summary>
+    public sealed record TimeOutView : OperatorRequest;
 
     /// <summary>Reply with the current <see cref="FeedFrame"/>, and keep recording until <see cref="EndFeed"/>.</summary>
     public sealed record TakeFrame : OperatorRequest;

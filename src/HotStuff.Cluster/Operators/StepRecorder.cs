@@ -44,7 +44,7 @@ internal sealed class StepRecorder : IDisposable
         Write([replica.StartFrom(replica.Persisted)]);
     }
 
-    public void See(Replica replica, ReplicaEvent happened)
+    public void Observe(Replica replica, ReplicaEvent happened)
     {
         Write(SafetySteps.In(happened));
         if (replica.HasReplacedLock && !_hasReplacedLock)
@@ -53,9 +53,8 @@ internal sealed class StepRecorder : IDisposable
     }
 
     /// <summary>Records a completed Persist, or another effect before it runs.</summary>
-    public void Do(Replica replica, Effect effect) => Write(SafetySteps.In(effect, replica.Self));
+    public void Record(Replica replica, Effect effect) => Write(SafetySteps.In(effect, replica.Self));
 
-    /// <inheritdoc/>
     public void Dispose() => _file.Dispose();
 
     private void Write(IEnumerable<SafetyStep> steps)

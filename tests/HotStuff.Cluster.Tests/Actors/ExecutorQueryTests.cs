@@ -57,16 +57,16 @@ public sealed class ExecutorQueryTests : ActorTests
     public void Blocks_do_not_wait_for_more_than_one_query_and_one_clients_queries_not_for_all_of_anothers()
     {
         var turns = 0;
-        var desk = new QueryDesk(new ReplicatedState(new Fragile(), Samples.Limits), Sys.Log, _counters, new UntakenResults(), () => turns++);
+        var queries = new QueryScheduler(new ReplicatedState(new Fragile(), Samples.Limits), Sys.Log, _counters, new ResultBacklog(), () => turns++);
         for (var id = 1; id <= 100; id++)
-            desk.Ask(new ExecutorActor.Ask("many", id, KeyValueCommand.Get("n"u8)), TestActor);
-        desk.Ask(new ExecutorActor.Ask("one", 1, KeyValueCommand.Get("n"u8)), TestActor);
+            queries.Ask(new ExecutorActor.Ask("many", id, KeyValueCommand.Get("n"u8)), TestActor);
+        queries.Ask(new ExecutorActor.Ask("one", 1, KeyValueCommand.Get("n"u8)), TestActor);
 
         // Only what was asked for in the executor's mailbox is answered, one in each turn.
         ExpectNoMsg(TimeSpan.Zero);
         Assert.Equal(1, turns);
-        desk.AnswerNext();
-        desk.AnswerNext();
+        queries.AnswerNext();
+        queries.AnswerNext();
         Assert.Equal(3, turns);
         Assert.Equal("many", ExpectMsg<ExecutorActor.Answered>().Asker);
         Assert.Equal("one", ExpectMsg<ExecutorActor.Answered>().Asker);
@@ -77,14 +77,14 @@ public sealed class ExecutorQueryTests : ActorTests
     public void Queries_wait_while_the_gateway_has_many_answers_to_send()
     {
         const long Many = 16 * 1024 * 1024;
-        var (turns, untaken) = (0, new UntakenResults());
-        var desk = new QueryDesk(new ReplicatedState(new Fragile(), Samples.Limits), Sys.Log, _counters, untaken, () => turns++);
-        untaken.Add(ActorRefs.Nobody, Many);
-        desk.Ask(new ExecutorActor.Ask(this, 1, KeyValueCommand.Get("n"u8)), TestActor);
+        var (turns, backlog) = (0, new ResultBacklog());
+        var queries = new QueryScheduler(new ReplicatedState(new Fragile(), Samples.Limits), Sys.Log, _counters, backlog, () => turns++);
+        backlog.Add(ActorRefs.Nobody, Many);
+        queries.Ask(new ExecutorActor.Ask(this, 1, KeyValueCommand.Get("n"u8)), TestActor);
         Assert.Equal(0, turns);
 
-        untaken.Take(new ActorIdentity(Many, TestActor));
-        desk.GoOn();
+        backlog.Acknowledge(new ActorIdentity(Many, TestActor));
+        queries.ScheduleNext();
         Assert.Equal(1, turns);
     }
 

@@ -28,12 +28,12 @@ public sealed class OperatedReplicaTests : ActorTests
     {
         var replica = OneReplica.Busy(this, "chained", self: 0);
         replica.Operate(new OperatorRequest.Pause());
-        replica.Operate(new OperatorRequest.GiveUpView());
+        replica.Operate(new OperatorRequest.TimeOutView());
         replica.ExpectNothing();
         replica.Operate(new OperatorRequest.Resume());
         replica.ExpectNothing();
 
-        replica.Operate(new OperatorRequest.GiveUpView());
+        replica.Operate(new OperatorRequest.TimeOutView());
         Assert.Equal(new View(1), replica.Expect<Complaint>(2).Statement.View);
         replica.ExpectNothing(Leader);
     }

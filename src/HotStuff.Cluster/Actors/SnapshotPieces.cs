@@ -45,39 +45,40 @@ internal sealed class SnapshotInProgress(Block block, IStateSnapshot state, IAct
 /// <summary>Writes snapshot pieces to disk and removes excess uncertified snapshots.</summary>
 internal sealed class SnapshotPieces(ISnapshotStore snapshots, Func<Epoch, ProtocolLimits> limitsIn, ILoggingAdapter log)
 {
-    private (BlockId Block, ISnapshotWriter Writer)? _taking;
+    private (BlockId Block, ISnapshotWriter Writer)? _writing;
 
     /// <summary>Writes a piece; returns the manifest once the snapshot is complete.</summary>
-    public (bool WantsMore, SnapshotManifest? Whole) Take(SnapshotActor.Piece piece)
+    public (bool WantsMore, SnapshotManifest? Whole) Write(SnapshotActor.Piece piece)
     {
         var limits = limitsIn(piece.Block.Epoch);
-        if (_taking?.Block != piece.Block.Id)
+        if (_writing?.Block != piece.Block.Id)
         {
-            GiveUp();
-            _taking = (piece.Block.Id, snapshots.Begin(piece.Block, limits.SnapshotChunkBytes));
+            Close();
+            _writing = (piece.Block.Id, snapshots.Begin(piece.Block, limits.SnapshotChunkBytes));
         }
 
-        var writer = _taking!.Value.Writer;
+        var writer = _writing!.Value.Writer;
         writer.Write(piece.Contents);
         if (writer.Size > SnapshotManifest.MaxSize(limits))
         {
             log.Warning("the state is larger than a snapshot may be ({0} bytes): none was taken", SnapshotManifest.MaxSize(limits));
-            GiveUp();
+            Close();
             return (false, null);
         }
 
         if (!piece.IsLast)
             return (true, null);
         var whole = writer.Complete().Manifest;
-        GiveUp();
+        Close();
         ForgetUncertified();
         return (false, whole);
     }
 
-    public void GiveUp()
+    /// <summary>Closes the writer. An incomplete snapshot is discarded.</summary>
+    public void Close()
     {
-        _taking?.Writer.Dispose();
-        _taking = null;
+        _writing?.Writer.Dispose();
+        _writing = null;
     }
 
     private void ForgetUncertified()

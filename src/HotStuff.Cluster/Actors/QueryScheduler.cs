@@ -12,7 +12,8 @@ namespace HotStuff.Cluster;
 /// Clients are scheduled fairly by query cost. A query for a future height waits for it. An exception in the state machine fails only that
 /// query. <paramref name="takeTurn"/> schedules <see cref="AnswerNext"/> through the executor's mailbox.
 /// </remarks>
-internal sealed class QueryDesk(ReplicatedState state, ILoggingAdapter log, NodeCounters? counters, UntakenResults untaken, Action takeTurn)
+internal sealed class QueryScheduler(
+    ReplicatedState state, ILoggingAdapter log, NodeCounters? counters, ResultBacklog backlog, Action takeTurn)
 {
     // Bounds for queries that wait for a later state. Beyond them the client is told that this replica is behind, and asks again.
     private const int MaxWaiting = 1_024;
@@ -35,7 +36,7 @@ internal sealed class QueryDesk(ReplicatedState state, ILoggingAdapter log, Node
         else if (_waiting.Count < MaxWaiting && ask.AtLeast.Number - state.Height.Number <= MaxBlocksAhead)
             _waiting.Add(waiting);
         else
-            Tell(ask, asker, default, QueryOutcome.Behind);
+            Reply(ask, asker, default, QueryOutcome.Behind);
     }
 
     public void AnswerNext()
@@ -45,13 +46,13 @@ internal sealed class QueryDesk(ReplicatedState state, ILoggingAdapter log, Node
         var started = TimeProvider.System.GetTimestamp();
         Answer(next.Ask, next.Asker);
         _ready.Charge(client, TimeProvider.System.GetElapsedTime(started));
-        GoOn();
+        ScheduleNext();
     }
 
     /// <summary>Schedules the next query, unless the gateway has a backlog.</summary>
-    public void GoOn()
+    public void ScheduleNext()
     {
-        if (_hasTurn || _ready.Count == 0 || untaken.IsFull)
+        if (_hasTurn || _ready.Count == 0 || backlog.IsFull)
             return;
         _hasTurn = true;
         takeTurn();
@@ -69,7 +70,7 @@ internal sealed class QueryDesk(ReplicatedState state, ILoggingAdapter log, Node
         if (waiting.Ask.AtLeast <= state.Height)
             MakeReady(waiting);
         else if (TimeProvider.System.GetElapsedTime(waiting.Since) >= LongestWait)
-            Tell(waiting.Ask, waiting.Asker, default, QueryOutcome.Behind);
+            Reply(waiting.Ask, waiting.Asker, default, QueryOutcome.Behind);
         else
             return false;
         return true;
@@ -78,7 +79,7 @@ internal sealed class QueryDesk(ReplicatedState state, ILoggingAdapter log, Node
     private void MakeReady(Waiting waiting)
     {
         _ready.Add(waiting.Ask.Asker, waiting);
-        GoOn();
+        ScheduleNext();
     }
 
     private void Answer(ExecutorActor.Ask ask, IActorRef asker)
@@ -93,20 +94,20 @@ internal sealed class QueryDesk(ReplicatedState state, ILoggingAdapter log, Node
         {
             // Queries do not change the state. If this stopped the node, one client could stop all replicas.
             Warn(exception);
-            Tell(ask, asker, default, QueryOutcome.Failed);
+            Reply(ask, asker, default, QueryOutcome.Failed);
             return;
         }
 
         if (denial is null)
-            Tell(ask, asker, _answer.WrittenMemory.ToArray(), QueryOutcome.Answered);
+            Reply(ask, asker, _answer.WrittenMemory.ToArray(), QueryOutcome.Answered);
         else
-            Tell(ask, asker, Encoding.UTF8.GetBytes(denial), QueryOutcome.Denied);
+            Reply(ask, asker, Encoding.UTF8.GetBytes(denial), QueryOutcome.Denied);
     }
 
-    private void Tell(ExecutorActor.Ask ask, IActorRef asker, ReadOnlyMemory<byte> result, QueryOutcome outcome)
+    private void Reply(ExecutorActor.Ask ask, IActorRef asker, ReadOnlyMemory<byte> result, QueryOutcome outcome)
     {
         asker.Tell(new ExecutorActor.Answered(ask.Asker, ask.Id, state.Height, result) { Outcome = outcome });
-        untaken.Add(asker, result.Length);
+        backlog.Add(asker, result.Length);
     }
 
     private void Warn(Exception exception)

@@ -5,7 +5,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Cluster;
 
 /// <summary>Executes committed blocks in order on the executor's thread. It pauses while the gateway has a backlog of results.</summary>
-internal sealed class BlockDesk(ExecutorActor.Setup setup, UntakenResults untaken, Action<Block> takeSnapshot)
+internal sealed class BlockQueue(ExecutorActor.Setup setup, ResultBacklog backlog, Action<Block> takeSnapshot)
 {
     // Bytes of results after which a batch goes to the gateway.
     private const long LongResults = 1024 * 1024;
@@ -23,7 +23,7 @@ internal sealed class BlockDesk(ExecutorActor.Setup setup, UntakenResults untake
 
     public void Execute()
     {
-        while (_blocks.Count > 0 && !untaken.IsFull)
+        while (_blocks.Count > 0 && !backlog.IsFull)
             ExecuteBatch();
     }
 
@@ -45,14 +45,14 @@ internal sealed class BlockDesk(ExecutorActor.Setup setup, UntakenResults untake
         if (results.Count == 0)
             return;
         setup.Gateway.Tell(new ExecutorActor.Executed(results) { Took = took });
-        untaken.Add(setup.Gateway, bytes);
+        backlog.Add(setup.Gateway, bytes);
     }
 }
 
 /// <summary>
 /// Backpressure from gateway to executor. Signing and sending long results is slower than execution, so they would fill the memory.
 /// </summary>
-internal sealed class UntakenResults
+internal sealed class ResultBacklog
 {
     private const long MostBytes = 16 * 1024 * 1024;
 
@@ -74,5 +74,5 @@ internal sealed class UntakenResults
         _sinceReceipt = 0;
     }
 
-    public void Take(ActorIdentity receipt) => _bytes -= (long)receipt.MessageId;
+    public void Acknowledge(ActorIdentity receipt) => _bytes -= (long)receipt.MessageId;
 }

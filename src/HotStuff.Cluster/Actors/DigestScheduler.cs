@@ -8,10 +8,10 @@ namespace HotStuff.Cluster;
 /// Computes state digests on the executor's thread. Any client can request this pass over the whole state, so passes get at most a quarter
 /// of the time. One pass answers all waiting requests.
 /// </summary>
-internal sealed class DigestDesk(ReplicatedState state, TimeProvider time, Action<TimeSpan> callLater)
+internal sealed class DigestScheduler(ReplicatedState state, TimeProvider time, Action<TimeSpan> callLater)
 {
     // The pause after a pass, as a multiple of its duration.
-    private const int Rest = 3;
+    private const int PauseFactor = 3;
 
     private readonly List<(StatusInquiry Inquiry, IActorRef Asker)> _waiting = [];
     private TimeSpan _cost;
@@ -23,7 +23,7 @@ internal sealed class DigestDesk(ReplicatedState state, TimeProvider time, Actio
         _waiting.Add((inquiry, asker));
         if (_waiting.Count > 1)
             return;
-        var left = (_cost * Rest) - time.GetElapsedTime(_ended);
+        var left = (_cost * PauseFactor) - time.GetElapsedTime(_ended);
         if (_cost == TimeSpan.Zero || left <= TimeSpan.Zero)
             Answer();
         else
@@ -37,11 +37,12 @@ internal sealed class DigestDesk(ReplicatedState state, TimeProvider time, Actio
         _ended = time.GetTimestamp();
         _cost = time.GetElapsedTime(started, _ended);
         foreach (var (inquiry, asker) in _waiting)
-            asker.Tell(Described(inquiry, digest));
+            asker.Tell(Complete(inquiry, digest));
         _waiting.Clear();
     }
 
-    public StatusInquiry Described(StatusInquiry inquiry, Digest? digest) => inquiry with
+    /// <summary>Adds the executor's figures to an inquiry.</summary>
+    public StatusInquiry Complete(StatusInquiry inquiry, Digest? digest) => inquiry with
     {
         Executed = state.Height,
         CommandsExecuted = state.CommandsExecuted,
