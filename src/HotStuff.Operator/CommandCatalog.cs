@@ -54,7 +54,13 @@ public static class OperatorPalettes
     /// <summary>The catalog of a process without a replica.</summary>
     public static CommandCatalog WithoutReplica { get; } = new([new ActorPalette(), new ClusterPalette(), new LogPalette()]);
 
-    /// <summary>Wraps a synchronous handler.</summary>
-    internal static CommandHandler At(Func<OperatorContext, CommandArguments, CommandAnswer> handler) =>
-        (context, arguments, _) => Task.FromResult(handler(context, arguments));
+    internal static OperatorCommand Command(string name, string description, CommandHandler handler, params CommandOption[] options) =>
+        new() { Name = name, Description = description, Handler = handler, Options = options };
+
+    internal static OperatorCommand Command(
+        string name, string description, Func<OperatorContext, CommandArguments, CommandAnswer> handler, params CommandOption[] options) =>
+        Command(name, description, (context, arguments, _) => Task.FromResult(handler(context, arguments)), options);
+
+    internal static OperatorCommand Command(string name, string description, Func<OperatorContext, CommandAnswer> handler) =>
+        Command(name, description, (context, _) => handler(context));
 }

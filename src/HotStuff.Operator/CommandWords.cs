@@ -1,44 +1,15 @@
-using System.Text;
+using System.Text.RegularExpressions;
 
 namespace HotStuff.Operator;
 
 /// <summary>Splitting, completion and help for command lines.</summary>
-public static class CommandWords
+public static partial class CommandWords
 {
     /// <summary>Splits a line into words, respecting single and double quotes.</summary>
     public static IReadOnlyList<string> Split(string line)
     {
         ArgumentNullException.ThrowIfNull(line);
-        var words = new List<string>();
-        var word = new StringBuilder();
-        var (isWord, quote) = (false, '\0');
-        foreach (var character in line)
-        {
-            if (quote != '\0' && character == quote)
-            {
-                quote = '\0';
-            }
-            else if (quote == '\0' && character is '"' or '\'')
-            {
-                (quote, isWord) = (character, true);
-            }
-            else if (quote == '\0' && char.IsWhiteSpace(character))
-            {
-                if (isWord)
-                    words.Add(word.ToString());
-                word.Clear();
-                isWord = false;
-            }
-            else
-            {
-                word.Append(character);
-                isWord = true;
-            }
-        }
-
-        if (isWord)
-            words.Add(word.ToString());
-        return words;
+        return [.. Word().Matches(line).Select(word => string.Concat(word.Groups["part"].Captures))];
     }
 
     /// <summary>Sorted completions of a line's last word. <paramref name="further"/> adds first words besides palette names.</summary>
@@ -104,4 +75,8 @@ public static class CommandWords
         var options = command.Options.Where(option => !written.Any(option.IsNamed)).Select(option => option.Name);
         return written.Any(command.Choices.Contains) ? options : options.Concat(command.Choices);
     }
+
+    // A word is a series of quoted and plain parts. An unclosed quote ends with the line.
+    [GeneratedRegex("""("(?<part>[^"]*)"?|'(?<part>[^']*)'?|(?<part>[^\s"']+))+""", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex Word();
 }

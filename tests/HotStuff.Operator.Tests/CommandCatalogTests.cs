@@ -67,6 +67,7 @@ public sealed class CommandCatalogTests
     [InlineData("  cluster   show ", "cluster|show")]
     [InlineData("a \"b c\" 'd e'f", "a|b c|d ef")]
     [InlineData("''", "")]
+    [InlineData("\"it's\" 'not closed ", "it's|not closed ")]
     [InlineData("", null)]
     public void Lines_are_split_at_white_space_outside_of_quotation_marks(string line, string? words) => Assert.Equal(words?.Split('|') ?? [], CommandWords.Split(line));
 

@@ -21,13 +21,8 @@ public sealed class ActorPalette : ICommandPalette
     /// <inheritdoc/>
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
-        new OperatorCommand { Name = "hierarchy", Description = "Lists actors by path", Options = [Depth, Start], Handler = At(Hierarchy) },
-        new OperatorCommand
-        {
-            Name = "count",
-            Description = "Counts the actors of each system",
-            Handler = At((context, _) => Count(context))
-        },
+        Command("hierarchy", "Lists actors by path", Hierarchy, Depth, Start),
+        Command("count", "Counts the actors of each system", Count),
     ];
 
     private static CommandResult Hierarchy(OperatorContext context, CommandArguments arguments)
@@ -44,9 +39,11 @@ public sealed class ActorPalette : ICommandPalette
 
     private static CommandResult Count(OperatorContext context)
     {
-        var counts = context.Member.Systems.Select(system => new SystemCount(system.Name, ActorTree.Paths(system).Count())).ToArray();
+        var counts = context.Member.Systems.Select(system => new
+        {
+            System = system.Name,
+            Actors = ActorTree.Paths(system).Count(),
+        }).ToArray();
         return CommandResult.Table(counts, $"Count: {counts.Sum(count => count.Actors)} actors");
     }
-
-    private sealed record SystemCount(string System, int Actors);
 }

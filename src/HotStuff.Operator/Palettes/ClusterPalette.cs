@@ -21,54 +21,17 @@ public sealed class ClusterPalette : ICommandPalette
     /// <inheritdoc/>
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
-        new OperatorCommand { Name = "show", Description = "Lists the members", Handler = At((context, _) => Show(context)) },
-        new OperatorCommand
-        {
-            Name = "status",
-            Description = "Shows this node's place among the members",
-            Handler = At((context, _) => Status(context))
-        },
-        new OperatorCommand
-        {
-            Name = "leave",
-            Description = "Lets a member leave cleanly",
-            Options = [Target],
-            Changes = true,
-            Handler = Leave
-        },
-        new OperatorCommand
-        {
-            Name = "down",
-            Description = "Removes a member that does not leave by itself",
-            Options = [Downed],
-            Changes = true,
-            Handler = At(Down),
-        },
-        new OperatorCommand
-        {
-            Name = "down-unreachable",
-            Description = "Removes all members that are unreachable",
-            Changes = true,
-            Handler = At((context, _) => DownUnreachable(context))
-        },
-        new OperatorCommand
-        {
-            Name = "join",
-            Description = "Makes this node a member again",
-            Changes = true,
-            Handler = At((context, _) => Join(context))
-        },
-        new OperatorCommand
-        {
-            Name = "tail",
-            Description = "Shows the members, and what changes among them as it happens",
-            Handler = At((context, _) => new LineStream(ChangesAsync(Membership(context))))
-        },
+        Command("show", "Lists the members", Show),
+        Command("status", "Shows this node's place among the members", Status),
+        Command("leave", "Lets a member leave cleanly", Leave, Target) with { Changes = true },
+        Command("down", "Removes a member that does not leave by itself", Down, Downed) with { Changes = true },
+        Command("down-unreachable", "Removes all members that are unreachable", DownUnreachable) with { Changes = true },
+        Command("join", "Makes this node a member again", Join) with { Changes = true },
+        Command("tail", "Shows the members, and what changes among them as it happens", Tail),
     ];
 
-    private static OpsSystem Membership(OperatorContext context) => context.Member.Ops is { } ops
-        ? ops
-        : throw new CommandProblemException("this node is in no management cluster; 'cluster join' brings it back");
+    private static OpsSystem Membership(OperatorContext context) => context.Member.Ops
+        ?? throw new CommandProblemException("this node is in no management cluster; 'cluster join' brings it back");
 
     private static CommandResult Show(OperatorContext context)
     {
@@ -83,12 +46,14 @@ public sealed class ClusterPalette : ICommandPalette
     {
         var ops = Membership(context);
         var members = ops.Members;
-        return CommandResult.Fields(new ClusterStatus(
+        return CommandResult.Fields(new
+        {
             ops.Address,
-            members.FirstOrDefault(member => member.IsAt(ops.Address))?.Status ?? "joining",
+            Status = members.FirstOrDefault(member => member.IsAt(ops.Address))?.Status ?? "joining",
             ops.Leader,
-            members.Count,
-            members.Count(member => !member.IsReachable)));
+            Members = members.Count,
+            Unreachable = members.Count(member => !member.IsReachable),
+        });
     }
 
     private static async Task<CommandAnswer> Leave(OperatorContext context, CommandArguments arguments, CancellationToken cancellation)
@@ -127,6 +92,8 @@ public sealed class ClusterPalette : ICommandPalette
         ? CommandResult.Line("joining the management cluster; 'cluster show' tells when")
         : throw new CommandProblemException("this node is in the management cluster already, or hotstuff.ops.enabled is off");
 
+    private static LineStream Tail(OperatorContext context) => new(ChangesAsync(Membership(context)));
+
     private static async IAsyncEnumerable<string> ChangesAsync(
         OpsSystem ops, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
@@ -143,6 +110,4 @@ public sealed class ClusterPalette : ICommandPalette
             + $"allowed are {string.Join(", ", ops.Members.Select(member => member.Address))}");
 
     private sealed record MemberRow(string Address, IReadOnlyList<string> Roles, string Status, string Reachability, string Version);
-
-    private sealed record ClusterStatus(string Address, string Status, string? Leader, int Members, int Unreachable);
 }

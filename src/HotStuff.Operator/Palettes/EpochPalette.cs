@@ -2,6 +2,7 @@ using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using static HotStuff.Operator.OperatorPalettes;
 
 namespace HotStuff.Operator;
 
@@ -13,48 +14,19 @@ internal sealed class EpochPalette : ICommandPalette
     private static readonly CommandOption Merged = new(
         "-m", "--merge", FileOperand, "Another operator's file of the same epoch, whose approvals are taken over");
 
-    /// <inheritdoc/>
     public string Name => "epoch";
 
-    /// <inheritdoc/>
     public string Description => "Other replicas, keys and rules for the chain";
 
-    /// <inheritdoc/>
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
-        new OperatorCommand
-        {
-            Name = "status",
-            Description = "Shows the epoch, its replicas, and whether those that left may be switched off",
-            Handler = On((node, _, cancellation) => StatusAsync(node, cancellation)),
-        },
-        new OperatorCommand
-        {
-            Name = "draft",
-            Description = "Writes what is to change into a file, and makes the keys that are new",
-            Options = EpochDraft.Options,
-            Changes = true,
-            Handler = On((node, arguments, _) => Task.FromResult(EpochDraft.Write(node, arguments))),
-        },
-        new OperatorCommand
-        {
-            Name = "approve",
-            Description = "Approves the next epoch with the key of this replica",
-            Options = [Merged],
-            Operand = FileOperand,
-            NeedsOperand = true,
-            Changes = true,
-            Handler = On((node, arguments, _) => Task.FromResult(Approve(node, arguments))),
-        },
-        new OperatorCommand
-        {
-            Name = "submit",
-            Description = "Begins the next epoch once enough replicas have approved it",
-            Operand = FileOperand,
-            NeedsOperand = true,
-            Changes = true,
-            Handler = On(SubmitAsync),
-        },
+        Command("status", "Shows the epoch, its replicas, and whether those that left may be switched off", On(StatusAsync)),
+        Command("draft", "Writes what is to change into a file, and makes the keys that are new", On(EpochDraft.Write), EpochDraft.Options)
+            with { Changes = true },
+        Command("approve", "Approves the next epoch with the key of this replica", On(Approve), Merged)
+            with { Operand = FileOperand, NeedsOperand = true, Changes = true },
+        Command("submit", "Begins the next epoch once enough replicas have approved it", On(SubmitAsync))
+            with { Operand = FileOperand, NeedsOperand = true, Changes = true },
     ];
 
     /// <summary>Resolves a file name; throws unless it is beside the node's key file (or genesis file).</summary>
@@ -72,6 +44,9 @@ internal sealed class EpochPalette : ICommandPalette
                 $"{FileOperand} is '{name}'; allowed are files in {folder}, beside {Path.GetFileName(node.KeyFile)}");
     }
 
+    private static CommandHandler On(Func<IEpochNode, CommandArguments, CommandResult> handler) =>
+        On((node, arguments, _) => Task.FromResult(handler(node, arguments)));
+
     private static CommandHandler On(Func<IEpochNode, CommandArguments, CancellationToken, Task<CommandResult>> handler) =>
         async (context, arguments, cancellation) =>
         {
@@ -86,7 +61,7 @@ internal sealed class EpochPalette : ICommandPalette
             }
         };
 
-    private static async Task<CommandResult> StatusAsync(IEpochNode node, CancellationToken cancellation)
+    private static async Task<CommandResult> StatusAsync(IEpochNode node, CommandArguments arguments, CancellationToken cancellation)
     {
         var status = (await node.ReportAsync(withDigest: false, cancellation)).Status;
         var links = (await node.PeersAsync(cancellation)).Links.Where(link => link.Proven).Select(link => link.Address.Replica).ToList();
@@ -97,16 +72,18 @@ internal sealed class EpochPalette : ICommandPalette
         var areNeeded = status.Checkpoint <= neighbours.End;
         var left = string.Join(", ", neighbours.Left);
         return CommandResult.Fields(
-            new EpochStatus(
-                epoch.Epoch.Number,
-                Names(epoch.Committee.Members),
-                $"{node.Self}",
-                status.Executed.Number,
-                Names(links),
-                Names(joining),
-                Names(joining.Intersect(links.Append(node.Self))),
-                Names(neighbours.Left),
-                neighbours.Left.Count == 0 ? null : !areNeeded),
+            new
+            {
+                Epoch = epoch.Epoch.Number,
+                Validators = Names(epoch.Committee.Members),
+                Replica = $"{node.Self}",
+                Height = status.Executed.Number,
+                Connected = Names(links),
+                NewInNextEpoch = Names(joining),
+                Following = Names(joining.Intersect(links.Append(node.Self))),
+                Left = Names(neighbours.Left),
+                LeftMayBeSwitchedOff = neighbours.Left.Count == 0 ? (bool?)null : !areNeeded,
+            },
             neighbours.Left.Count == 0 ? null
             : areNeeded ? $"{left} must stay for now: the others may need blocks that only they have"
             : $"{left} may be switched off");
@@ -176,17 +153,6 @@ internal sealed class EpochPalette : ICommandPalette
     }
 
     private static IReadOnlyList<string> Names(IEnumerable<ReplicaId> replicas) => [.. replicas.Order().Select(replica => $"{replica}")];
-
-    private sealed record EpochStatus(
-        long Epoch,
-        IReadOnlyList<string> Validators,
-        string Replica,
-        long Height,
-        IReadOnlyList<string> Connected,
-        IReadOnlyList<string> NewInNextEpoch,
-        IReadOnlyList<string> Following,
-        IReadOnlyList<string> Left,
-        bool? LeftMayBeSwitchedOff);
 }
 
 /// <summary><c>epoch draft</c>: writes the next epoch's file and new keys.</summary>
@@ -212,7 +178,7 @@ internal static class EpochDraft
 
     private static readonly CommandOption[] Changes = [Replaced, Added, Removed, Rotated, Protocol, Leaders, Version];
 
-    public static IReadOnlyList<CommandOption> Options { get; } =
+    public static CommandOption[] Options { get; } =
         [Replaced, Added, Removed, Rotated, Hosts, BasePort, Protocol, Leaders, Version, Out];
 
     /// <exception cref="CommandProblemException">An argument is not allowed.</exception>

@@ -21,57 +21,18 @@ public sealed class HotStuffPalette : ICommandPalette
     /// <inheritdoc/>
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
-        new OperatorCommand { Name = "status", Description = "Shows how the replica is", Options = [Digest], Handler = Status },
-        new OperatorCommand { Name = "view", Description = "Shows the view, and what it is locked on", Handler = ShowView },
-        new OperatorCommand { Name = "leader", Description = "Shows who leads the view", Handler = Leader },
-        new OperatorCommand
-        {
-            Name = "peers",
-            Description = "Lists the other replicas, and what was refused from their connections",
-            Handler = Peers
-        },
-        new OperatorCommand
-        {
-            Name = "epoch",
-            Description = "Shows the epoch in which the replica is, and its validators",
-            Handler = At((context, _) => ShowEpoch(context))
-        },
-        new OperatorCommand { Name = "blocks", Description = "Lists the newest blocks", Options = [Most], Handler = At(Blocks) },
-        new OperatorCommand { Name = "mempool", Description = "Shows what waits in memory, and what was dropped", Handler = Mempool },
-        new OperatorCommand
-        {
-            Name = "timeout now",
-            Description = "Makes the replica give up its view now",
-            Changes = true,
-            Handler = TimeoutNow
-        },
-        new OperatorCommand
-        {
-            Name = "pause",
-            Description = "Takes the replica out of consensus, as if it were cut off",
-            Changes = true,
-            Handler = At((context, _) => Pause(context))
-        },
-        new OperatorCommand
-        {
-            Name = "resume",
-            Description = "Lets a paused replica take part again",
-            Changes = true,
-            Handler = At((context, _) => Resume(context))
-        },
-        new OperatorCommand
-        {
-            Name = "kill",
-            Description = "Ends the process at once (SIGKILL)",
-            Changes = true,
-            Handler = At((context, _) => Kill(context))
-        },
-        new OperatorCommand
-        {
-            Name = "evidence",
-            Description = "Lists what proves that replicas contradicted themselves",
-            Handler = At((context, _) => ShowEvidence(context))
-        },
+        Command("status", "Shows how the replica is", Status, Digest),
+        Command("view", "Shows the view, and what it is locked on", ShowView),
+        Command("leader", "Shows who leads the view", Leader),
+        Command("peers", "Lists the other replicas, and what was refused from their connections", Peers),
+        Command("epoch", "Shows the epoch in which the replica is, and its validators", ShowEpoch),
+        Command("blocks", "Lists the newest blocks", Blocks, Most),
+        Command("mempool", "Shows what waits in memory, and what was dropped", Mempool),
+        Command("timeout now", "Makes the replica give up its view now", TimeoutNow) with { Changes = true },
+        Command("pause", "Takes the replica out of consensus, as if it were cut off", Pause) with { Changes = true },
+        Command("resume", "Lets a paused replica take part again", Resume) with { Changes = true },
+        Command("kill", "Ends the process at once (SIGKILL)", Kill) with { Changes = true },
+        Command("evidence", "Lists what proves that replicas contradicted themselves", ShowEvidence),
     ];
 
     private static async Task<NodeStatus> StatusAsync(OperatorContext context, CancellationToken cancellation) =>
@@ -81,66 +42,74 @@ public sealed class HotStuffPalette : ICommandPalette
     {
         var status = (await context.Node.ReportAsync(arguments.Has(Digest), cancellation)).Status;
         var epoch = context.Node.Configuration;
-        return CommandResult.Fields(new ReplicaStatus(
-            status.Replica.ToString(),
+        return CommandResult.Fields(new
+        {
+            Replica = status.Replica.ToString(),
             epoch.Chain,
             epoch.Protocol,
             epoch.Signatures,
             status.Version,
-            context.Node.IsPaused ? "paused" : "running",
-            Math.Round(status.Uptime.TotalSeconds, 1),
-            status.View.Number,
-            status.Leader.ToString(),
-            status.Committed.Number,
-            status.Executed.Number,
+            State = context.Node.IsPaused ? "paused" : "running",
+            UptimeSeconds = Math.Round(status.Uptime.TotalSeconds, 1),
+            View = status.View.Number,
+            Leader = status.Leader.ToString(),
+            CommittedHeight = status.Committed.Number,
+            ExecutedHeight = status.Executed.Number,
             status.CommandsExecuted,
             status.PendingCommands,
             status.Timeouts,
             status.PeersProven,
-            epoch.Committee.Members.Count(member => member != context.Node.Self),
-            status.Checkpoint.Number,
-            status.Oldest.Number,
+            Peers = epoch.Committee.Members.Count(member => member != context.Node.Self),
+            Checkpoint = status.Checkpoint.Number,
+            OldestBlock = status.Oldest.Number,
             status.BlocksFetched,
             status.SnapshotsFetched,
-            status.EvidenceCount,
+            Evidence = status.EvidenceCount,
             status.OpsMembers,
-            Math.Round(status.CpuSeconds, 1),
-            status.RssBytes / (1024 * 1024),
-            status.StateDigest?.ToString()));
+            CpuSeconds = Math.Round(status.CpuSeconds, 1),
+            RssMib = status.RssBytes / (1024 * 1024),
+            StateDigest = status.StateDigest?.ToString(),
+        });
     }
 
     private static async Task<CommandAnswer> ShowView(OperatorContext context, CommandArguments arguments, CancellationToken cancellation)
     {
         var status = await StatusAsync(context, cancellation);
-        return CommandResult.Fields(new ViewStatus(
-            status.View.Number,
-            status.Leader.ToString(),
-            status.HighQcView.Number,
-            status.LockedView.Number,
-            status.Committed.Number,
-            status.Timeouts));
+        return CommandResult.Fields(new
+        {
+            View = status.View.Number,
+            Leader = status.Leader.ToString(),
+            HighestCertificate = status.HighQcView.Number,
+            LockedView = status.LockedView.Number,
+            CommittedHeight = status.Committed.Number,
+            status.Timeouts,
+        });
     }
 
     private static async Task<CommandAnswer> Leader(OperatorContext context, CommandArguments arguments, CancellationToken cancellation)
     {
         var status = await StatusAsync(context, cancellation);
         var address = context.Node.Configuration.Find(status.Leader)!.Address;
-        return CommandResult.Fields(new LeaderStatus(
-            status.Leader.ToString(),
-            status.View.Number,
-            status.Leader == context.Node.Self,
-            address.At(address.Ports.Client),
-            address.At(address.Ports.Command)));
+        return CommandResult.Fields(new
+        {
+            Leader = status.Leader.ToString(),
+            View = status.View.Number,
+            IsThisNode = status.Leader == context.Node.Self,
+            Clients = address.At(address.Ports.Client),
+            Commands = address.At(address.Ports.Command),
+        });
     }
 
     private static CommandResult ShowEpoch(OperatorContext context)
     {
         var epoch = context.Node.Configuration;
         return CommandResult.Table(
-            epoch.Validators.Select(validator => new ValidatorRow(
-                validator.Replica.ToString(),
-                validator.Address.At(validator.Address.Ports.Client),
-                validator.Replica == context.Node.Self)),
+            epoch.Validators.Select(validator => new
+            {
+                Replica = validator.Replica.ToString(),
+                Clients = validator.Address.At(validator.Address.Ports.Client),
+                IsThisNode = validator.Replica == context.Node.Self,
+            }),
             $"epoch {epoch.Epoch.Number}: {epoch.Protocol}, {epoch.Signatures}, version {epoch.StateMachineVersion} of the state machine"
             + (epoch.Find(context.Node.Self) is null ? $"; {context.Node.Self} only follows it" : ""));
     }
@@ -156,7 +125,7 @@ public sealed class HotStuffPalette : ICommandPalette
             .. transport.Unsent > 0 ? (string[])[$"{transport.Unsent} unsent"] : [],
         ];
         return CommandResult.Table(
-            links.Select(link => new Peer(link.Address.Replica.ToString(), AddressOf(link.Address), link.Proven)),
+            links.Select(link => new { Replica = link.Address.Replica.ToString(), Address = AddressOf(link.Address), link.Proven }),
             $"{links.Count(link => link.Proven)} of {links.Length} have proven who they are; "
             + $"{(refused.Length == 0 ? "nothing was refused" : $"refused: {string.Join(", ", refused)}")}");
     }
@@ -167,15 +136,17 @@ public sealed class HotStuffPalette : ICommandPalette
     {
         var blocks = context.Node.Blocks(arguments.Number(Most, 10, 1, IOperatedNode.MaxBlocks));
         return CommandResult.Table(
-            blocks.Select(block => new BlockRow(
-                block.Height.Number,
-                block.View.Number,
-                block.Id.Hash.ToString(),
-                block.Parent.Hash.ToString(),
-                block.Proposer.ToString(),
+            blocks.Select(block => new
+            {
+                Height = block.Height.Number,
+                View = block.View.Number,
+                Block = block.Id.Hash.ToString(),
+                Parent = block.Parent.Hash.ToString(),
+                Proposer = block.Proposer.ToString(),
                 block.Commands,
                 block.Bytes,
-                block.State.ToString().ToLowerInvariant())),
+                State = block.State.ToString().ToLowerInvariant(),
+            }),
             blocks.Count == 0 ? "there are no blocks" : null);
     }
 
@@ -183,8 +154,16 @@ public sealed class HotStuffPalette : ICommandPalette
     {
         var (status, holdings) = await context.Node.ReportAsync(withDigest: false, cancellation);
         var drops = MailboxDrops.Of(context.Node.ConsensusSystem);
-        return CommandResult.Fields(new Waiting(
-            status.PendingCommands, holdings?.Bytes, holdings?.Blocks, holdings?.Shares, holdings?.Orphans, drops.Peer, drops.Client));
+        return CommandResult.Fields(new
+        {
+            Commands = status.PendingCommands,
+            CommandBytes = holdings?.Bytes,
+            UncommittedBlocks = holdings?.Blocks,
+            holdings?.Shares,
+            holdings?.Orphans,
+            PeerMessagesDropped = drops.Peer,
+            ClientMessagesDropped = drops.Client,
+        });
     }
 
     private static async Task<CommandAnswer> TimeoutNow(OperatorContext context, CommandArguments arguments, CancellationToken cancellation)
@@ -233,54 +212,6 @@ public sealed class HotStuffPalette : ICommandPalette
 
     private static IEnumerable<string> Counted<T>(Func<T, long> count)
         where T : struct, Enum => Enum.GetValues<T>().Where(reason => count(reason) > 0).Select(reason => $"{count(reason)} {reason}");
-
-    private sealed record ReplicaStatus(
-        string Replica,
-        string Chain,
-        string Protocol,
-        string Signatures,
-        string Version,
-        string State,
-        double UptimeSeconds,
-        long View,
-        string Leader,
-        long CommittedHeight,
-        long ExecutedHeight,
-        long CommandsExecuted,
-        long PendingCommands,
-        long Timeouts,
-        int PeersProven,
-        int Peers,
-        long Checkpoint,
-        long OldestBlock,
-        long BlocksFetched,
-        long SnapshotsFetched,
-        int Evidence,
-        int OpsMembers,
-        double CpuSeconds,
-        long RssMib,
-        string? StateDigest);
-
-    private sealed record ViewStatus(
-        long View, string Leader, long HighestCertificate, long LockedView, long CommittedHeight, long Timeouts);
-
-    private sealed record LeaderStatus(string Leader, long View, bool IsThisNode, string Clients, string Commands);
-
-    private sealed record Peer(string Replica, string Address, bool Proven);
-
-    private sealed record ValidatorRow(string Replica, string Clients, bool IsThisNode);
-
-    private sealed record BlockRow(
-        long Height, long View, string Block, string Parent, string Proposer, int Commands, int Bytes, string State);
-
-    private sealed record Waiting(
-        long Commands,
-        long? CommandBytes,
-        int? UncommittedBlocks,
-        int? Shares,
-        int? Orphans,
-        long PeerMessagesDropped,
-        long ClientMessagesDropped);
 
     private sealed record EvidenceRow(string Culprit, string What, long? View);
 }

@@ -18,22 +18,9 @@ public sealed class LogPalette : ICommandPalette
     /// <inheritdoc/>
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
-        new OperatorCommand
-        {
-            Name = "tail",
-            Description = "Shows the latest lines, and each as it is logged",
-            Options = [Past],
-            Handler = At(Tail)
-        },
-        new OperatorCommand
-        {
-            Name = "level",
-            Description = "Shows or changes the least severe lines that are logged",
-            Operand = "LEVEL",
-            Choices = ILogControl.Levels,
-            Changes = true,
-            Handler = At(Level),
-        },
+        Command("tail", "Shows the latest lines, and each as it is logged", Tail, Past),
+        Command("level", "Shows or changes the least severe lines that are logged", Level)
+            with { Operand = "LEVEL", Choices = ILogControl.Levels, Changes = true },
     ];
 
     private static LineStream Tail(OperatorContext context, CommandArguments arguments) =>
