@@ -23,38 +23,32 @@ public static class PageFiles
     /// <exception cref="FileNotFoundException">There is none of that name.</exception>
     public static string Read(string name)
     {
-        using var resource = typeof(PageFiles).Assembly.GetManifestResourceStream(Prefix + name)
-            ?? throw new FileNotFoundException($"the page has no file {name}");
-        using var reader = new StreamReader(resource);
+        using var reader = new StreamReader(Open(name));
         return reader.ReadToEnd();
     }
-}
 
-/// <summary>Serves the page's embedded files. One endpoint per file rules out path traversal. Browsers cache and revalidate them.</summary>
-internal static class PageEndpoints
-{
-    private const string Prefix = "page/";
-    private const string Index = "index.html";
-
-    public static void Map(IEndpointRouteBuilder routes)
+    /// <summary>Serves the files. One endpoint per file rules out path traversal. Browsers cache and revalidate them.</summary>
+    internal static void Map(IEndpointRouteBuilder routes)
     {
-        var assembly = typeof(PageEndpoints).Assembly;
         var types = new FileExtensionContentTypeProvider();
-        foreach (var resource in assembly.GetManifestResourceNames().Where(name => name.StartsWith(Prefix, StringComparison.Ordinal)))
+        foreach (var name in Names)
         {
-            using var stream = assembly.GetManifestResourceStream(resource)!;
+            using var stream = Open(name);
             var content = new byte[stream.Length];
             stream.ReadExactly(content);
-            var path = resource[Prefix.Length..].Replace('\\', '/');
+            var path = name.Replace('\\', '/');
             var type = types.TryGetContentType(path, out var known) ? known : "application/octet-stream";
             if (type.StartsWith("text/", StringComparison.Ordinal))
                 type += "; charset=utf-8";
             var tag = new EntityTagHeaderValue($"\"{Convert.ToHexStringLower(SHA256.HashData(content).AsSpan(0, 8))}\"");
-            routes.MapMethods(path == Index ? "/" : $"/{path}", [HttpMethods.Get, HttpMethods.Head], (HttpContext context) =>
+            routes.MapMethods(path == "index.html" ? "/" : $"/{path}", [HttpMethods.Get, HttpMethods.Head], (HttpContext context) =>
             {
                 context.Response.Headers.CacheControl = "no-cache";
                 return TypedResults.Bytes(content, type, entityTag: tag);
             }).WithMetadata(Access.Page).ExcludeFromDescription();
         }
     }
+
+    private static Stream Open(string name) => typeof(PageFiles).Assembly.GetManifestResourceStream(Prefix + name)
+        ?? throw new FileNotFoundException($"the page has no file {name}");
 }

@@ -11,14 +11,11 @@ public static class ReplayPage
         if (trace.Contains('<', StringComparison.Ordinal))
             throw new ArgumentException("the trace has a '<' that is not escaped", nameof(trace));
         var icon = Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(PageFiles.Read("icon.svg")));
+        var page = Replace(PageFiles.Read("index.html"), "href=\"icon.svg\"", $"href=\"data:image/svg+xml;base64,{icon}\"");
+        page = Replace(page, "<link rel=\"stylesheet\" href=\"page.css\">", $"<style>\n{PageFiles.Read("page.css")}</style>");
+        page = Replace(page, "<script type=\"module\" src=\"main.js\"></script>\n", "");
         return Replace(
-            Replace(
-                Replace(
-                    Replace(PageFiles.Read("index.html"), "href=\"icon.svg\"", $"href=\"data:image/svg+xml;base64,{icon}\""),
-                    "<link rel=\"stylesheet\" href=\"page.css\">",
-                    $"<style>\n{PageFiles.Read("page.css")}</style>"),
-                "<script type=\"module\" src=\"main.js\"></script>\n",
-                ""),
+            page,
             "</body>",
             $"<script type=\"application/json\" id=\"trace\">{trace}</script>\n"
             + $"<script type=\"module\">\n{ModuleBundle.Create("replay.js", PageFiles.Read)}</script>\n</body>");

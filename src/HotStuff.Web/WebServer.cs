@@ -1,11 +1,13 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Crypto;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.OpenApi;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
@@ -30,16 +32,15 @@ public sealed class WebServer : IAsyncDisposable
 
     private readonly WebApplication _application;
     private readonly MetricsExport _metrics;
-    private readonly IGatewayClient? _gateway;
-    private readonly CertificateFile? _certificate;
+    private readonly IHotStuffClient? _gateway;
+    private readonly HttpFiles _files;
 
-    private WebServer(
-        WebApplication application, MetricsExport metrics, IGatewayClient? gateway, CertificateFile? certificate, Uri address)
+    private WebServer(WebApplication application, MetricsExport metrics, IHotStuffClient? gateway, HttpFiles files, Uri address)
     {
-        _certificate = certificate;
         _application = application;
         _metrics = metrics;
         _gateway = gateway;
+        _files = files;
         Address = address;
     }
 
@@ -61,7 +62,7 @@ public sealed class WebServer : IAsyncDisposable
         files,
         node,
         settings.Port == 0 ? node.Description.Address.Ports.Http : settings.Port,
-        settings.Gateway ? new GatewayClient(node.Genesis, files.Credentials) : null,
+        settings.Gateway ? GatewayEndpoints.Connect(node.Genesis, files.Credentials) : null,
         TimeProvider.System,
         cancellation);
 
@@ -71,7 +72,7 @@ public sealed class WebServer : IAsyncDisposable
         HttpFiles files,
         IOperatedNode node,
         int port,
-        IGatewayClient? gateway,
+        IHotStuffClient? gateway,
         TimeProvider time,
         CancellationToken cancellation = default)
     {
@@ -87,28 +88,24 @@ public sealed class WebServer : IAsyncDisposable
         var feed = new LiveFeed(node, observer, time, application.Lifetime.ApplicationStopping);
         var metrics = new MetricsExport(new NodeMetrics(node, observer, () => feed.Watchers));
 
-        var access = new AccessMiddleware(new AccessRule(files.Token, settings.Host, $"hotstuff-{node.Self}"));
+        var access = new AccessRule(files.Token, settings.Host, $"hotstuff-{node.Self}");
         application.UseExceptionHandler();
         application.UseStatusCodePages();
         application.Use(ReadAsGet);
         application.UseRouting();
         application.Use(connections.ServeAsync);
         application.Use(access.InvokeAsync);
-        PageEndpoints.Map(application);
+        PageFiles.Map(application);
         ApiEndpoints.Map(application, node, observer, feed);
         metrics.Map(application, "/metrics");
         if (gateway is not null)
-            GatewayEndpoints.Map(application, gateway, () => node.Configuration);
+            new GatewayEndpoints(gateway, () => node.Configuration).Map(application);
         else
             GatewayEndpoints.MapOff(application);
         application.MapOpenApi("/openapi.json");
 
-        var server = new WebServer(
-            application,
-            metrics,
-            gateway,
-            certificate,
-            new UriBuilder(certificate is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps, settings.Host, port).Uri);
+        var address = new UriBuilder(certificate is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps, settings.Host, port).Uri;
+        var server = new WebServer(application, metrics, gateway, files, address);
         try
         {
             await application.StartAsync(cancellation);
@@ -132,7 +129,8 @@ public sealed class WebServer : IAsyncDisposable
         _metrics.Dispose();
         if (_gateway is not null)
             await _gateway.DisposeAsync();
-        _certificate?.Dispose();
+        _files.Credentials?.Dispose();
+        _files.Certificate?.Dispose();
     }
 
     /// <summary>Builds a bare host without configuration sources, logging or control of the process lifetime.</summary>
@@ -169,7 +167,7 @@ public sealed class WebServer : IAsyncDisposable
         builder.Services.AddProblemDetails(problems =>
             problems.CustomizeProblemDetails = problem => problem.ProblemDetails.Extensions.Remove("traceId"));
         builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Insert(0, WebJson.Default));
-        builder.Services.AddOpenApi(description => description.AddDocumentTransformer((document, _, _) =>
+        builder.Services.AddOpenApi(description => description.AddSchemaTransformer(RequireAll).AddDocumentTransformer((document, _, _) =>
         {
             (document.Info.Title, document.Info.Version) =
                 ("A node of HotStuff.Akka", typeof(WebServer).Assembly.GetName().Version?.ToString(3));
@@ -200,6 +198,16 @@ public sealed class WebServer : IAsyncDisposable
         }
 
         return next(context);
+    }
+
+    /// <summary>Declares that a status has all its values. OpenAPI takes properties without setters for optional and nullable.</summary>
+    private static Task RequireAll(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken cancellation)
+    {
+        if (context.JsonTypeInfo.Type == typeof(NodeDescription))
+            schema.Required = schema.Properties!.Keys.ToHashSet(StringComparer.Ordinal);
+        if (context.JsonPropertyInfo?.DeclaringType == typeof(NodeDescription))
+            schema.Type &= ~JsonSchemaType.Null;
+        return Task.CompletedTask;
     }
 
     /// <summary>Declares the token optional, since local callers need none.</summary>

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using HotStuff.Client;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Web.Tests;
@@ -72,7 +71,7 @@ public sealed class ConnectionTests
     }
 
     /// <summary>Replicas that do not answer before a test says so.</summary>
-    private sealed class StuckGateway : IGatewayClient
+    private sealed class StuckGateway : FakeGateway
     {
         private readonly TaskCompletionSource _full = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private readonly TaskCompletionSource<CommandResult> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -84,25 +83,11 @@ public sealed class ConnectionTests
         public void Answer() =>
             _answer.TrySetResult(new CommandResult(1, CommandStatus.Executed, new byte[] { (byte)KeyValueStatus.NotFound }));
 
-        public Task<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation)
+        public override ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
         {
             if (Interlocked.Increment(ref _waiting) == HttpConnections.Most)
                 _full.SetResult();
-            return _answer.Task;
+            return new(_answer.Task);
         }
-
-        public Task<ProvenCommand> SubmitWithReceiptAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation) =>
-            throw new NotSupportedException();
-
-        public Task<ProvenValue> ReadWithProofAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation) =>
-            throw new NotSupportedException();
-
-        public Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation) =>
-            SubmitAsync(command, cancellation);
-
-        public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellation) =>
-            throw new NotSupportedException();
-
-        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 }

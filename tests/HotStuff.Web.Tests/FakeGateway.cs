@@ -5,7 +5,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Web.Tests;
 
 /// <summary>Replicas that agree at once, or fail as a test wants.</summary>
-internal sealed class FakeGateway : IGatewayClient
+internal class FakeGateway : IHotStuffClient
 {
     private readonly KeyValueStore _store = new();
 
@@ -18,30 +18,40 @@ internal sealed class FakeGateway : IGatewayClient
     /// <summary>The last command or query.</summary>
     public byte[] Last { get; private set; } = [];
 
-    public Task<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation)
+    public virtual ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
     {
         Take(command);
         var result = new System.Buffers.ArrayBufferWriter<byte>();
         _store.Apply(command.Span, result);
-        return Task.FromResult(new CommandResult(1, Status, Status == CommandStatus.Executed ? result.WrittenMemory : default));
+        return ValueTask.FromResult(new CommandResult(1, Status, Status == CommandStatus.Executed ? result.WrittenMemory : default));
     }
 
     /// <summary>These replicas sign nothing.</summary>
-    public Task<ProvenCommand> SubmitWithReceiptAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation) =>
+    public Task<ProvenCommand> SubmitWithReceiptAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
         throw new HotStuffClientException(ClientFailure.NoProof, "there are no receipts");
 
-    public Task<ProvenValue> ReadWithProofAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation) =>
+    public Task<ProvenValue> ReadWithProofAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default) =>
         throw new HotStuffClientException(ClientFailure.NoCheckpoint, "there is no checkpoint");
 
-    public Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation) => SubmitAsync(command, cancellation);
+    public Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) => SubmitAsync(command, cancellationToken).AsTask();
 
-    public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellation)
+    public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default)
     {
         Take(query);
         var result = new System.Buffers.ArrayBufferWriter<byte>();
         _store.Query(query.Span, result);
         return Task.FromResult(new QueryResult(result.WrittenMemory, new Height(8)));
     }
+
+    public ClientStatistics Statistics => throw new NotSupportedException();
+
+    public ValueTask SubmitManyAsync(ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink, long tag = 0, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+    public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 

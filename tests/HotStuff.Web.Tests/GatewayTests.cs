@@ -102,6 +102,8 @@ public sealed class GatewayTests
     [InlineData("/kv/%", null)]
     [InlineData("/kv/%2", null)]
     [InlineData("/kv/%zz", null)]
+    [InlineData("/kv/a+%2b", "612b2b")]
+    [InlineData("/kv/%u0041", null)]
     [InlineData("/KV/a", null)]
     [InlineData("http://localhost/kv/a", null)]
     public void A_key_is_any_bytes(string target, string? key) =>
@@ -231,6 +233,19 @@ public sealed class GatewayTests
         Assert.Equal("bearer", schemes.GetProperty("token").GetProperty("scheme").GetString());
         Assert.Equal(2, description.GetProperty("security").GetArrayLength());
         Assert.True(description.GetProperty("paths").GetProperty("/kv/{key}").GetProperty("put").GetProperty("responses").TryGetProperty("429", out _));
+    }
+
+    [Fact]
+    public async Task The_description_of_the_api_promises_every_value_of_a_status()
+    {
+        await using var server = await ServerUnderTest.StartAsync();
+
+        var status = JsonElement.Parse(await server.Client.GetStringAsync("/api/v1/node"));
+        var schema = JsonElement.Parse(await server.Client.GetStringAsync("/openapi.json"))
+            .GetProperty("components").GetProperty("schemas").GetProperty("NodeDescription");
+
+        Assert.Equal(status.EnumerateObject().Select(key => key.Name), schema.GetProperty("required").EnumerateArray().Select(key => key.GetString()));
+        Assert.DoesNotContain("\"null\"", schema.GetRawText(), StringComparison.Ordinal);
     }
 
     private static async Task<string> DetailAsync(HttpResponseMessage answer) =>

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using HotStuff.Client;
 using HotStuff.Cluster;
 
 namespace HotStuff.Web.Tests;
@@ -25,7 +26,7 @@ internal sealed class ServerUnderTest : IAsyncDisposable
     public HttpClient Client { get; }
 
     public static async Task<ServerUnderTest> StartAsync(
-        IGatewayClient? gateway = null, string host = "127.0.0.1", bool withToken = false, TimeProvider? time = null)
+        IHotStuffClient? gateway = null, string host = "127.0.0.1", bool withToken = false, TimeProvider? time = null)
     {
         var node = new FakeNode();
         var file = withToken ? WriteToken() : null;

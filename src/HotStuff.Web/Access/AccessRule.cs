@@ -17,12 +17,39 @@ internal readonly record struct AccessVerdict(int Status, string Reason = "", bo
 /// </remarks>
 internal sealed class AccessRule(AccessToken? token, string host, string cookie)
 {
+    /// <summary>Allows only same-origin resources, and no framing.</summary>
+    private const string ContentSecurityPolicy = "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
     private static readonly string[] OwnNames = ["localhost", "127.0.0.1", "[::1]"];
 
-    public string CookieName => cookie;
+    /// <summary>The middleware. It enforces the rule and adds browser security headers.</summary>
+    public Task InvokeAsync(HttpContext context, RequestDelegate next)
+    {
+        var headers = context.Response.Headers;
+        headers.ContentSecurityPolicy = ContentSecurityPolicy;
+        headers.XContentTypeOptions = "nosniff";
+        headers["Referrer-Policy"] = "no-referrer";
+        headers["Cross-Origin-Resource-Policy"] = "same-origin";
+        headers.CacheControl = "no-store";
 
-    /// <summary>Null without a token.</summary>
-    public string? CookieValue => token?.Cookie;
+        var verdict = Judge(context);
+        if (verdict.GrantsCookie)
+        {
+            context.Response.Cookies.Append(cookie, token!.Cookie, new CookieOptions
+            {
+                HttpOnly = true,
+                SameSite = SameSiteMode.Strict,
+                Secure = context.Request.IsHttps,
+                Path = "/",
+            });
+        }
+
+        if (verdict.IsAllowed)
+            return next(context);
+        if (verdict.Status == StatusCodes.Status401Unauthorized)
+            headers.WWWAuthenticate = "Bearer";
+        return Problems.Of(verdict.Status, verdict.Reason).ExecuteAsync(context);
+    }
 
     /// <summary>Must run after routing.</summary>
     public AccessVerdict Judge(HttpContext context)
@@ -115,39 +142,4 @@ internal sealed record Access(bool IsForAnyone = false, bool TakesTokenInQuery =
     public static Access Page { get; } = new(TakesTokenInQuery: true, IsForOtherSites: true);
 
     public static Access Feed { get; } = new(TakesTokenInQuery: true);
-}
-
-/// <summary>Enforces <see cref="AccessRule"/> and adds browser security headers.</summary>
-internal sealed class AccessMiddleware(AccessRule rule)
-{
-    /// <summary>Allows only same-origin resources, and no framing.</summary>
-    public const string ContentSecurityPolicy = "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
-
-    public Task InvokeAsync(HttpContext context, RequestDelegate next)
-    {
-        var headers = context.Response.Headers;
-        headers.ContentSecurityPolicy = ContentSecurityPolicy;
-        headers.XContentTypeOptions = "nosniff";
-        headers["Referrer-Policy"] = "no-referrer";
-        headers["Cross-Origin-Resource-Policy"] = "same-origin";
-        headers.CacheControl = "no-store";
-
-        var verdict = rule.Judge(context);
-        if (verdict.GrantsCookie)
-        {
-            context.Response.Cookies.Append(rule.CookieName, rule.CookieValue!, new CookieOptions
-            {
-                HttpOnly = true,
-                SameSite = SameSiteMode.Strict,
-                Secure = context.Request.IsHttps,
-                Path = "/",
-            });
-        }
-
-        if (verdict.IsAllowed)
-            return next(context);
-        if (verdict.Status == StatusCodes.Status401Unauthorized)
-            headers.WWWAuthenticate = "Bearer";
-        return Problems.Of(verdict.Status, verdict.Reason).ExecuteAsync(context);
-    }
 }

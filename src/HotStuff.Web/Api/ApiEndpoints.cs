@@ -41,22 +41,19 @@ internal static class ApiEndpoints
         && (name.Equals("/healthz", StringComparison.OrdinalIgnoreCase) || name.Equals("/readyz", StringComparison.OrdinalIgnoreCase));
 
     private static IResult Health(IOperatedNode node) => node.ConsensusSystem.WhenTerminated.IsCompleted
-        ? TypedResults.Json(
-            new HealthDescription("failed", node.Self.Index, "the node has ended"),
-            WebJson.Default.HealthDescription,
-            statusCode: StatusCodes.Status503ServiceUnavailable)
+        ? Unavailable(new HealthDescription("failed", node.Self.Index, "the node has ended"))
         : TypedResults.Ok(new HealthDescription("ok", node.Self.Index));
 
     private static IResult Ready(IOperatedNode node, Readiness readiness) => readiness.IsReady
         ? TypedResults.Ok(new HealthDescription("ready", node.Self.Index))
-        : TypedResults.Json(
-            new HealthDescription("notReady", node.Self.Index, readiness.Reason),
-            WebJson.Default.HealthDescription,
-            statusCode: StatusCodes.Status503ServiceUnavailable);
+        : Unavailable(new HealthDescription("notReady", node.Self.Index, readiness.Reason));
+
+    private static JsonHttpResult<HealthDescription> Unavailable(HealthDescription health) =>
+        TypedResults.Json(health, WebJson.Default.HealthDescription, statusCode: StatusCodes.Status503ServiceUnavailable);
 
     private static async Task<IResult> NodeAsync(IOperatedNode node, NodeObserver observer) =>
         await observer.LookAsync() is ({ } report, var readiness)
-            ? TypedResults.Ok(NodeDescription.Of(node, report, readiness))
+            ? TypedResults.Ok(new NodeDescription(node, report, readiness))
             : Problems.Of(StatusCodes.Status503ServiceUnavailable, "the replica does not answer");
 
     private static IResult Blocks(IOperatedNode node, int most) => most is >= 1 and <= IOperatedNode.MaxBlocks

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -53,110 +54,87 @@ internal sealed record ClusterDescription(
 internal sealed record ReplicaDescription(int Id, string Host, ReplicaPorts Ports);
 
 /// <summary>This replica's status: <c>GET /api/v1/node</c>.</summary>
-internal sealed record NodeDescription
+internal sealed class NodeDescription
 {
     private const double Megabyte = 1024 * 1024;
 
+    private readonly IOperatedNode _node;
+    private readonly NodeStatus _status;
+    private readonly bool _isReady;
+
+    // Not public, or the JSON generator would describe the types of its parameters.
+    internal NodeDescription(IOperatedNode node, NodeReport report, Readiness readiness) =>
+        (_node, _status, _isReady) = (node, report.Status, readiness.IsReady);
+
     /// <summary>The replica's id.</summary>
-    public required int Id { get; init; }
+    public int Id => _node.Self.Index;
 
     /// <summary>The current view.</summary>
-    public required long View { get; init; }
+    public long View => _status.View.Number;
 
     /// <summary>The current leader.</summary>
-    public required int Leader { get; init; }
+    public int Leader => _status.Leader.Index;
 
     /// <summary>The last executed height.</summary>
-    public required long Height { get; init; }
+    public long Height => _status.Executed.Number;
 
     /// <summary>The last committed height.</summary>
-    public required long Committed { get; init; }
+    public long Committed => _status.Committed.Number;
 
     /// <summary>The view of the lock.</summary>
-    public required long LockedView { get; init; }
+    public long LockedView => _status.LockedView.Number;
 
     /// <summary>The view of the highest quorum certificate.</summary>
-    public required long HighQcView { get; init; }
+    public long HighQcView => _status.HighQcView.Number;
 
     /// <summary>Authenticated peers.</summary>
-    public required int Peers { get; init; }
+    public int Peers => _status.PeersProven;
 
     /// <summary>Pending commands.</summary>
-    public required long Pending { get; init; }
+    public long Pending => _status.PendingCommands;
 
     /// <summary>Views that a quorum timed out since the start.</summary>
-    public required long Timeouts { get; init; }
+    public long Timeouts => _status.Timeouts;
 
     /// <summary>Commands executed since the start.</summary>
-    public required long Commands { get; init; }
+    public long Commands => _status.CommandsExecuted;
 
     /// <summary>Blocks committed since the start.</summary>
-    public required long Blocks { get; init; }
+    public long Blocks => _status.Blocks;
 
     /// <summary>The program's version.</summary>
-    public required string Version { get; init; }
+    public string Version => _status.Version;
 
     /// <summary>Process uptime, in seconds.</summary>
-    public required double UptimeS { get; init; }
+    public double UptimeS => Math.Round(_status.Uptime.TotalSeconds, 1);
 
     /// <summary>Processor time, in seconds.</summary>
-    public required double CpuS { get; init; }
+    public double CpuS => Math.Round(_status.CpuSeconds, 2);
 
     /// <summary>Resident memory, in MiB.</summary>
-    public required double RssMb { get; init; }
+    public double RssMb => Math.Round(_status.RssBytes / Megabyte, 1);
 
     /// <summary>The height of the newest certified snapshot; 0: none.</summary>
-    public required long Checkpoint { get; init; }
+    public long Checkpoint => _status.Checkpoint.Number;
 
     /// <summary>The oldest retained block's height.</summary>
-    public required long Oldest { get; init; }
+    public long Oldest => _status.Oldest.Number;
 
     /// <summary>Stored pieces of evidence.</summary>
-    public required int Evidence { get; init; }
+    public int Evidence => _status.EvidenceCount;
 
     /// <summary>Whether an operator paused it.</summary>
-    public required bool Paused { get; init; }
+    public bool Paused => _node.IsPaused;
 
     /// <summary>Whether it has caught up.</summary>
-    public required bool Ready { get; init; }
+    public bool Ready => _isReady;
 
     /// <summary>Management cluster members, one line each.</summary>
-    public required IReadOnlyList<string> Members { get; init; }
+    public IReadOnlyList<string> Members => [.. (_node.Ops?.Members ?? []).Select(member => member.ToString())];
 
     /// <summary>Nonzero refusal counts since the start, by reason.</summary>
-    public required IReadOnlyDictionary<string, long> Refusals { get; init; }
-
-    public static NodeDescription Of(IOperatedNode node, NodeReport report, Readiness readiness)
-    {
-        var status = report.Status;
-        return new NodeDescription
-        {
-            Id = node.Self.Index,
-            View = status.View.Number,
-            Leader = status.Leader.Index,
-            Height = status.Executed.Number,
-            Committed = status.Committed.Number,
-            LockedView = status.LockedView.Number,
-            HighQcView = status.HighQcView.Number,
-            Peers = status.PeersProven,
-            Pending = status.PendingCommands,
-            Timeouts = status.Timeouts,
-            Commands = status.CommandsExecuted,
-            Blocks = status.Blocks,
-            Version = status.Version,
-            UptimeS = Math.Round(status.Uptime.TotalSeconds, 1),
-            CpuS = Math.Round(status.CpuSeconds, 2),
-            RssMb = Math.Round(status.RssBytes / Megabyte, 1),
-            Checkpoint = status.Checkpoint.Number,
-            Oldest = status.Oldest.Number,
-            Evidence = status.EvidenceCount,
-            Paused = node.IsPaused,
-            Ready = readiness.IsReady,
-            Members = [.. (node.Ops?.Members ?? []).Select(member => member.ToString())],
-            Refusals = node.Counters.Refusals.ToDictionary(
-                refusal => Names.Of(refusal.Key), refusal => refusal.Value, StringComparer.Ordinal),
-        };
-    }
+    public IReadOnlyDictionary<string, long> Refusals => _node.Counters.Refusals.ToDictionary(
+        refusal => Names.Of(refusal.Key), refusal => refusal.Value, StringComparer.Ordinal);
 }
 
 /// <summary>A block: <c>GET /api/v1/blocks</c>.</summary>

@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.Globalization;
+using System.Text;
+using System.Web;
 using HotStuff.Client;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
@@ -15,7 +17,7 @@ namespace HotStuff.Web;
 /// Commands over HTTP, for programs without the client library. Answers have f+1 matching signatures (<c>X-HotStuff-Replies</c>), but the
 /// caller must trust this node's check.
 /// </summary>
-internal sealed class GatewayEndpoints
+internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfiguration> present)
 {
     /// <summary>Further concurrent requests are refused.</summary>
     public const int MaxUnderWay = 1024;
@@ -24,33 +26,33 @@ internal sealed class GatewayEndpoints
     private const string Json = "application/json";
     private const string Receipts = " With receipt=true: 200 with a receipt of the command, whatever its result is.";
 
-    private readonly IGatewayClient _client;
-    private readonly Func<EpochConfiguration> _present;
     private int _underWay;
 
-    private GatewayEndpoints(IGatewayClient client, Func<EpochConfiguration> present)
+    /// <summary>One client session. All HTTP callers share it and its rights.</summary>
+    public static ReconnectingClient Connect(Genesis genesis, ClientCredentials? credentials) => new(new ClientOptions
     {
-        _client = client;
-        _present = present;
-    }
+        Genesis = genesis,
+        Credentials = credentials,
+        ConnectTimeout = TimeSpan.FromSeconds(5),
+        OverallTimeout = TimeSpan.FromSeconds(15),
+    });
 
-    public static void Map(IEndpointRouteBuilder routes, IGatewayClient client, Func<EpochConfiguration> present)
+    public void Map(IEndpointRouteBuilder routes)
     {
-        var gateway = new GatewayEndpoints(client, present);
-        Describe(routes.MapGet("/kv/{**key}", gateway.GetAsync), "kv")
+        Describe(routes.MapGet("/kv/{**key}", GetAsync), "kv")
             .WithSummary("A key's value. read=linearizable (as it is when the answer comes; the default), "
                 + "read=stale (as f+1 replicas have it; at height X-HotStuff-Height) "
                 + "or read=proven (a proof of what it was at a checkpoint)." + Receipts)
             .Produces(StatusCodes.Status200OK, contentType: Bytes).ProducesProblem(StatusCodes.Status404NotFound);
-        Describe(routes.MapPut("/kv/{**key}", gateway.PutAsync), "kv")
+        Describe(routes.MapPut("/kv/{**key}", PutAsync), "kv")
             .WithSummary("Sets a key's value to the body: 201 when it had none, else 204." + Receipts)
             .Accepts<Stream>(isOptional: true, "*/*")
             .Produces(StatusCodes.Status201Created).Produces(StatusCodes.Status204NoContent)
             .ProducesProblem(StatusCodes.Status413PayloadTooLarge);
-        Describe(routes.MapDelete("/kv/{**key}", gateway.DeleteAsync), "kv")
+        Describe(routes.MapDelete("/kv/{**key}", DeleteAsync), "kv")
             .WithSummary("Removes a key." + Receipts)
             .Produces(StatusCodes.Status204NoContent).ProducesProblem(StatusCodes.Status404NotFound);
-        Describe(routes.MapPost("/commands", gateway.PostAsync), "commands")
+        Describe(routes.MapPost("/commands", PostAsync), "commands")
             .WithSummary("Executes the body, a command of the state machine, and answers its result." + Receipts)
             .Accepts<Stream>(isOptional: true, "*/*")
             .Produces(StatusCodes.Status200OK, contentType: Bytes).ProducesProblem(StatusCodes.Status413PayloadTooLarge);
@@ -88,14 +90,14 @@ internal sealed class GatewayEndpoints
         switch (read)
         {
             case "linearizable":
-                return OfStore(Confirmed(context, await _client.ReadAsync(command, context.RequestAborted)));
+                return OfStore(Confirmed(context, await client.ReadAsync(command, context.RequestAborted)));
             case "stale":
-                var answer = await _client.QueryAsync(command, context.RequestAborted);
+                var answer = await client.QueryAsync(command, context.RequestAborted);
                 Confirm(context);
                 context.Response.Headers["X-HotStuff-Height"] = answer.Height.Number.ToString(CultureInfo.InvariantCulture);
                 return OfStore(answer.Result);
             case "proven":
-                var proven = await _client.ReadWithProofAsync(bytes, context.RequestAborted);
+                var proven = await client.ReadWithProofAsync(bytes, context.RequestAborted);
                 return TypedResults.Bytes(proven.Proof.ToJson(), Json);
             default:
                 return Problems.Of(StatusCodes.Status400BadRequest, $"read is '{read}'; allowed are linearizable, stale, proven");
@@ -126,7 +128,7 @@ internal sealed class GatewayEndpoints
         try
         {
             // Limit 0 avoids transferring the value.
-            var answer = await _client.QueryAsync(KeyValueCommand.Scan(key, [.. key, 0], limit: 0), cancellation);
+            var answer = await client.QueryAsync(KeyValueCommand.Scan(key, [.. key, 0], limit: 0), cancellation);
             return KeyValueResult.TryRead(answer.Result) is not { Status: KeyValueStatus.Entries, HasMore: false };
         }
         catch (HotStuffClientException exception) when (exception.Reason is ClientFailure.QueryFailed or ClientFailure.TimedOut)
@@ -146,10 +148,10 @@ internal sealed class GatewayEndpoints
         : TypedResults.Bytes(await SubmitAsync(context, command), Bytes));
 
     private async Task<IResult> ProveAsync(HttpContext context, byte[] command, string wanted) => wanted == "true"
-        ? TypedResults.Bytes((await _client.SubmitWithReceiptAsync(command, context.RequestAborted)).Receipt.ToJson(), Json)
+        ? TypedResults.Bytes((await client.SubmitWithReceiptAsync(command, context.RequestAborted)).Receipt.ToJson(), Json)
         : Problems.Of(StatusCodes.Status400BadRequest, $"receipt is '{wanted}'; allowed is true");
 
-    private int MaxBytes => _present().Limits.MaxCommandBytes;
+    private int MaxBytes => present().Limits.MaxCommandBytes;
 
     private static byte[]? Key(HttpContext context) =>
         KeyPath.TryRead(context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
@@ -171,7 +173,7 @@ internal sealed class GatewayEndpoints
     };
 
     private async Task<ReadOnlyMemory<byte>> SubmitAsync(HttpContext context, byte[] command) =>
-        Confirmed(context, await _client.SubmitAsync(command, context.RequestAborted));
+        Confirmed(context, await client.SubmitAsync(command, context.RequestAborted));
 
     private ReadOnlyMemory<byte> Confirmed(HttpContext context, CommandResult result)
     {
@@ -184,7 +186,7 @@ internal sealed class GatewayEndpoints
     }
 
     private void Confirm(HttpContext context) =>
-        context.Response.Headers["X-HotStuff-Replies"] = _present().Committee.OneHonest.ToString(CultureInfo.InvariantCulture);
+        context.Response.Headers["X-HotStuff-Replies"] = present().Committee.OneHonest.ToString(CultureInfo.InvariantCulture);
 
     private async Task<IResult> AnswerAsync(HttpContext context, Func<Task<IResult>> answer)
     {
@@ -240,24 +242,11 @@ internal sealed class GatewayEndpoints
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } bound)
             bound.MaxRequestBodySize = MaxBytes + WebServer.RoomForHeaders;
         var body = context.Request.BodyReader;
-        while (true)
-        {
-            var read = await body.ReadAsync(context.RequestAborted);
-            if (read.Buffer.Length > MaxBytes)
-            {
-                body.AdvanceTo(read.Buffer.End);
-                return null;
-            }
-
-            if (read.IsCompleted)
-            {
-                var bytes = read.Buffer.ToArray();
-                body.AdvanceTo(read.Buffer.End);
-                return bytes;
-            }
-
-            body.AdvanceTo(read.Buffer.Start, read.Buffer.End);
-        }
+        var most = MaxBytes;
+        var read = await body.ReadAtLeastAsync(most + 1, context.RequestAborted);
+        var bytes = read.Buffer.Length > most ? null : read.Buffer.ToArray();
+        body.AdvanceTo(read.Buffer.End);
+        return bytes;
     }
 }
 
@@ -278,35 +267,20 @@ internal static class KeyPath
         var path = end < 0 ? rawTarget : rawTarget[..end];
         if (path is "/kv" or Prefix)
             return end < 0 ? null : InQuery(rawTarget[(end + 1)..]);
-        return path.StartsWith(Prefix, StringComparison.Ordinal) ? Decode(path.AsSpan(Prefix.Length)) : null;
+        return path.StartsWith(Prefix, StringComparison.Ordinal) ? Decode(path[Prefix.Length..]) : null;
     }
 
     private static byte[]? InQuery(string query) =>
         query.Split('&').FirstOrDefault(part => part.StartsWith(Parameter, StringComparison.Ordinal)) is { } part
-            ? Decode(part.AsSpan(Parameter.Length))
+            ? Decode(part[Parameter.Length..])
             : null;
 
-    private static byte[]? Decode(ReadOnlySpan<char> encoded)
+    private static byte[]? Decode(string encoded)
     {
-        var key = new List<byte>(encoded.Length);
-        for (var i = 0; i < encoded.Length; i++)
-        {
-            var sign = encoded[i];
-            if (!char.IsAscii(sign))
-                return null;
-            if (sign != '%')
-            {
-                key.Add((byte)sign);
-                continue;
-            }
-
-            if (encoded.Length - i < 3
-                || !byte.TryParse(encoded.Slice(i + 1, 2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var value))
-                return null;
-            key.Add(value);
-            i += 2;
-        }
-
-        return key.Count is >= 1 and <= KeyValueCommand.MaxKeyBytes ? [.. key] : null;
+        if (!Ascii.IsValid(encoded) || !encoded.Split('%').Skip(1).All(rest => rest.Take(2).Count(char.IsAsciiHexDigit) == 2))
+            return null;
+        // The decoder is for forms, in which a plus sign is a space.
+        var key = HttpUtility.UrlDecodeToBytes(encoded.Replace("+", "%2B", StringComparison.Ordinal));
+        return key.Length is >= 1 and <= KeyValueCommand.MaxKeyBytes ? key : null;
     }
 }

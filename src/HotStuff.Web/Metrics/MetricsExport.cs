@@ -34,7 +34,6 @@ internal sealed class MetricsExport(NodeMetrics metrics) : IDisposable
         }),
         optionsName: null);
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _provider.Dispose();

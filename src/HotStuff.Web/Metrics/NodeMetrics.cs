@@ -26,7 +26,7 @@ internal sealed class NodeMetrics : IDisposable
         ObserveProtocol();
         ObserveHoldings();
         ObserveRefusals(node);
-        ObserveWhatRunsOut(node);
+        ObserveExpiriesAndDisk(node);
         _answering = Gauge("hotstuff.answering", null, "1 while the replica answers, else 0", () => _report is null ? 0 : 1);
         Gauge("hotstuff.ready", null, "1 while the replica has caught up (/readyz), else 0", () => _isReady ? 1 : 0);
         Gauge("hotstuff.paused", null, "1 while an operator keeps it paused, else 0", () => node.IsPaused ? 1 : 0);
@@ -51,7 +51,6 @@ internal sealed class NodeMetrics : IDisposable
         _isReady = readiness.IsReady;
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();
 
     private void ObserveProtocol()
@@ -67,11 +66,11 @@ internal sealed class NodeMetrics : IDisposable
         StatusGauge("hotstuff.peers_proven", "{peer}", "Other replicas that have proven who they are", status => status.PeersProven);
         StatusGauge("hotstuff.pending_commands", "{command}", "Commands that wait", status => status.PendingCommands);
         StatusGauge("hotstuff.uptime", "s", "How long the process runs", status => status.Uptime.TotalSeconds);
-        _meter.CreateObservableGauge(
+        ReportGauge(
             "hotstuff.clock_difference",
-            () => Known(_report?.Protocol is null ? null : _report, report => report.Protocol!.ClockDifference?.TotalSeconds ?? 0),
             "s",
-            "How far the clocks of others are ahead of its own, or behind it when negative; 0 while that does no harm");
+            "How far the clocks of others are ahead of its own, or behind it when negative; 0 while that does no harm",
+            report => report.Protocol is { } protocol ? protocol.ClockDifference?.TotalSeconds ?? 0 : null);
         StatusCounter("hotstuff.timeouts", "{view}", "Views that a quorum gave up", status => status.Timeouts);
         StatusCounter("hotstuff.commands", "{command}", "Commands executed", status => status.CommandsExecuted);
         StatusCounter(
@@ -80,11 +79,11 @@ internal sealed class NodeMetrics : IDisposable
 
     private void ObserveHoldings()
     {
-        HoldingsGauge("hotstuff.mempool", "By", "Bytes of commands that wait", holdings => holdings.Bytes);
-        HoldingsGauge(
-            "hotstuff.uncommitted_blocks", "{block}", "Blocks that it holds and that are not committed", holdings => holdings.Blocks);
-        HoldingsGauge("hotstuff.shares", "{share}", "Shares of votes and complaints that it holds", holdings => holdings.Shares);
-        HoldingsGauge("hotstuff.orphans", "{proposal}", "Proposals whose parent it does not have", holdings => holdings.Orphans);
+        ReportGauge("hotstuff.mempool", "By", "Bytes of commands that wait", report => report.Holdings?.Bytes);
+        ReportGauge(
+            "hotstuff.uncommitted_blocks", "{block}", "Blocks that it holds and that are not committed", report => report.Holdings?.Blocks);
+        ReportGauge("hotstuff.shares", "{share}", "Shares of votes and complaints that it holds", report => report.Holdings?.Shares);
+        ReportGauge("hotstuff.orphans", "{proposal}", "Proposals whose parent it does not have", report => report.Holdings?.Orphans);
     }
 
     private void ObserveRefusals(IOperatedNode node)
@@ -130,7 +129,7 @@ internal sealed class NodeMetrics : IDisposable
             "Messages that a full mailbox dropped");
     }
 
-    private void ObserveWhatRunsOut(IOperatedNode node)
+    private void ObserveExpiriesAndDisk(IOperatedNode node)
     {
         _meter.CreateObservableGauge(
             "hotstuff.expiry_timestamp",
@@ -140,31 +139,27 @@ internal sealed class NodeMetrics : IDisposable
             "When a certificate or a grant of the node ends, in Unix time");
         if (node.DataDirectory is not { } directory)
             return;
-        SizeGauge("hotstuff.data_directory", "Size of the files in the data directory", () => DataDirectory.Size(directory));
-        SizeGauge("hotstuff.data_free", "Free space of the file system with the data directory", () => DataDirectory.Free(directory));
+        Gauge("hotstuff.data_directory", "By", "Size of the files in the data directory", () => DataDirectory.Size(directory));
+        Gauge("hotstuff.data_free", "By", "Free space of the file system with the data directory", () => DataDirectory.Free(directory));
     }
 
-    private void SizeGauge(string name, string description, Func<long?> size) => _meter.CreateObservableGauge(
-        name, () => (Measurement<long>[])(size() is { } bytes ? [new(bytes, _replica)] : []), "By", description);
-
-    private ObservableGauge<long> Gauge(string name, string? unit, string description, Func<long> value) =>
-        _meter.CreateObservableGauge(name, () => new Measurement<long>(value(), _replica), unit, description);
+    private ObservableGauge<long> Gauge(string name, string? unit, string description, Func<long?> value) =>
+        _meter.CreateObservableGauge(name, () => Known(value()), unit, description);
 
     private void Counter(string name, string unit, string description, Func<long> value) =>
         _meter.CreateObservableCounter(name, () => new Measurement<long>(value(), _replica), unit, description);
 
     private void StatusGauge(string name, string? unit, string description, Func<NodeStatus, double> value) =>
-        _meter.CreateObservableGauge(name, () => Known(_report, report => value(report.Status)), unit, description);
+        ReportGauge(name, unit, description, report => value(report.Status));
 
-    private void StatusCounter(string name, string unit, string description, Func<NodeStatus, double> value) =>
-        _meter.CreateObservableCounter(name, () => Known(_report, report => value(report.Status)), unit, description);
+    private void StatusCounter(string name, string unit, string description, Func<NodeStatus, double?> value) =>
+        _meter.CreateObservableCounter(name, () => Known(_report is { } report ? value(report.Status) : null), unit, description);
 
-    private void HoldingsGauge(string name, string unit, string description, Func<Consensus.Holdings, double> value) =>
-        _meter.CreateObservableGauge(
-            name, () => Known(_report?.Holdings is null ? null : _report, report => value(report.Holdings!.Value)), unit, description);
+    private void ReportGauge(string name, string? unit, string description, Func<NodeReport, double?> value) =>
+        _meter.CreateObservableGauge(name, () => Known(_report is { } report ? value(report) : null), unit, description);
 
-    private IEnumerable<Measurement<double>> Known(NodeReport? report, Func<NodeReport, double> value) =>
-        report is null ? [] : [new Measurement<double>(value(report), _replica)];
+    private IEnumerable<Measurement<T>> Known<T>(T? value)
+        where T : struct => value is { } known ? [new(known, _replica)] : [];
 
     private void ByReason<T>(string name, string unit, string description, Func<T, long> count)
         where T : struct, Enum
