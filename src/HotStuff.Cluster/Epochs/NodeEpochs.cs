@@ -289,7 +289,10 @@ internal sealed class NodeEpochs
         if (configuration.Epoch < _next?.Epoch && _next.Find(_self) is { } later && own.HasKeysOf(later))
             return _signer;
         if (own.Find(configuration, validator, LastOf(own, configuration.Epoch)) is { } renewed)
+        {
+            (renewed as RemoteSigner)?.Link.Keys = PublicKeys.Of(validator);
             return _signer = renewed;
+        }
 
         throw new ConfigurationProblemException(
             $"{own.Origin}: the keys are not those of {_self} in epoch {configuration.Epoch.Number}, and the key file with .next at its "

@@ -24,6 +24,7 @@ internal sealed class SignerLink : IDisposable
     private readonly CancellationTokenSource _ending = new();
     private readonly AutoResetEvent _lost = new(initialState: false);
     private readonly Thread _thread;
+    private Task _probe = Task.CompletedTask;
     private SignerSession? _session;
     private bool _isRead;
     private string? _problem;
@@ -35,6 +36,7 @@ internal sealed class SignerLink : IDisposable
         _access = access;
         _expected = session.Greeting;
         _session = session;
+        Keys = session.Greeting.Keys;
         _thread = new Thread(KeepConnected) { IsBackground = true, Name = "signer" };
         _thread.Start();
     }
@@ -43,6 +45,9 @@ internal sealed class SignerLink : IDisposable
     public Action<string?>? Changed { get; set; }
 
     public Action<SigningRefusal>? Refused { get; set; }
+
+    /// <summary>The keys that the node signs with. A restarted signer may have lost them.</summary>
+    public PublicKeys Keys { get; set; }
 
     public SignerAddress Address => _access.Address;
 
@@ -187,7 +192,27 @@ internal sealed class SignerLink : IDisposable
                 LookAfterIdle();
             else if (!_ending.IsCancellationRequested)
                 Reconnect();
+            ProbeKeys();
         }
+    }
+
+    /// <summary>
+    /// Asks a connected signer for the missing keys, since an idle node signs nothing. The request may block until this thread reconnects,
+    /// so it runs on another.
+    /// </summary>
+    private void ProbeKeys()
+    {
+        lock (_lock)
+        {
+            if (_session is null || _problem is null || !_probe.IsCompleted || _ending.IsCancellationRequested)
+                return;
+        }
+
+        _probe = Task.Run(() =>
+        {
+            if (Ask(SignerFrameKind.Find, Keys.Name.Span, SignerFrame.Encode(null), isUrgent: false) is { Refusal: null })
+                Report(null);
+        });
     }
 
     /// <summary>Detects a disconnect on an idle link, where no caller is reading.</summary>
@@ -245,7 +270,9 @@ internal sealed class SignerLink : IDisposable
             GiveTurnToNext();
         }
 
-        Report(null);
+        Report(session.Greeting.Keys == Keys
+            ? null
+            : $"the signer at {Address} lacks the keys of the present epoch: put their file beside its key file, with the ending .next");
     }
 
     /// <summary>Records the problem, and reports only changes of availability.</summary>

@@ -10,7 +10,7 @@ public sealed class SignerEpochTests
     private const string Settings = "view-timeout.base = 150 ms";
 
     [Fact]
-    public async Task Its_new_keys_are_taken_when_their_epoch_begins_and_it_approves_none_itself()
+    public async Task It_takes_new_keys_when_their_epoch_begins_approves_none_itself_and_is_not_ready_without_them()
     {
         await using var nodes = new TestNodes(4);
         var address = new SignerAddress.Local(Path.Combine(nodes.Directory, "signer.sock"));
@@ -41,6 +41,18 @@ public sealed class SignerEpochTests
         // Without it there is no quorum from now on.
         await nodes.Nodes[0].StopAsync();
         await using var client = await nodes.ConnectAsync();
+        await client.SubmitAsync(KeyValueCommand.Increment("n"u8, 1));
+
+        // The signer comes back from a backup, with the old keys only.
+        var observer = new NodeObserver(nodes.Nodes[3], TimeProvider.System);
+        server.Dispose();
+        File.Move(keyFile, $"{keyFile}.away");
+        File.Move($"{keyFile}.epoch-0", keyFile);
+        using var restored = SignerServer.Start(options, _ => { });
+        await Eventually.Holds(async () =>
+            (await observer.LookAsync()).Readiness.Reason?.Contains("lacks the keys of the present epoch", StringComparison.Ordinal) == true);
+        File.Move($"{keyFile}.away", $"{keyFile}.next");
+        await Eventually.Holds(() => signer.Link.Problem is null);
         await client.SubmitAsync(KeyValueCommand.Increment("n"u8, 1));
         await nodes.Nodes[3].StopAsync();
     }
