@@ -143,14 +143,14 @@ public sealed class HotStuffClient : IHotStuffClient
                 : new ProposalAnswer(link.Replica, IsReached: false, link.IsUp ? "no answer" : link.Problem);
     }
 
-    internal static Task<(IReadOnlyList<AddressNotice> Notices, EpochConfiguration Latest)> ExchangeAddressesAsync(
+    internal static Task<(IReadOnlyList<AddressNotice> Notices, EpochChain Epochs)> ExchangeAddressesAsync(
         ClientOptions options, IEnumerable<AddressNotice> notices, TimeSpan timeout, CancellationToken cancellation = default) =>
-        AskAllAsync<(IReadOnlyList<AddressNotice>, EpochConfiguration)>(options, timeout, async (session, left) =>
+        AskAllAsync<(IReadOnlyList<AddressNotice>, EpochChain)>(options, timeout, async (session, left) =>
         {
             var encoded = notices.Select(notice => UnsafeByteOperations.UnsafeWrap(notice.Encode())).ToList();
             var answers = await session.Questions.ExchangeAsync(session.Links.Latest, encoded, left, cancellation);
             return ([.. answers.OfType<AddressNotices>().SelectMany(answer => answer.Encoded.Take(Committee.MaxSize))
-                .Select(bytes => AddressNotice.TryDecode(bytes.Memory)).OfType<AddressNotice>()], session.Epochs.Latest);
+                .Select(bytes => AddressNotice.TryDecode(bytes.Memory)).OfType<AddressNotice>()], session.Epochs);
         }, cancellation);
 
     /// <summary>Submits a command and returns the result on which f+1 replicas agree.</summary>

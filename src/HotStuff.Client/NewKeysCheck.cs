@@ -29,8 +29,14 @@ internal static class NewKeysCheck
             .Where(answer => renewed.Contains(answer.Replica) && answer.Problem?.Contains(Marker, StringComparison.Ordinal) == true)
             .Select(answer => answer.Replica)
             .ToList();
-        return lacking.Count == 0 ? null
-            : $"{ProblemOf(lacking[0])}{string.Concat(lacking.Skip(1).Select(other => $"; nor can {other}"))}; "
-                + "such a replica would stop, so the epoch begins only with hotstuff epoch submit --force";
+        if (lacking.Count == 0)
+            return null;
+        var committee = next.Configuration.Committee;
+        var away = answers.Where(answer => !answer.IsReached).Select(answer => answer.Replica);
+        var left = committee.Members.Except([.. lacking, .. away]).Count();
+        return $"{ProblemOf(lacking[0])}{string.Concat(lacking.Skip(1).Select(other => $"; nor can {other}"))}; such a replica would stop, "
+            + (left >= committee.Quorum
+                ? "so the epoch begins only with hotstuff epoch submit --force"
+                : $"and so would the chain: {left} replicas would run, and {committee.Quorum} are needed");
     }
 }

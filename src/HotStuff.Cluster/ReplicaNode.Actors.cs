@@ -45,7 +45,7 @@ public sealed partial class ReplicaNode
         var peers = Start("peers", PeersActor.Props(new PeersActor.Setup(
             committee,
             present.Signer,
-            _epochs.Verify,
+            VerifyHandshake,
             _epochs.Peers,
             address => ConsensusSystem.Resolve(_system, address),
             _store,
@@ -144,13 +144,22 @@ public sealed partial class ReplicaNode
     {
         if (next is not null)
             _epochs.Invite(next);
-        Link(peers, [], _epochs.Signer);
+        Link(peers, [], _epochs.LatestSigner());
     }
 
     private void Link(IActorRef peers, IReadOnlyCollection<ReplicaId> renewed, IReplicaSigner signer)
     {
         ConsensusSystem.LetIn(_system, _epochs.Peers);
-        peers.Tell(new PeersActor.Know(_epochs.Peers, renewed, signer, _epochs.Verify));
+        peers.Tell(new PeersActor.Know(_epochs.Peers, renewed, signer, VerifyHandshake));
+    }
+
+    /// <summary>A connection from before a peer took its new keys carries no blocks, so it ends once the peer uses them.</summary>
+    private bool VerifyHandshake(ReplicaId replica, ReadOnlyMemory<byte> message, Signature signature)
+    {
+        var isValid = _epochs.Verify(replica, message, signature);
+        if (isValid && _epochs.Peers.FirstOrDefault(known => known.Replica == replica) is { } peer)
+            ConsensusSystem.Reconsider(_system, peer);
+        return isValid;
     }
 
     /// <summary>Handles a new address of a peer or of this replica.</summary>

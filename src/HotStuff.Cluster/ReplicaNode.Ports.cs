@@ -47,15 +47,34 @@ public sealed partial class ReplicaNode
 
         var announcer = new AddressAnnouncer(
             new ClientOptions { Genesis = genesis, EpochFile = settings.NextEpochFile, Tls = settings.Tls },
-            () => _epochs.Peers.All(peer => _epochs.HasVerifiedPeer && ConsensusSystem.IsConnected(_system, peer)),
+            AreAllLinkedAsync,
             _epochs.Notice,
             addresses)
         {
-            EpochProven = _epochs.AdmitKeysOf,
+            EpochProven = OnEpochProven,
         };
         var readiness = new ReadinessLog(new NodeObserver(this, TimeProvider.System), _system.Log, TimeProvider.System);
         _background = Task.WhenAll(announcer.RunAsync(_ending.Token), readiness.RunAsync(_ending.Token));
         JoinOps();
+    }
+
+    /// <summary>A connection alone says too little: a peer that refuses this replica's keys still accepts connections.</summary>
+    private async Task<bool> AreAllLinkedAsync()
+    {
+        try
+        {
+            return (await PeersAsync(_ending.Token)).Links.All(link => link.Proven && !link.IsLost);
+        }
+        catch (Exception exception) when (exception is AskTimeoutException or OperationCanceledException)
+        {
+            return false;
+        }
+    }
+
+    private void OnEpochProven(EpochChain proven)
+    {
+        if (_epochs.AdmitKeysOf(proven))
+            _consensus.Tell(new Invite(null));
     }
 
     /// <summary>Rejects a conflicting consensus address, because peers accept only the one they know.</summary>

@@ -7,14 +7,15 @@ namespace HotStuff.Cluster;
 /// Exchanges address notices over the peers' client ports while any link is down. This replica may have moved, and peers refuse an unknown
 /// address.
 /// </summary>
-internal sealed class AddressAnnouncer(ClientOptions options, Func<bool> isConnected, Func<AddressNotice> own, NodeAddresses addresses)
+internal sealed class AddressAnnouncer(
+    ClientOptions options, Func<Task<bool>> isConnected, Func<AddressNotice> own, NodeAddresses addresses)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
 
-    /// <summary>Receives the latest epoch that an exchange has verified from the genesis file on.</summary>
-    public Action<EpochConfiguration>? EpochProven { get; init; }
+    /// <summary>Receives the epochs that an exchange has verified from the genesis file on.</summary>
+    public Action<EpochChain>? EpochProven { get; init; }
 
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -24,7 +25,7 @@ internal sealed class AddressAnnouncer(ClientOptions options, Func<bool> isConne
             await Task.Delay(pause, options.TimeProvider, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (cancellation.IsCancellationRequested)
                 return;
-            if (isConnected())
+            if (await isConnected())
             {
                 pause = FirstPause;
                 continue;
@@ -39,8 +40,8 @@ internal sealed class AddressAnnouncer(ClientOptions options, Func<bool> isConne
     {
         try
         {
-            var (notices, latest) = await HotStuffClient.ExchangeAddressesAsync(options, [own()], AnswerBound, cancellation);
-            EpochProven?.Invoke(latest);
+            var (notices, epochs) = await HotStuffClient.ExchangeAddressesAsync(options, [own()], AnswerBound, cancellation);
+            EpochProven?.Invoke(epochs);
             foreach (var notice in notices)
                 addresses.Take(notice);
         }

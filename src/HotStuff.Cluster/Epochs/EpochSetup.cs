@@ -11,7 +11,7 @@ internal sealed record PresentEpoch(EpochConfiguration Configuration, MessageVer
 internal sealed record OtherEpoch(ReplicaId From, ConsensusMessage Message) : IPeerTraffic;
 
 /// <summary>Admits the new validators of a proposed epoch as peers.</summary>
-/// <param name="Next">An epoch with at least one approval. Null only refreshes the links after a replica has moved.</param>
+/// <param name="Next">An epoch with at least one approval. Null only refreshes the addresses and keys of the links.</param>
 internal sealed record Invite(EpochConfiguration? Next);
 
 /// <summary>Creates an epoch's verifier, and a <see cref="Replica"/> recovered from the store.</summary>

@@ -18,9 +18,7 @@ internal sealed class NodeEpochs
     private readonly ConcurrentDictionary<ReplicaId, IIdentityKeys> _replaced = new();
     private IReplicaSigner _signer;
     private string? _keyProblem;
-    private EpochChain? _proven;
-    private volatile EpochConfiguration? _ahead;
-    private volatile bool _hasVerifiedPeer;
+    private volatile EpochChain? _proven;
     private volatile EpochConfiguration _present;
     private volatile ImmutableDictionary<ReplicaId, IIdentityKeys> _identities = ImmutableDictionary<ReplicaId, IIdentityKeys>.Empty;
 
@@ -152,10 +150,8 @@ internal sealed class NodeEpochs
     /// </summary>
     public async Task LookAheadAsync(Func<Task<EpochChain?>> askPeers)
     {
-        if (!HasOtherKeys(_present) && !(_next?.Epoch > _present.Epoch && HasOtherKeys(_next)))
-            return;
-        _proven = await askPeers();
-        _ahead = _proven?.Latest;
+        if (HasOtherKeys(_present) || (_next?.Epoch > _present.Epoch && HasOtherKeys(_next)))
+            _proven = await askPeers();
 
         bool HasOtherKeys(EpochConfiguration epoch) => epoch.Find(_self) is { } self && _signer is IEpochSigner own && !own.HasKeysOf(self);
     }
@@ -175,28 +171,30 @@ internal sealed class NodeEpochs
         if (_identities.GetValueOrDefault(replica)?.Verify(replica, message.Span, signature) == true)
         {
             _replaced.TryRemove(replica, out _);
-            if (replica != _self)
-                _hasVerifiedPeer = true;
             return true;
         }
 
         // The operator's epoch file may be ahead of the store, or its epoch may not have begun, so the keys of both count.
         return (_replaced.TryGetValue(replica, out var keys) && keys.Verify(replica, message.Span, signature))
-            || IsValidIn(_next) || IsValidIn(_ahead);
+            || IsValidIn(_next) || IsValidIn(_proven?.Latest);
 
         bool IsValidIn(EpochConfiguration? later) =>
             later?.Epoch > _present.Epoch && later.Identities.Verify(replica, message.Span, signature);
     }
 
-    /// <summary>False until a peer signs with a key of the present epoch. All of them may have new keys.</summary>
-    public bool HasVerifiedPeer => _hasVerifiedPeer;
-
-    /// <summary>Accepts the identity keys of a proven epoch until this replica reaches it. Any thread may call.</summary>
-    public void AdmitKeysOf(EpochConfiguration proven)
+    /// <summary>
+    /// Accepts the identity keys of the latest proven epoch until this replica reaches it; false if it has. Any thread may call.
+    /// </summary>
+    public bool AdmitKeysOf(EpochChain proven)
     {
-        if (proven.Epoch > (_ahead ?? _present).Epoch)
-            _ahead = proven;
+        if (proven.Latest.Epoch > (_proven?.Latest ?? _present).Epoch)
+            _proven = proven;
+        return proven.Latest.Epoch > _present.Epoch;
     }
+
+    /// <summary>Takes this replica's keys of the latest proven epoch. Peers refuse keys that were replaced two epochs ago.</summary>
+    /// <exception cref="ConfigurationProblemException">The keys are missing.</exception>
+    public IReplicaSigner LatestSigner() => _proven?.Latest is { } latest && latest.Epoch > _present.Epoch ? SignerIn(latest) : _signer;
 
     /// <summary>Whether a replica has a new key in this epoch, and has not used it yet.</summary>
     public bool HasOldKey(ReplicaId replica) => _replaced.ContainsKey(replica);

@@ -95,6 +95,9 @@ public static class ConsensusSystem
     internal static bool IsConnected(ActorSystem system, PeerAddress peer) =>
         OutboundConnections.Of(system).Find(AddressOf(system, peer)) is not null;
 
+    internal static void Reconsider(ActorSystem system, PeerAddress peer) =>
+        OutboundConnections.Of(system).Find(AddressOf(system, peer))?.Reconsider();
+
     internal static void WhenConnectionEnds(ActorSystem system, Action<ReplicaId> ended) =>
         OutboundConnections.Of(system).Ended = address =>
         {

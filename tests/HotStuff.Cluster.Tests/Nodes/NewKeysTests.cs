@@ -40,6 +40,65 @@ public sealed class NewKeysTests
         }
     }
 
+    [Theory]
+    [InlineData(TlsMode.Required, false)]
+    [InlineData(TlsMode.Off, false)]
+    [InlineData(TlsMode.Required, true)]
+    public async Task A_replica_that_missed_its_new_keys_and_a_further_epoch_comes_back_by_itself(TlsMode tls, bool hasSigner)
+    {
+        await using var nodes = new TestNodes(4) { Tls = tls };
+        for (var i = 0; i < 3; i++)
+            await nodes.StartAsync(i, Settings);
+        await (await nodes.StartAsync(3, Settings, durable: true)).StopAsync();
+        var keyFile = nodes.SaveKeys(3);
+        await BeginAsync(nodes.Rotate(nodes.Nodes[0].Configuration, 3));
+        var present = nodes.Nodes[0].Configuration;
+        await BeginAsync(Enumerable.Range(0, 3).Aggregate(
+            NextEpoch.Draft(present, limits: present.Limits with { MaxSessions = 77 }),
+            (next, i) => next.Approve(ReplicaKeyFile.Load(nodes.SaveKeys(i), present))));
+
+        var address = new SignerAddress.Local(Path.Combine(nodes.Directory, "signer.sock"));
+        var options = new SignerOptions(nodes.Genesis, keyFile, Path.Combine(nodes.Directory, "signer"), address, TokenFile: null);
+        using var server = hasSigner ? SignerServer.Start(options, _ => { }) : null;
+        using var remote = hasSigner
+            ? await RemoteSigner.OpenAsync(new SignerAccess(address, nodes.Genesis.ChainId, Token: ""), _ => { }, default)
+            : null;
+        var back = await nodes.StartAsync(3, Settings, signer: own => remote ?? own, durable: true);
+
+        await Eventually.Holds(() => back.Configuration.Epoch == new Epoch(2));
+        ReplicaKeyFile.Load(keyFile, back.Configuration).Dispose();
+        ReplicaKeyFile.Load($"{keyFile}.epoch-0", nodes.Genesis).Dispose();
+        // Without it there is no quorum from now on.
+        await nodes.Nodes[0].StopAsync();
+        await using var client = await nodes.ConnectAsync();
+        await client.SubmitAsync(StateMachine.KeyValueCommand.Increment("n"u8, 1));
+        await back.StopAsync();
+
+        async Task BeginAsync(NextEpoch next)
+        {
+            Assert.Null(nodes.Nodes[1].Propose(next));
+            await Eventually.Holds(() => Enumerable.Range(0, 3).All(i => nodes.Nodes[i].Configuration.Epoch == next.Configuration.Epoch));
+        }
+    }
+
+    [Fact]
+    public async Task Force_is_advised_only_if_a_quorum_would_remain()
+    {
+        await using var nodes = new TestNodes(4);
+        for (var i = 0; i < 4; i++)
+            await nodes.StartAsync(i, Settings);
+        var present = nodes.Nodes[0].Configuration;
+        var next = nodes.Rotate(present, 3);
+        File.Delete(RenewedKeyFile.NameOf(nodes.SaveKeys(3)));
+        Assert.EndsWith("only with hotstuff epoch submit --force", await AskAsync(), StringComparison.Ordinal);
+
+        await nodes.Nodes[2].StopAsync();
+
+        Assert.EndsWith("and so would the chain: 2 replicas would run, and 3 are needed", await AskAsync(), StringComparison.Ordinal);
+
+        Task<string?> AskAsync() => NewKeysCheck.AskAsync(nodes.ClientOptions, present, next, TimeSpan.FromSeconds(30), default);
+    }
+
     [Fact]
     public async Task A_missing_or_unusable_file_of_new_keys_is_found_before_the_epoch_begins()
     {
