@@ -22,7 +22,7 @@ internal sealed partial class CommandSession
             begun = _isBeginning ? Begun : Task.CompletedTask;
         }
 
-        await begun.WaitAsync(cancellation);
+        await WaitForSessionAsync(begun, cancellation);
         if (session != _identity)
             return true;
         try
@@ -34,10 +34,24 @@ internal sealed partial class CommandSession
             // The thread that reported the expiry begins the next session before releasing the lock.
             lock (_lock)
                 begun = Begun;
-            await begun.WaitAsync(cancellation);
+            await WaitForSessionAsync(begun, cancellation);
         }
 
         return true;
+    }
+
+    /// <summary>Bounds the wait for <see cref="Begun"/>, because each attempt to present the grant has a whole timeout.</summary>
+    public async Task WaitForSessionAsync(Task begun, CancellationToken cancellation)
+    {
+        try
+        {
+            // Timers accept 49 days at most.
+            await begun.WaitAsync(TimeSpan.FromDays(Math.Min(_options.OverallTimeout.TotalDays, 49)), _time, cancellation);
+        }
+        catch (TimeoutException)
+        {
+            throw Failures.LateGrant();
+        }
     }
 
     /// <summary>Presents a new session's grant. Commands wait, because they could overtake it. Requires the lock.</summary>

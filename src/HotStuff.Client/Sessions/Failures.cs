@@ -22,6 +22,9 @@ internal static class Failures
         _ => $"the client was disposed before command {sequence} had a result",
     });
 
+    public static HotStuffClientException LateGrant() =>
+        new(ClientFailure.TimedOut, "the client's grant got no result from f+1 replicas in time");
+
     public static HotStuffClientException Denied(ReadOnlySpan<byte> reason) =>
         new(ClientFailure.Denied, $"denied: {Encoding.UTF8.GetString(reason)}");
 

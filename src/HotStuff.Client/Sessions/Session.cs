@@ -74,7 +74,7 @@ internal sealed class Session : IAsyncDisposable
         Commands.Begin(ClientIdentity.Signed(_options.Genesis.ChainId, _heights));
         // Replicas announce epochs only to open sessions.
         Commands.Open();
-        await Commands.Begun.WaitAsync(cancellation);
+        await Commands.WaitForSessionAsync(Commands.Begun, cancellation);
     }
 
     /// <summary>Waits until every replica was tried once, including those of later epochs.</summary>

@@ -124,6 +124,21 @@ public sealed class RightsTests : IDisposable
         await bob.SubmitAsync(KeyValueCommand.Put("a"u8, "z"u8));
     }
 
+    [Fact]
+    public async Task While_the_chain_stands_a_client_waits_for_its_grant_no_longer_than_its_timeout()
+    {
+        await using var nodes = new TestNodes(4, Limits);
+        for (var i = 0; i < 2; i++)
+            await nodes.StartAsync(i);
+        var options = nodes.ClientOptions with { Credentials = Grant(nodes, "alice", ""), OverallTimeout = TimeSpan.FromSeconds(2) };
+
+        var failure = await Assert.ThrowsAsync<HotStuffClientException>(() => HotStuffClient.ConnectAsync(options));
+
+        // The last of several attempts would name its command.
+        Assert.Equal(
+            (ClientFailure.TimedOut, "the client's grant got no result from f+1 replicas in time"), (failure.Reason, failure.Message));
+    }
+
     private ProtocolLimits Limits => Samples.Limits with { Authorities = new ClientAuthorities([_authority.ToString()]) };
 
     private static async Task<TestNodes> StartAsync(ProtocolLimits limits)
