@@ -181,14 +181,14 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
     {
         if (purpose is not RangeFetch.Range range || _fetch is not { } fetch || _ranges is not { } ranges)
             return;
-        if (response.Certificate is not { } certificate)
+        // A certificate of an epoch that is not known here yet cannot be judged.
+        if (response.Certificate is not { } certificate || VerifierOf(certificate.Value.Statement.Epoch) is not { } verifier)
         {
             requests.HasNot(response.From);
             ranges.Failed(range);
         }
         else if (response.Blocks.Length > range.Count
-            || (VerifierOf(certificate.Value.Statement.Epoch) ?? setup.Verifier)
-                .VerifyRange(range.First, [.. response.Blocks.Select(block => block.Value)], certificate) is not { } blocks)
+            || verifier.VerifyRange(range.First, [.. response.Blocks.Select(block => block.Value)], certificate) is not { } blocks)
         {
             requests.Lied(response.From);
             ranges.Failed(range);

@@ -80,6 +80,21 @@ public sealed class CatchUpTests : ActorTests
     }
 
     [Fact]
+    public void Blocks_of_an_epoch_that_is_not_known_yet_are_no_lie_and_are_not_kept()
+    {
+        Start();
+        var (peer, request) = Requests<RangeRequest>()[0];
+        var block = Chain[(int)request.First.Number - 1];
+        var certificate = Chain[(int)request.First.Number].Justify;
+        var later = new QuorumCertificate(certificate.Statement with { Epoch = new Epoch(1) }, Samples.Bytes(1));
+
+        _actor.Tell(Response(peer, request, [block]) with { Certificate = new Unverified<QuorumCertificate>(later) });
+
+        Assert.Equal(0, _counters.RefusedFor(Refusal.BadCertificate));
+        Assert.Null(_store.Find(block.Id));
+    }
+
+    [Fact]
     public void Peers_that_do_not_answer_are_avoided_and_what_they_were_asked_is_asked_of_others()
     {
         Start();
@@ -255,7 +270,10 @@ public sealed class CatchUpTests : ActorTests
     private IActorRef StartActor(IReplicaStore store)
     {
         var actor = ActorOfAsTestActorRef<SyncActor>(SyncActor.Props(new SyncActor.Setup(
-            new ReplicaId(0), Validators.Genesis.ChainId, store, _verifier, Samples.Limits, new SyncSettings(100_000, Timeout, 10_000), _peers[0], _counters)));
+            new ReplicaId(0), Validators.Genesis.ChainId, store, _verifier, Samples.Limits, new SyncSettings(100_000, Timeout, 10_000), _peers[0], _counters)
+        {
+            VerifierOf = epoch => epoch == Epoch.Genesis ? _verifier : null,
+        }));
         actor.Tell(Changed([.. new[] { 1, 2, 3 }.Select(peer => Proven(peer, _peers[peer]))]));
         return actor;
     }
