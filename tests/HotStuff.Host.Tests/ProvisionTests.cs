@@ -29,6 +29,9 @@ public sealed class ProvisionTests : IDisposable
         foreach (var hosts in (string[])["a.one.svc,b.two.svc,c,d", "a.one.svc,a,c,d"])
             Assert.Contains("different Services of one namespace", (await MakeAsync(hosts)).FailedWith(2), StringComparison.Ordinal);
 
+        foreach (var space in (string[])["my_space", "-prod", "prod-"])
+            Assert.Contains($"--hosts has 'a.{space}.svc'", (await MakeAsync($"a.{space}.svc,b,c,d")).FailedWith(2), StringComparison.Ordinal);
+
         (await MakeAsync("a,b.prod.svc,c.prod.svc,d.prod.svc")).Succeeded();
 
         Assert.Contains("namespace: \"prod\"", await File.ReadAllLinesAsync(Path.Combine(Out, "kustomization.yaml")));

@@ -146,6 +146,10 @@ public sealed class SettingsTests : IDisposable
     [InlineData("HotStuffClient:ConnectTimeout", "-00:00:01", "HotStuffClient:ConnectTimeout is -00:00:01; it must be more than nothing")]
     [InlineData(
         "HotStuffClient:ConectTimeout", "1 s", "HotStuffClient:ConectTimeout: there is no such setting; did you mean ConnectTimeout?")]
+    [InlineData(
+        "HotStuffClient:ResendAfter", "500", "HotStuffClient:ResendAfter is '500'; allowed: a duration with its unit, such as 500 ms or 500 s")]
+    [InlineData(
+        "HotStuffClient:OverallTimeout", "1.5", "HotStuffClient:OverallTimeout is '1.5'; allowed: a duration with its unit, such as 1.5 ms or 1.5 s")]
     [InlineData("HotStuffClient:MaxOutstanding", "few", "HotStuffClient:MaxOutstanding is 'few'; allowed: a whole number")]
     [InlineData("HotStuffClient:Gateways", "all", "HotStuffClient:Gateways is 'all'; allowed: RoundRobin, Sticky")]
     public async Task A_wrong_setting_of_the_client_stops_the_host_at_its_start(string key, string value, string message)

@@ -147,6 +147,10 @@ internal sealed class KeygenCommand : HostCommand
             throw ProblemException.Usage(
                 $"--signatures is '{arguments.GetValue(_signatures)}'; "
                 + $"allowed with --distributed is {CeremonyTerms.Signatures}, whose keys need a dealer otherwise");
+        if (arguments.GetValue(_protocol) is { } protocol && ProtocolRules.ResilienceOf(protocol) == Consensus.Resilience.OneFifth)
+            throw ProblemException.Usage(
+                $"--protocol {protocol} cannot be combined with --distributed: "
+                + $"the ceremony makes keys for the signatures {CeremonyTerms.Signatures}, and this protocol needs others");
         if (arguments.GetValue(_force))
             throw ProblemException.Usage("--force cannot be combined with --distributed; begin again with a new --exchange and --out");
         var epoch = arguments.GetValue(_epoch);

@@ -9,17 +9,21 @@ internal static class PathNames
     /// <summary>Describes the problem as a relative clause; null if the path is fine or exists.</summary>
     public static string? Problem(string path)
     {
-        var problem = path is "~" or ['~', '/' or '\\', ..] ? "whose ~ only a shell replaces"
+        var problem = path.StartsWith('~') ? "whose ~ only a shell replaces"
             : path.Split('/', '\\').Any(IsVariable) ? "whose variable only a shell replaces"
             : IsQuoted(path) ? "whose quotes would be part of the name"
-            : path.EndsWith(';') || path.Contains(" ;", StringComparison.Ordinal) || path.Contains("; ", StringComparison.Ordinal)
-                ? "whose semicolon would be part of the name"
+            : HasNewSemicolon(path) ? "whose semicolon would be part of the name"
             : path.FirstOrDefault(char.IsControl) is var control and not '\0'
                 ? $"which has the control character {NameOf(control)} (\\\\ in quotes is a backslash)"
             : path.Contains('\uFFFD', StringComparison.Ordinal) ? "which is not UTF-8"
             : null;
         return problem is null || File.Exists(path) || Directory.Exists(path) ? null : problem;
     }
+
+    // A folder that exists has its name on purpose.
+    private static bool HasNewSemicolon(string? path) =>
+        path is not null && path.Contains(';', StringComparison.Ordinal) && !Path.Exists(path)
+        && (Path.GetFileName(path).Contains(';', StringComparison.Ordinal) || HasNewSemicolon(Path.GetDirectoryName(path)));
 
     private static bool IsVariable(string part) => part switch
     {

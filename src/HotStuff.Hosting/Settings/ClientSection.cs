@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Reflection;
 using HotStuff.Cluster;
 using Microsoft.Extensions.Configuration;
@@ -20,13 +21,13 @@ internal static class ClientSection
             var name = EnvironmentKeys.Find(setting.Key, Properties.Keys)
                 ?? throw new SettingsException($"{setting.Path}: there is no such setting; did you mean {Nearest(setting.Key)}?");
             if (setting.Value is { } value)
-                Properties[name].SetValue(options, Read(Properties[name].PropertyType, value, setting.Path));
+                Properties[name].SetValue(options, Read(Properties[name], value, setting.Path));
         }
     }
 
-    private static object Read(Type type, string value, string path)
+    private static object Read(PropertyInfo property, string value, string path)
     {
-        type = Nullable.GetUnderlyingType(type) ?? type;
+        var type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
         if (type == typeof(string))
             return value;
         if (type == typeof(int))
@@ -34,10 +35,16 @@ internal static class ClientSection
                 ? (int)number
                 : throw Refused("a whole number");
         if (type == typeof(TimeSpan))
-            return TimeSpan.TryParse(value, System.Globalization.CultureInfo.InvariantCulture, out var time)
-                || Units.TryParseDuration(value, out time, out _)
+        {
+            // .NET reads a bare number as days, and HOCON as milliseconds. Only a timeout of one day can have been meant that way.
+            if (double.TryParse(value, CultureInfo.InvariantCulture, out _)
+                && (value != "1" || property.Name == nameof(HotStuffClientOptions.ResendAfter)))
+                throw Refused($"a duration with its unit, such as {value} ms or {value} s");
+            return TimeSpan.TryParse(value, CultureInfo.InvariantCulture, out var time) || Units.TryParseDuration(value, out time, out _)
                 ? time
                 : throw Refused("a duration, such as 10 s");
+        }
+
         var words = Enum.GetNames(type);
         return Enum.Parse(type, Words.Find(value, words) ?? throw Refused(string.Join(", ", words)));
 

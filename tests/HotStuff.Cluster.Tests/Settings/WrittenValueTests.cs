@@ -86,6 +86,9 @@ public sealed class WrittenValueTests
     [InlineData("OPS__SEEDS", "::1:4053", ", whose IPv6 address needs brackets: [ADDRESS]:PORT; allowed: host:port for each seed")]
     [InlineData("OPS__SEEDS", "http://seed-0:4053", ", which is the address of a page or service; allowed: host:port for each seed")]
     [InlineData("DATA_DIRECTORY", "~/data", ", whose ~ only a shell replaces; allowed: a path in full")]
+    [InlineData("DATA_DIRECTORY", "~user/data", ", whose ~ only a shell replaces; allowed: a path in full")]
+    [InlineData("DATA_DIRECTORY", "y;comment", ", whose semicolon would be part of the name; allowed: a path in full")]
+    [InlineData("DATA_DIRECTORY", "y;see/docs", ", whose semicolon would be part of the name; allowed: a path in full")]
     [InlineData("DATA_DIRECTORY", "$HOME/data", ", whose variable only a shell replaces; allowed: a path in full")]
     [InlineData("COMMANDS__TOKEN_FILE", "${HOME}/token", ", whose variable only a shell replaces; allowed: a path in full")]
     [InlineData("KEY_FILE", "\"/etc/replica.key\"", ", whose quotes would be part of the name; allowed: a path in full")]
@@ -98,6 +101,16 @@ public sealed class WrittenValueTests
     {
         var refused = Assert.Throws<SettingsException>(() => Read(variable, text));
         Assert.Equal($"{NodeConfiguration.KeyOf($"HOTSTUFF__{variable}")} is '{text}'{reason}", refused.Message);
+    }
+
+    [Fact]
+    public void A_folder_that_exists_may_have_a_semicolon()
+    {
+        var folder = Directory.CreateTempSubdirectory("hotstuff;");
+        var data = Path.Combine(folder.FullName, "data");
+
+        Assert.Equal(data, Read("DATA_DIRECTORY", data).DataDirectory);
+        folder.Delete();
     }
 
     [Theory]

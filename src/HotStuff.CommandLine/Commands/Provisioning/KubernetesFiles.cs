@@ -14,8 +14,9 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
     {
         var labels = host.Split('.');
         return labels is [_] or [_, _, "svc", ..]
-            && labels[0] is { Length: <= MaxLabel } and [>= 'a' and <= 'z', ..] and not [.., '-']
-            && labels[0].All(character => char.IsAsciiLetterLower(character) || char.IsAsciiDigit(character) || character == '-');
+            && labels[0] is [>= 'a' and <= 'z', ..]
+            && labels.Take(2).All(label => label is { Length: > 0 and <= MaxLabel } and not ['-', ..] and not [.., '-']
+                && label.All(character => char.IsAsciiLetterLower(character) || char.IsAsciiDigit(character) || character == '-'));
     }
 
     public static string ServiceOf(string host) => host.Split('.')[0];

@@ -147,7 +147,8 @@ internal sealed class ProvisionCommand : HostCommand
         if (areServices && hosts.FirstOrDefault(host => !KubernetesFiles.CanBeService(host)) is { } other)
         {
             throw ProblemException.Usage(
-                $"{_hosts.Name} has '{other}'; allowed with {_kubernetes.Name} are names of Services: NAME, or NAME.NAMESPACE.svc");
+                $"{_hosts.Name} has '{other}'; allowed with {_kubernetes.Name} are names of Services: NAME, or NAME.NAMESPACE.svc, "
+                + "each of at most 63 small letters, digits and inner hyphens");
         }
 
         if (areServices
