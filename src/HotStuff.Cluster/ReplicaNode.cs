@@ -75,7 +75,7 @@ public sealed partial class ReplicaNode : IAsyncDisposable
     /// <param name="cancellation">Cancels the start.</param>
     /// <exception cref="SettingsException">A setting is invalid or does not fit the chain, or a port is in use.</exception>
     /// <exception cref="StoreException">The data directory cannot be used.</exception>
-    public static async Task<ReplicaNode> StartAsync(
+    public static Task<ReplicaNode> StartAsync(
         NodeSettings settings,
         Genesis genesis,
         IReplicaSigner signer,
@@ -83,7 +83,20 @@ public sealed partial class ReplicaNode : IAsyncDisposable
         IReadOnlyList<string>? loggers = null,
         Func<Replica, EffectFilter>? misbehave = null,
         Func<IReplicaStore, IReplicaStore>? wrap = null,
-        CancellationToken cancellation = default)
+        CancellationToken cancellation = default) =>
+        StartCheckedAsync(_ => { }, settings, genesis, signer, stateMachine, loggers, misbehave, wrap, cancellation);
+
+    /// <summary>Lets a host check the replica's ports of the stored epoch, before the replica contacts its peers.</summary>
+    internal static async Task<ReplicaNode> StartCheckedAsync(
+        Action<ReplicaPorts> check,
+        NodeSettings settings,
+        Genesis genesis,
+        IReplicaSigner signer,
+        IStateMachine stateMachine,
+        IReadOnlyList<string>? loggers,
+        Func<Replica, EffectFilter>? misbehave,
+        Func<IReplicaStore, IReplicaStore>? wrap,
+        CancellationToken cancellation)
     {
         if (settings.Protocol is { } protocol && protocol != genesis.Protocol)
             throw new SettingsException($"hotstuff.protocol is '{protocol}'; allowed on this chain: {genesis.Protocol}, any");
@@ -105,6 +118,7 @@ public sealed partial class ReplicaNode : IAsyncDisposable
             recorder = settings.RecordFile is { } recordFile ? new StepRecorder(recordFile) : null;
             epochs = NodeEpochs.Open(settings, genesis, signer, store, next?.Configuration, stateMachine.LatestVersion);
             RequireKnownAddress(settings.Consensus, AddressOf(epochs.Self));
+            check(epochs.Self.Address.Ports);
             await epochs.LookAheadAsync(() => AskEpochsAsync(settings, genesis, cancellation));
             system = ConsensusSystem.Start(
                 settings,

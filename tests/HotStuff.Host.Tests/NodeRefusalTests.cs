@@ -74,7 +74,32 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
         var key = await File.ReadAllTextAsync(_directory.File("replica-0.key"));
         await File.WriteAllTextAsync(_directory.File("replica-0.key"), key.Replace("\"replica\": 0", "\"replica\": 1", StringComparison.Ordinal));
 
-        Assert.Contains("identitySecret is another key's", await RefusalAsync(), StringComparison.Ordinal);
+        Assert.Contains("the keys are not those of r1 in the genesis file", await RefusalAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_replica_that_joined_later_and_has_no_data_is_told_to_name_its_epoch()
+    {
+        var key = await File.ReadAllTextAsync(_directory.File("replica-0.key"));
+        await File.WriteAllTextAsync(_directory.File("replica-0.key"), key.Replace("\"replica\": 0", "\"replica\": 4", StringComparison.Ordinal));
+
+        Assert.Contains("'hotstuff epoch status --out' as --epoch", await RefusalAsync(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("httpPort", "hotstuff.http.port")]
+    [InlineData("commandPort", "hotstuff.commands.port")]
+    public async Task A_busy_port_for_operators_is_found_before_the_consensus_port_is_opened(string port, string key)
+    {
+        (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port", $"{FreePorts.BasePort()}")).Succeeded();
+        using var genesis = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("genesis.json")));
+        var validator = genesis.RootElement.GetProperty("validators")[0];
+        using var busy = new TcpListener(IPAddress.Loopback, validator.GetProperty(port).GetInt32());
+        using var consensus = new TcpListener(IPAddress.Loopback, validator.GetProperty("consensusPort").GetInt32());
+        busy.Start();
+        consensus.Start();
+
+        Assert.StartsWith($"hotstuff: {key}: ", await RefusalAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

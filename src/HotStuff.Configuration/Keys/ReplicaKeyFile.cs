@@ -7,7 +7,8 @@ namespace HotStuff.Crypto;
 public static class ReplicaKeyFile
 {
     internal const string IfRenewed =
-        "a replica with new keys and no data needs the file of 'hotstuff epoch status --out' as --epoch or hotstuff.next-epoch-file";
+        "a replica that joined or got new keys later, and has no data, "
+        + "needs the file of 'hotstuff epoch status --out' as --epoch or hotstuff.next-epoch-file";
 
     /// <summary>File format version.</summary>
     public const int FileVersion = 1;

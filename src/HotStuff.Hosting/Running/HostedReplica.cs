@@ -28,14 +28,16 @@ internal sealed class HostedReplica : IAsyncDisposable
     {
         var log = setup.Loggers.CreateLogger(LogCategory);
         var genesis = setup.Identity.Genesis;
-        var node = await ReplicaNode.StartAsync(
+        var node = await ReplicaNode.StartCheckedAsync(
+            ports => NodeServices.CheckPorts(setup, ports),
             setup.Settings with { Log = AkkaLog.To(setup.Loggers) },
             genesis,
             setup.Identity.Signer,
             setup.StateMachine,
-            misbehave: setup.Misbehave,
-            wrap: setup.Wrap,
-            cancellation: cancellationToken);
+            loggers: null,
+            setup.Misbehave,
+            setup.Wrap,
+            cancellationToken);
         try
         {
             var services = await NodeServices.StartAsync(node, setup, log, cancellationToken);

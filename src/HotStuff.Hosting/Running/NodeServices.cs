@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using HotStuff.Cluster;
 using HotStuff.Crypto;
 using HotStuff.Operator;
@@ -24,6 +25,31 @@ internal sealed class NodeServices : IAsyncDisposable
 
     /// <summary>Null without an HTTP port.</summary>
     public NodeMetrics? Metrics => _web?.Metrics;
+
+    /// <summary>Finds unusable addresses before the replica joins consensus.</summary>
+    /// <exception cref="SettingsException">An address cannot be listened on, or needs authentication.</exception>
+    public static void CheckPorts(ReplicaSetup setup, ReplicaPorts ports)
+    {
+        if (setup.Settings.Http is { Enabled: true } http)
+            Probe("http", http.Host, http.Port == 0 ? ports.Http : http.Port);
+        if (setup.Files.Commands is { } commands)
+            commands.RequireAuthentication(Probe("commands", commands.Host, commands.Port == 0 ? ports.Command : commands.Port));
+
+        static IPAddress Probe(string section, string host, int port)
+        {
+            try
+            {
+                var address = IPAddress.TryParse(host, out var parsed) ? parsed : Dns.GetHostAddresses(host)[0];
+                using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+                socket.Bind(new IPEndPoint(address, port));
+                return address;
+            }
+            catch (SocketException exception)
+            {
+                throw ListenProblem.Of(section, "host", host, port, exception);
+            }
+        }
+    }
 
     public static async Task<NodeServices> StartAsync(
         IOperatedNode node, ReplicaSetup setup, ILogger log, CancellationToken cancellationToken)

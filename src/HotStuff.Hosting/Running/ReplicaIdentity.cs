@@ -5,20 +5,11 @@ using HotStuff.Crypto;
 namespace HotStuff.Hosting;
 
 /// <summary>A node's chain and keys, locked against other local processes. A signer process holds its own lock.</summary>
-internal sealed class ReplicaIdentity : IDisposable
+internal sealed class ReplicaIdentity(Genesis genesis, IReplicaSigner signer, KeyLock? keyLock) : IDisposable
 {
-    private readonly KeyLock? _lock;
+    public Genesis Genesis => genesis;
 
-    private ReplicaIdentity(Genesis genesis, IReplicaSigner signer, KeyLock? keyLock)
-    {
-        Genesis = genesis;
-        Signer = signer;
-        _lock = keyLock;
-    }
-
-    public Genesis Genesis { get; }
-
-    public IReplicaSigner Signer { get; }
+    public IReplicaSigner Signer => signer;
 
     public ReplicaId Replica => Signer.Replica;
 
@@ -27,6 +18,7 @@ internal sealed class ReplicaIdentity : IDisposable
     public static async Task<ReplicaIdentity> LoadAsync(NodeSettings settings, Action<string> waiting, CancellationToken cancellation)
     {
         var genesis = Genesis.Load(settings.GenesisFile);
+        var first = EpochConfiguration.Of(genesis);
         // Keys of a later epoch can be checked only after reading the store.
         var mayBeLater = settings.NextEpochFile is not null
             || (Directory.Exists(settings.DataDirectory) && Directory.EnumerateFileSystemEntries(settings.DataDirectory).Any());
@@ -34,37 +26,33 @@ internal sealed class ReplicaIdentity : IDisposable
         {
             var token = settings.Signer.TokenFile is { } file ? TokenFile.Load(file, SignerToken.MinLength) : "";
             var access = new SignerAccess(address, genesis.ChainId, token) { Files = [settings.GenesisFile, settings.KeyFile] };
-            return await ConnectAsync(access, genesis, mayBeLater, waiting, cancellation);
+            var remote = await RemoteSigner.OpenAsync(access, waiting, cancellation);
+            return Admit(remote, remote.HasKeysOf, remote.Origin);
         }
 
-        var signer = mayBeLater
-            ? ReplicaKeyFile.LoadOfAnyEpoch(settings.KeyFile, EpochConfiguration.Of(genesis))
-            : ReplicaKeyFile.Load(settings.KeyFile, genesis);
-        try
+        var local = ReplicaKeyFile.LoadOfAnyEpoch(settings.KeyFile, first);
+        return Admit(local, local.HasKeysOf, settings.KeyFile);
+
+        ReplicaIdentity Admit(IReplicaSigner signer, Func<Validator, bool> hasKeysOf, string origin)
         {
-            return new ReplicaIdentity(genesis, signer, KeyLock.Acquire(settings.KeyFile));
-        }
-        catch
-        {
-            signer.Dispose();
-            throw;
+            try
+            {
+                return mayBeLater || (first.Find(signer.Replica) is { } validator && hasKeysOf(validator))
+                    ? new ReplicaIdentity(genesis, signer, signer is RemoteSigner ? null : KeyLock.Acquire(settings.KeyFile))
+                    : throw new ConfigurationProblemException(
+                        $"{origin}: the keys are not those of {signer.Replica} in the genesis file; {ReplicaKeyFile.IfRenewed}");
+            }
+            catch
+            {
+                (signer as IDisposable)?.Dispose();
+                throw;
+            }
         }
     }
 
     public void Dispose()
     {
-        _lock?.Dispose();
+        keyLock?.Dispose();
         (Signer as IDisposable)?.Dispose();
-    }
-
-    private static async Task<ReplicaIdentity> ConnectAsync(
-        SignerAccess access, Genesis genesis, bool mayBeLater, Action<string> waiting, CancellationToken cancellation)
-    {
-        var signer = await RemoteSigner.OpenAsync(access, waiting, cancellation);
-        if (mayBeLater || (genesis.Committee.Contains(signer.Replica) && signer.HasKeysOf(genesis.Validators[signer.Replica.Index])))
-            return new ReplicaIdentity(genesis, signer, keyLock: null);
-        signer.Dispose();
-        throw new ConfigurationProblemException(
-            $"{access.Address}: the signer's keys are not those of {signer.Replica} in the genesis file; {ReplicaKeyFile.IfRenewed}");
     }
 }

@@ -120,7 +120,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
         var result = await HotStuffProcess.RunAsync(
             "node", "--genesis", cluster.File("genesis.json"), "--key", CopyOfKey(), "--data", cluster.File("elsewhere"));
 
-        Assert.Contains($"{cluster.BasePort + 100}", result.FailedWith(2), StringComparison.Ordinal);
+        Assert.StartsWith("hotstuff: hotstuff.http.port: ", result.FailedWith(2), StringComparison.Ordinal);
     }
 
     /// <summary>A copy is locked apart: only the other replicas notice it.</summary>
