@@ -15,12 +15,16 @@ internal sealed class UpCommand : HostCommand
         "Public keys of those who decide what clients may do, separated by commas; without it clients may do everything",
         "KEY,KEY");
 
+    private readonly Option<string?> _epoch = NewOption.OptionalText(
+        "--epoch", "The file of the present epoch, for replicas with new keys and no data", "FILE");
+
     public UpCommand()
         : base("up", "Starts a lasting local cluster in a directory; again it starts the replicas that do not run.")
     {
         Options.Add(_directory);
         _cluster.AddTo(this);
         Options.Add(_authorities);
+        Options.Add(_epoch);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -33,6 +37,7 @@ internal sealed class UpCommand : HostCommand
         var cluster = directory.HasCluster
             ? Reopen(directory, arguments)
             : LastingCluster.Create(directory, Read(arguments));
+        cluster.EpochFile = arguments.GetValue(_epoch);
         var (started, broken) = await cluster.StartAsync(ReadyBound, cancellationToken);
         foreach (var validator in cluster.Genesis.Validators.Where(validator => !broken.ContainsKey(validator.Replica)))
         {

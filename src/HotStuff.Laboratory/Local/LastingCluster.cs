@@ -5,19 +5,16 @@ using HotStuff.Crypto;
 namespace HotStuff.Laboratory;
 
 /// <summary>A cluster that outlives this process, tracked by pid files.</summary>
-internal sealed class LastingCluster
+internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis)
 {
     private static readonly TimeSpan StopBound = TimeSpan.FromSeconds(15);
 
-    private LastingCluster(ClusterDirectory directory, Genesis genesis)
-    {
-        Directory = directory;
-        Genesis = genesis;
-    }
+    public ClusterDirectory Directory => directory;
 
-    public ClusterDirectory Directory { get; }
+    public Genesis Genesis => genesis;
 
-    public Genesis Genesis { get; }
+    /// <summary>The epoch file for the replicas that are started, if any.</summary>
+    public string? EpochFile { get; set; }
 
     public static LastingCluster Create(ClusterDirectory directory, ClusterSpec spec)
     {
@@ -115,6 +112,8 @@ internal sealed class LastingCluster
     private Process Start(ReplicaId id)
     {
         var info = Executable.StartInfo([.. Directory.NodeArguments(id), "--own-session"]);
+        if (EpochFile is not null)
+            info.Environment["HOTSTUFF__NEXT_EPOCH_FILE"] = Path.GetFullPath(EpochFile);
         // The Windows counterpart of --own-session: closing a console ends its processes.
         info.CreateNoWindow = true;
         var process = ProcessorShare.Start(info, id.Index, Genesis.Committee.Size)

@@ -44,4 +44,61 @@ public sealed class EpochCommandTests
             await cluster.DisposeAsync();
         }
     }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_forced_epoch_without_a_quorum_is_said_to_have_begun_and_to_stand()
+    {
+        var cluster = new PlainClusterUnderTest();
+        await cluster.InitializeAsync();
+        try
+        {
+            // The new keys stay in the folder of the draft, where no node looks for them.
+            Directory.CreateDirectory(cluster.File("draft"));
+            var file = cluster.File("draft/epoch-1.json");
+            (await cluster.RunAsync("epoch", "draft", "--rotate", "2,3", "--out", file)).Succeeded();
+            await ApproveAsync(cluster, file, "replica-0.key", "replica-1.key", "replica-2.key", "draft/replica-2.key.next");
+            Assert.DoesNotContain("--force", (await cluster.RunAsync("epoch", "submit", file)).FailedWith(1), StringComparison.Ordinal);
+
+            Assert.StartsWith(
+                "hotstuff: epoch 1 has begun, but the chain stands: 3 replicas must run in it, and r2, r3 do not",
+                (await cluster.RunAsync("epoch", "submit", file, "--force", "--wait", "15")).FailedWith(1),
+                StringComparison.Ordinal);
+        }
+        finally
+        {
+            await cluster.DisposeAsync();
+        }
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task Up_takes_the_epoch_file_that_it_advises()
+    {
+        var cluster = new PlainClusterUnderTest();
+        await cluster.InitializeAsync();
+        try
+        {
+            var file = cluster.File("epoch-1.json");
+            (await cluster.RunAsync("epoch", "draft", "--rotate", "0", "--out", file)).Succeeded();
+            await ApproveAsync(cluster, file, "replica-1.key", "replica-2.key", "replica-3.key");
+            (await cluster.RunAsync("epoch", "submit", file)).Succeeded();
+            await Eventually.Holds(() => File.Exists(cluster.File("replica-0.key.epoch-0")));
+            (await cluster.RunAsync("down")).Succeeded();
+            Directory.Delete(cluster.File("data/replica-0"), recursive: true);
+            Assert.Contains("--epoch", (await cluster.RunAsync("up")).FailedWith(1), StringComparison.Ordinal);
+
+            Assert.StartsWith("r0 started", (await cluster.RunAsync("up", "--epoch", file)).Succeeded(), StringComparison.Ordinal);
+        }
+        finally
+        {
+            await cluster.DisposeAsync();
+        }
+    }
+
+    private static async Task ApproveAsync(ClusterUnderTest cluster, string file, params string[] keys)
+    {
+        foreach (var key in keys)
+            (await HotStuffProcess.RunAsync("epoch", "approve", file, "--key", cluster.File(key))).Succeeded();
+    }
 }

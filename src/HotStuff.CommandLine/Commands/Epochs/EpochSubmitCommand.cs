@@ -12,7 +12,8 @@ internal sealed class EpochSubmitCommand : HostCommand
     private readonly Option<double> _wait = NewOption.Seconds("--wait", "How long the next epoch may take to begin", 60, 1, 3600);
 
     // Without it, a lying replica could prevent every change of its keys.
-    private readonly Option<bool> _force = NewOption.Flag("--force", "Begins the epoch even if replicas lack their new keys; those stop");
+    private readonly Option<bool> _force = NewOption.Flag(
+        "--force", "Begins the epoch even if replicas lack their new keys; those stop, and more than f of them stop the chain");
 
     public EpochSubmitCommand()
         : base(
@@ -37,19 +38,19 @@ internal sealed class EpochSubmitCommand : HostCommand
             return ExitCode.Ok;
         }
 
+        var options = _present.Read(arguments);
         if (present.WhyNoEpoch is { } tooOld)
             throw new ProblemException(tooOld);
         if (present.Behind is { } behind)
         {
             // The new replica may have started uninvited, in which case the validators refuse it.
             var invitation = next.ToInvitation(present.Configuration);
-            await HotStuffClient.ProposeEpochAsync(_present.Read(arguments), invitation, PresentReplicas.AnswerBound, cancellationToken);
+            await HotStuffClient.ProposeEpochAsync(options, invitation, PresentReplicas.AnswerBound, cancellationToken);
             throw new ProblemException(
                 $"{behind.Replica.Replica} has executed height {behind.Status!.Executed.Number} of {present.Height.Number}: "
                 + "submit again when it has caught up");
         }
 
-        var options = _present.Read(arguments);
         if (!arguments.GetValue(_force)
             && next.Problem(present.Configuration) is null
             && await NewKeysCheck.AskAsync(options, present.Configuration, next, PresentReplicas.AnswerBound, cancellationToken) is { } why)
@@ -70,7 +71,7 @@ internal sealed class EpochSubmitCommand : HostCommand
             throw new ProblemException(problem);
         }
 
-        return await FollowAsync(arguments, next, cancellationToken);
+        return await FollowAsync(options, next, TimeSpan.FromSeconds(arguments.GetValue(_wait)), cancellationToken);
     }
 
     /// <exception cref="ProblemException">A different change took this epoch number.</exception>
@@ -84,27 +85,32 @@ internal sealed class EpochSubmitCommand : HostCommand
             : throw new ProblemException($"epoch {epoch.Number} has begun with another change, and this one did not begin: draft it again");
     }
 
-    private async Task<int> FollowAsync(ParseResult arguments, NextEpoch next, CancellationToken cancellationToken)
+    private static async Task<int> FollowAsync(ClientOptions options, NextEpoch next, TimeSpan bound, CancellationToken cancellationToken)
     {
         var started = TimeProvider.System.GetTimestamp();
-        var bound = TimeSpan.FromSeconds(arguments.GetValue(_wait));
+        var (epoch, committee) = (next.Configuration.Epoch, next.Configuration.Committee);
+        var (hasBegun, outcome) = (false, "");
         while (TimeProvider.System.GetElapsedTime(started) < bound)
         {
             // The change is under way, so one round without answers is no failure.
             var status = await HotStuffClient.AskStatusAsync(
-                _present.Read(arguments), includeDigest: false, PresentReplicas.AnswerBound, cancellation: cancellationToken);
-            var epoch = next.Configuration.Epoch;
-            if (HasBegun(next, status) && status.Replicas.Count(replica => replica?.Epoch >= epoch) >= next.Configuration.Committee.Quorum)
+                options, includeDigest: false, PresentReplicas.AnswerBound, cancellation: cancellationToken);
+            hasBegun |= HasBegun(next, status);
+            var running = status.Replicas.Where(replica => replica?.Epoch >= epoch).Select(replica => replica!.Replica).ToList();
+            if (hasBegun && running.Count >= committee.Quorum)
             {
-                Console.Out.WriteLine($"epoch {epoch.Number} has begun with {string.Join(", ", next.Configuration.Committee.Members)}");
+                Console.Out.WriteLine($"epoch {epoch.Number} has begun with {string.Join(", ", committee.Members)}");
                 return ExitCode.Ok;
             }
 
+            outcome = hasBegun
+                ? $"has begun, but the chain stands: {committee.Quorum} replicas must run in it, "
+                    + $"and {string.Join(", ", committee.Members.Except(running))} do not"
+                : status.Replicas.Any(replica => replica is not null) ? $"has not begun within {bound.TotalSeconds:0} s"
+                : "may have begun, but no replica answers";
             await Task.Delay(TimeSpan.FromMilliseconds(200), cancellationToken);
         }
 
-        throw new ProblemException(
-            $"epoch {next.Configuration.Epoch.Number} has not begun within {bound.TotalSeconds:0} s; "
-            + "hotstuff epoch status says how the replicas are");
+        throw new ProblemException($"epoch {epoch.Number} {outcome}; hotstuff epoch status says how the replicas are");
     }
 }
