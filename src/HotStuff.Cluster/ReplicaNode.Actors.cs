@@ -11,12 +11,7 @@ namespace HotStuff.Cluster;
 /// <content>Actor wiring and callbacks.</content>
 public sealed partial class ReplicaNode
 {
-    private IActorRef StartActors(
-        NodeSettings settings,
-        Genesis genesis,
-        IReplicaSigner signer,
-        IStateMachine stateMachine,
-        Func<Replica, EffectFilter>? misbehave)
+    private void StartActors(NodeSettings settings, Genesis genesis, IStateMachine stateMachine, Func<Replica, EffectFilter>? misbehave)
     {
         var (present, replica) = _epochs.Begin();
         var (committee, verifier) = (present.Configuration.Committee, present.Verifier);
@@ -31,7 +26,7 @@ public sealed partial class ReplicaNode
             Clock = TimeProvider.System,
         };
 
-        var traces = CommandTraces.Create(settings.Traces, signer.Replica);
+        var traces = CommandTraces.Create(settings.Traces, _self);
         var watch = _system.ActorOf(NodeWatch.Props(End), "watch");
         _system.EventStream.Subscribe(watch, typeof(Error));
         _ = _system.WhenTerminated.ContinueWith(_ => End("the consensus system ended"), TaskScheduler.Default);
@@ -73,7 +68,7 @@ public sealed partial class ReplicaNode
         gateway.Tell(new GatewayActor.ExecutorReady(executor) { Proofs = proofs });
         var pacemaker = Start("pacemaker", PacemakerActor.Props().WithDispatcher(ConsensusSystem.ConsensusDispatcher));
         var sync = Start("sync", SyncActor.Props(new SyncActor.Setup(
-            signer.Replica, genesis.ChainId, _store, verifier, genesis.Limits, settings.Sync, peers, _counters)
+            _self, genesis.ChainId, _store, verifier, genesis.Limits, settings.Sync, peers, _counters)
         {
             VerifierOf = _epochs.Known.VerifierOf,
             LimitsIn = _epochs.Known.LimitsIn,
@@ -103,7 +98,7 @@ public sealed partial class ReplicaNode
             Epochs = new ReplicaEpochs(
                 _epochs.Factory,
                 _store,
-                signer.Replica,
+                _self,
                 present,
                 [crypto, snapshots, gateway, proofs],
                 now => OnEpoch(now, peers),
@@ -116,7 +111,6 @@ public sealed partial class ReplicaNode
         _gateway = gateway;
         _consensus = consensus;
         _feed = Start("feed", FeedActor.Props(Feed, consensus));
-        return gateway;
 
         IActorRef Start(string name, Props props)
         {
@@ -136,8 +130,7 @@ public sealed partial class ReplicaNode
             present.Configuration.Epoch.Number,
             string.Join(", ", present.Configuration.Committee.Members));
         Link(peers, renewed, present.Signer);
-        if (_clientSignatures is { } signatures)
-            signatures.Renew(present.Signer, present.Verifier);
+        _clientSignatures?.Renew(present.Signer, present.Verifier);
     }
 
     private void OnInvited(EpochConfiguration? next, IActorRef peers)

@@ -10,8 +10,7 @@ namespace HotStuff.Cluster;
 /// <content>Listening ports.</content>
 public sealed partial class ReplicaNode
 {
-    private async Task OpenPortsAsync(
-        NodeSettings settings, Genesis genesis, IActorRef gateway, CancellationToken cancellation)
+    private async Task OpenPortsAsync(NodeSettings settings, Genesis genesis, CancellationToken cancellation)
     {
         var address = _epochs.Self.Address;
         var addresses = new NodeAddresses(genesis.ChainId, _epochs.Addresses, _epochs.AddressOf, _epochs.Verify, OnMoved);
@@ -32,7 +31,7 @@ public sealed partial class ReplicaNode
         };
         try
         {
-            _listener = await ClientListener.StartAsync(options, new GatewayActor.Handler(gateway), cancellation);
+            _listener = await ClientListener.StartAsync(options, new GatewayActor.Handler(_gateway), cancellation);
         }
         catch (IOException exception) when (exception.InnerException is SocketException cause)
         {

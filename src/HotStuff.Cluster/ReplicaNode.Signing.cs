@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
-/// <content>Log lines about the replica's keys and its signer process.</content>
+/// <content>Log lines about the replica's signer process.</content>
 public sealed partial class ReplicaNode
 {
     private readonly ConcurrentDictionary<SigningRefusal, bool> _refusalsLogged = new();
@@ -29,13 +29,5 @@ public sealed partial class ReplicaNode
             if (_refusalsLogged.TryAdd(refusal, true))
                 _system.Log.Warning("the signer refused a signature: {0}", refusal.Describe());
         };
-    }
-
-    private void OnKeyFilesChanged(string line, bool isProblem)
-    {
-        if (isProblem)
-            _system.Log.Warning("{0}", line);
-        else
-            _system.Log.Info("{0}", line);
     }
 }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -54,7 +55,8 @@ public sealed partial class ReplicaNode : IAsyncDisposable
         _system = system;
         _loggers = loggers;
         _signer = (epochs.Signer as RemoteSigner)?.Link;
-        epochs.KeyFilesChanged = OnKeyFilesChanged;
+        epochs.KeyFilesChanged = (line, isProblem) =>
+            system.Log.Log(isProblem ? LogLevel.WarningLevel : LogLevel.InfoLevel, cause: null, "{0}", line);
         WatchSigner();
     }
 
@@ -143,8 +145,8 @@ public sealed partial class ReplicaNode : IAsyncDisposable
         var node = new ReplicaNode(signer.Replica, genesis, settings, store, system, epochs, loggers) { _recorder = recorder };
         try
         {
-            var gateway = node.StartActors(settings, genesis, signer, stateMachine, misbehave);
-            await node.OpenPortsAsync(settings, genesis, gateway, cancellation);
+            node.StartActors(settings, genesis, stateMachine, misbehave);
+            await node.OpenPortsAsync(settings, genesis, cancellation);
         }
         catch
         {

@@ -6,27 +6,17 @@ namespace HotStuff.Crypto;
 /// Signs through a signer process. Calls block while it is unavailable, except answers to clients, which could exhaust the threads. Refused
 /// and abandoned requests return <see cref="Signature.None"/>. Thread-safe.
 /// </summary>
-internal sealed class RemoteSigner : IEpochSigner, IDisposable
+internal sealed class RemoteSigner(SignerLink link, ReplicaId replica, PublicKeys keys) : IEpochSigner, IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
-    private readonly SignerLink _link;
-    private readonly PublicKeys _keys;
-
-    private RemoteSigner(SignerLink link, ReplicaId replica, PublicKeys keys)
-    {
-        _link = link;
-        Replica = replica;
-        _keys = keys;
-    }
+    /// <inheritdoc/>
+    public ReplicaId Replica => replica;
 
     /// <inheritdoc/>
-    public ReplicaId Replica { get; }
+    public string Origin => $"{link.Address}";
 
-    /// <inheritdoc/>
-    public string Origin => $"{_link.Address}";
-
-    public SignerLink Link => _link;
+    public SignerLink Link => link;
 
     /// <summary>Connects, retrying while the signer is unavailable. Reports the first failure to <paramref name="waiting"/>.</summary>
     /// <exception cref="ConfigurationProblemException">It signs for another chain.</exception>
@@ -59,14 +49,14 @@ internal sealed class RemoteSigner : IEpochSigner, IDisposable
     }
 
     /// <inheritdoc/>
-    public bool HasKeysOf(Validator validator) => _keys == PublicKeys.Of(validator);
+    public bool HasKeysOf(Validator validator) => keys == PublicKeys.Of(validator);
 
     /// <inheritdoc/>
     public IEpochSigner? Find(EpochConfiguration configuration, Validator validator, Epoch? last)
     {
-        var keys = PublicKeys.Of(validator);
-        return _link.Ask(SignerFrameKind.Find, keys.Name.Span, SignerFrame.Encode(last), isUrgent: true) is { Refusal: null }
-            ? new RemoteSigner(_link, Replica, keys)
+        var wanted = PublicKeys.Of(validator);
+        return link.Ask(SignerFrameKind.Find, wanted.Name.Span, SignerFrame.Encode(last), isUrgent: true) is { Refusal: null }
+            ? new RemoteSigner(link, replica, wanted)
             : null;
     }
 
@@ -77,16 +67,16 @@ internal sealed class RemoteSigner : IEpochSigner, IDisposable
     public Signature Sign(ReadOnlySpan<byte> statement) => Ask(SignerFrameKind.Sign, statement);
 
     /// <summary>Closes the link, which the signers of all epochs share.</summary>
-    public void Dispose() => _link.Dispose();
+    public void Dispose() => link.Dispose();
 
     private Signature Ask(SignerFrameKind kind, ReadOnlySpan<byte> statement)
     {
         // Every valid statement fits a frame.
         var answer = statement.Length > SignerFrame.MaxContent - PublicKeys.NameSize
             ? new SignerAnswer(Signature.None, SigningRefusal.UnknownStatement)
-            : _link.Ask(kind, _keys.Name.Span, statement, isUrgent: StatementKind.Of(statement) != StatementKind.Answer);
+            : link.Ask(kind, keys.Name.Span, statement, isUrgent: StatementKind.Of(statement) != StatementKind.Answer);
         if (answer?.Refusal is { } refusal)
-            _link.Refused?.Invoke(refusal);
+            link.Refused?.Invoke(refusal);
         return answer?.Signature ?? Signature.None;
     }
 }

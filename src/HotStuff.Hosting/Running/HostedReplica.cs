@@ -3,23 +3,16 @@ using HotStuff.Cluster;
 namespace HotStuff.Hosting;
 
 /// <summary>A replica with its operator services, as run by <c>hotstuff node</c> and .NET hosts.</summary>
-internal sealed class HostedReplica : IAsyncDisposable
+internal sealed class HostedReplica(ReplicaNode node, NodeServices services) : IAsyncDisposable
 {
     public const string LogCategory = "HotStuff.Hosting";
 
-    private readonly NodeServices _services;
     private bool _isGivenUp;
 
-    private HostedReplica(ReplicaNode node, NodeServices services)
-    {
-        Node = node;
-        _services = services;
-    }
-
-    public ReplicaNode Node { get; }
+    public ReplicaNode Node => node;
 
     /// <summary>Null without an HTTP port.</summary>
-    public Web.NodeMetrics? Metrics => _services.Metrics;
+    public Web.NodeMetrics? Metrics => services.Metrics;
 
     /// <summary>Returns once all ports are serving.</summary>
     /// <exception cref="HotStuffException">A setting or a file is wrong.</exception>
@@ -56,7 +49,7 @@ internal sealed class HostedReplica : IAsyncDisposable
     public async Task StopAsync(TimeSpan bound, CancellationToken cancellationToken = default)
     {
         Node.SayItStops();
-        await _services.DisposeAsync();
+        await services.DisposeAsync();
         _isGivenUp = true;
         await Node.StopAsync().WaitAsync(bound, cancellationToken);
         _isGivenUp = false;
@@ -65,7 +58,7 @@ internal sealed class HostedReplica : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _services.DisposeAsync();
+        await services.DisposeAsync();
         // Do not wait again after StopAsync gave up.
         if (!_isGivenUp)
             await Node.StopAsync();
