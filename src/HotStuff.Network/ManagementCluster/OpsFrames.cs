@@ -1,7 +1,5 @@
 using System.Collections.Frozen;
-using System.Runtime.InteropServices;
 using System.Text;
-using Google.Protobuf;
 
 namespace HotStuff.Cluster;
 
@@ -18,11 +16,6 @@ internal static class OpsFrames
     private const int Selection = 6;
     private const int PublishSubscribe = 9;
     private const int Miscellaneous = 16;
-    private const int Ours = OpsMessagesIdentifier;
-
-    // Fields of an actor selection envelope.
-    private const uint MessageTag = (1 << 3) | (uint)WireFormat.WireType.LengthDelimited;
-    private const uint PatternTag = (2 << 3) | (uint)WireFormat.WireType.LengthDelimited;
 
     private static readonly FrozenSet<string> MembershipManifests = FrozenSet.Create(
         StringComparer.Ordinal,
@@ -66,7 +59,7 @@ internal static class OpsFrames
             // Subscription status and delta.
             PublishSubscribe => name is "A" or "B",
             Miscellaneous => name is "RWHB" or "RWHR",
-            Ours => true,
+            OpsMessagesIdentifier => true,
             _ => false,
         };
     }
@@ -74,28 +67,13 @@ internal static class OpsFrames
     /// <summary>Unwraps an actor selection envelope.</summary>
     private static AkkaFrame? TrySelected(ReadOnlyMemory<byte> envelope)
     {
-        if (!MemoryMarshal.TryGetArray(envelope, out var bytes))
-            return null;
-        ByteString? message = null;
-        try
+        var reader = new ProtobufReader(envelope);
+        var hasMessage = reader.TryBytes(1, out var message);
+        while (reader.TryBytes(2, out _))
         {
-            using var input = new CodedInputStream(bytes.Array!, bytes.Offset, bytes.Count);
-            while (input.ReadTag() is not 0 and var tag)
-            {
-                // A second message would be merged with the first.
-                if (tag == MessageTag && message is null)
-                    message = input.ReadBytes();
-                else if (tag == PatternTag)
-                    input.ReadBytes();
-                else
-                    return null;
-            }
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            return null;
+            // Only the selection's pattern may follow. A second message would be merged with the first.
         }
 
-        return message is null ? null : AkkaFrame.TryParseSerialized(message.Memory);
+        return hasMessage && reader.IsAtEnd ? AkkaFrame.TryParseSerialized(message) : null;
     }
 }

@@ -60,44 +60,29 @@ internal readonly record struct AkkaFrame
     public static AkkaFrame? TryParse(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ProtobufReader(bytes);
-        AkkaFrame? frame = null;
-        if (reader.Next() && reader.Kind == ProtobufKind.Bytes)
-        {
-            frame = reader.Field switch
-            {
-                1 => ParsePayload(reader.Bytes),
-                2 => ParseControl(reader.Bytes),
-                _ => null,
-            };
-        }
-
-        return reader.Next() || reader.IsBroken ? null : frame;
+        var frame = reader.TryBytes(1, out var payload) ? ParsePayload(payload) : ParseControl(reader.Bytes(2));
+        return reader.IsAtEnd ? frame : null;
     }
 
-    /// <summary>Parses a nested message; null if malformed.</summary>
-    public static AkkaFrame? TryParseSerialized(ReadOnlyMemory<byte> bytes) =>
-        ParseSerialized(new AkkaFrame { Kind = AkkaFrameKind.Message }, bytes);
+    /// <summary>Parses a message without its envelope; null if malformed.</summary>
+    public static AkkaFrame? TryParseSerialized(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new ProtobufReader(bytes);
+        var frame = new AkkaFrame
+        {
+            Kind = AkkaFrameKind.Message,
+            Payload = reader.Bytes(1),
+            SerializerId = unchecked((int)(reader.Varint(2) ?? 0)),
+            Manifest = reader.Bytes(3),
+        };
+        return reader.IsAtEnd ? frame : null;
+    }
 
     private static AkkaFrame? ParseControl(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ProtobufReader(bytes);
-        var (command, handshake) = (0UL, ReadOnlyMemory<byte>.Empty);
-        while (reader.Next())
-        {
-            switch (reader.Field, reader.Kind)
-            {
-                case (1, ProtobufKind.Varint):
-                    command = reader.Number;
-                    break;
-                case (2, ProtobufKind.Bytes):
-                    handshake = reader.Bytes;
-                    break;
-                default:
-                    return null;
-            }
-        }
-
-        if (reader.IsBroken || (command == CommandAssociate) == handshake.IsEmpty)
+        var (command, handshake) = (reader.Varint(1), reader.Bytes(2));
+        if (!reader.IsAtEnd || (command == CommandAssociate) == handshake.IsEmpty)
             return null;
         return command switch
         {
@@ -112,144 +97,55 @@ internal readonly record struct AkkaFrame
     private static AkkaFrame? ParseHandshake(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ProtobufReader(bytes);
-        Address? origin = null;
-        while (reader.Next())
-        {
-            switch (reader.Field, reader.Kind)
-            {
-                case (1, ProtobufKind.Bytes):
-                    origin = ParseAddress(reader.Bytes);
-                    break;
-                case (2, ProtobufKind.Fixed64):
-                    break;
-                default:
-                    return null;
-            }
-        }
-
-        return reader.IsBroken || origin is null ? null : new AkkaFrame { Kind = AkkaFrameKind.Associate, Origin = origin };
+        var origin = reader.TryBytes(1, out var address) ? ParseAddress(address) : null;
+        // The uid is self-declared, and so of no use.
+        reader.Fixed64(2);
+        return reader.IsAtEnd && origin is not null ? new AkkaFrame { Kind = AkkaFrameKind.Associate, Origin = origin } : null;
     }
 
     private static Address? ParseAddress(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ProtobufReader(bytes);
-        var (system, host, port, protocol) = ("", "", 0UL, "");
-        while (reader.Next())
-        {
-            switch (reader.Field, reader.Kind)
-            {
-                case (1, ProtobufKind.Bytes) when reader.Bytes.Length <= MaxName:
-                    system = Encoding.UTF8.GetString(reader.Bytes.Span);
-                    break;
-                case (2, ProtobufKind.Bytes) when reader.Bytes.Length <= MaxName:
-                    host = Encoding.UTF8.GetString(reader.Bytes.Span);
-                    break;
-                case (3, ProtobufKind.Varint) when reader.Number <= ushort.MaxValue:
-                    port = reader.Number;
-                    break;
-                case (4, ProtobufKind.Bytes) when reader.Bytes.Length <= MaxName:
-                    protocol = Encoding.UTF8.GetString(reader.Bytes.Span);
-                    break;
-                default:
-                    return null;
-            }
-        }
-
-        return reader.IsBroken ? null : new Address(protocol, system, host, (int)port);
+        var (system, host, port, protocol) = (Name(reader.Bytes(1)), Name(reader.Bytes(2)), reader.Varint(3) ?? 0, Name(reader.Bytes(4)));
+        return reader.IsAtEnd && system is not null && host is not null && port <= ushort.MaxValue && protocol is not null
+            ? new Address(protocol, system, host, (int)port)
+            : null;
     }
+
+    private static string? Name(ReadOnlyMemory<byte> bytes) => bytes.Length <= MaxName ? Encoding.UTF8.GetString(bytes.Span) : null;
 
     private static AkkaFrame? ParsePayload(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ProtobufReader(bytes);
-        AkkaFrame? frame = null;
-        var acknowledges = false;
-        while (reader.Next())
-        {
-            switch (reader.Field, reader.Kind)
-            {
-                case (1, ProtobufKind.Bytes):
-                    acknowledges = !IsIdleAcknowledgement(reader.Bytes);
-                    frame = new AkkaFrame { Kind = AkkaFrameKind.Acknowledgement };
-                    break;
-                case (2, ProtobufKind.Bytes):
-                    frame = ParseEnvelope(reader.Bytes);
-                    if (frame is null)
-                        return null;
-                    break;
-                default:
-                    return null;
-            }
-        }
-
-        return reader.IsBroken ? null : frame is { } parsed ? parsed with { IsSystem = parsed.IsSystem || acknowledges } : null;
+        var acknowledges = reader.TryBytes(1, out var acknowledgement);
+        var frame = reader.TryBytes(2, out var envelope) ? ParseEnvelope(envelope)
+            : acknowledges ? new AkkaFrame { Kind = AkkaFrameKind.Acknowledgement }
+            : null;
+        if (!reader.IsAtEnd || frame is not { } parsed)
+            return null;
+        return acknowledges && !IsIdleAcknowledgement(acknowledgement) ? parsed with { IsSystem = true } : parsed;
     }
 
     // A peer that has received no system message sends this after a reconnect, alone or with a message.
     private static bool IsIdleAcknowledgement(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ProtobufReader(bytes);
-        return reader.Next() && (reader.Field, reader.Kind, reader.Number) == (1, ProtobufKind.Fixed64, NoSequence)
-            && !reader.Next() && !reader.IsBroken;
+        return reader.Fixed64(1) == NoSequence && reader.IsAtEnd;
     }
 
     private static AkkaFrame? ParseEnvelope(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ProtobufReader(bytes);
-        var frame = new AkkaFrame { Kind = AkkaFrameKind.Message, IsSystem = true };
-        while (reader.Next())
-        {
-            switch (reader.Field, reader.Kind)
-            {
-                case (1, ProtobufKind.Bytes) when ParseActor(reader.Bytes) is { } recipient:
-                    frame = frame with { Recipient = recipient };
-                    break;
-                case (2, ProtobufKind.Bytes) when ParseSerialized(frame, reader.Bytes) is { } serialized:
-                    frame = serialized;
-                    break;
-                case (4, ProtobufKind.Bytes) when ParseActor(reader.Bytes) is { } sender:
-                    frame = frame with { Sender = sender };
-                    break;
-                case (5, ProtobufKind.Fixed64):
-                    frame = frame with { IsSystem = reader.Number != NoSequence };
-                    break;
-                default:
-                    return null;
-            }
-        }
-
-        return reader.IsBroken ? null : frame;
-    }
-
-    private static ReadOnlyMemory<byte>? ParseActor(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new ProtobufReader(bytes);
-        return reader.Next() && (reader.Field, reader.Kind) == (1, ProtobufKind.Bytes) && reader.Bytes is var path
-            && !reader.Next() && !reader.IsBroken
-            ? path
+        var (recipient, message, sender, sequence) = (reader.Bytes(1), reader.Bytes(2), reader.Bytes(4), reader.Fixed64(5));
+        return reader.IsAtEnd && TryParseSerialized(message) is { } frame
+            ? frame with { Recipient = PathOf(recipient), Sender = PathOf(sender), IsSystem = sequence != NoSequence }
             : null;
     }
 
-    private static AkkaFrame? ParseSerialized(AkkaFrame frame, ReadOnlyMemory<byte> bytes)
+    /// <summary>A malformed actor reference has an empty path.</summary>
+    private static ReadOnlyMemory<byte> PathOf(ReadOnlyMemory<byte> actor)
     {
-        var reader = new ProtobufReader(bytes);
-        while (reader.Next())
-        {
-            switch (reader.Field, reader.Kind)
-            {
-                case (1, ProtobufKind.Bytes):
-                    frame = frame with { Payload = reader.Bytes };
-                    break;
-                case (2, ProtobufKind.Varint):
-                    frame = frame with { SerializerId = unchecked((int)reader.Number) };
-                    break;
-                case (3, ProtobufKind.Bytes):
-                    frame = frame with { Manifest = reader.Bytes };
-                    break;
-                default:
-                    return null;
-            }
-        }
-
-        return reader.IsBroken ? null : frame;
+        var reader = new ProtobufReader(actor);
+        return reader.TryBytes(1, out var path) && reader.IsAtEnd ? path : default;
     }
 }

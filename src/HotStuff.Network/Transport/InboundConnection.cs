@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using System.Text;
 using Akka.Actor;
 using Akka.Remote.Transport;
@@ -18,10 +17,8 @@ internal sealed class InboundConnection : IHandleEventListener, IFrameSource
     // Bounds the memory that the mailbox does not count; the other envelope fields have fixed lengths.
     private const int MaxSenderBytes = 1024;
 
-    private static readonly FrozenDictionary<int, (string Text, byte[] Bytes)[]> KnownManifests = Manifests.All
-        .Select(manifest => (Text: manifest, Bytes: Encoding.UTF8.GetBytes(manifest)))
-        .GroupBy(manifest => manifest.Bytes.Length)
-        .ToFrozenDictionary(group => group.Key, group => group.ToArray());
+    private static readonly (string Text, byte[] Bytes)[] KnownManifests =
+        [.. Manifests.All.Select(manifest => (manifest, Encoding.UTF8.GetBytes(manifest)))];
 
     private readonly AssociationHandle _connection;
     private readonly PeerGate _gate;
@@ -160,9 +157,7 @@ internal sealed class InboundConnection : IHandleEventListener, IFrameSource
 
     private static string? Known(ReadOnlySpan<byte> bytes)
     {
-        if (!KnownManifests.TryGetValue(bytes.Length, out var manifests))
-            return null;
-        foreach (var (text, known) in manifests)
+        foreach (var (text, known) in KnownManifests)
         {
             if (bytes.SequenceEqual(known))
                 return text;

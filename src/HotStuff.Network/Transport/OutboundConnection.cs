@@ -38,7 +38,7 @@ internal sealed class OutboundConnection : AssociationHandle, IHandleEventListen
     }
 
     /// <summary>Sends to the peer's entry actor. A closed connection silently loses the message.</summary>
-    public void Write(AkkaEnvelope envelope, OutboundFrame frame)
+    public void Write(AkkaFrameWriter envelope, OutboundFrame frame)
     {
         if (!MaySay(frame.Manifest))
         {
@@ -48,7 +48,7 @@ internal sealed class OutboundConnection : AssociationHandle, IHandleEventListen
 
         Span<byte> head = stackalloc byte[envelope.MaxHeadSize];
         head = head[..envelope.WriteHead(head, frame.Manifest, frame.Bytes.Length)];
-        var tail = envelope.TailOf(frame.Manifest);
+        var tail = AkkaFrameWriter.TailOf(frame.Manifest);
         if (_connection is SocketConnection connection)
             connection.Write(head, frame.Bytes, tail);
         else

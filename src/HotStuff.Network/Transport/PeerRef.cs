@@ -15,7 +15,7 @@ internal sealed class PeerRef(IInternalActorRef remote, OutboundConnections link
     private const int Overhead = 256;
 
     private readonly Address _peer = remote.Path.Address;
-    private readonly AkkaEnvelope _envelope = new(remote.Path.ToSerializationFormat());
+    private readonly AkkaFrameWriter _envelope = new(remote.Path.ToSerializationFormat());
     private readonly Lock _gate = new();
     private long _windowStart;
     private long _handed;

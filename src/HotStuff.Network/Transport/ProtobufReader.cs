@@ -1,79 +1,64 @@
 using System.Buffers.Binary;
+using static Google.Protobuf.WireFormat;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Protobuf wire types.</summary>
-internal enum ProtobufKind
-{
-    Varint = 0,
-
-    Fixed64 = 1,
-
-    Bytes = 2,
-}
-
 /// <summary>
-/// Allocation-free reader of untrusted protobuf. Fields must be unique and ascending, as encoders write them, so no two parsers can
-/// disagree.
+/// Allocation-free reader of untrusted protobuf. Callers ask for the fields in ascending order, as encoders write them, so no two parsers
+/// can disagree. An unknown, repeated, misplaced or truncated field stays unread, and <see cref="IsAtEnd"/> stays false.
 /// </summary>
 internal ref struct ProtobufReader(ReadOnlyMemory<byte> message)
 {
+    private const int MaxVarintSize = 10;
+
     private ReadOnlyMemory<byte> _rest = message;
 
-    public int Field { get; private set; }
+    public readonly bool IsAtEnd => _rest.IsEmpty;
 
-    public ProtobufKind Kind { get; private set; }
-
-    public ulong Number { get; private set; }
-
-    public ReadOnlyMemory<byte> Bytes { get; private set; }
-
-    public bool IsBroken { get; private set; }
-
-    /// <summary>Reads a field; false at the end or when <see cref="IsBroken"/>.</summary>
-    public bool Next()
+    public ulong? Varint(int field)
     {
-        if (_rest.IsEmpty || IsBroken)
-            return false;
-        IsBroken = !TryReadField();
-        return !IsBroken;
+        var rest = _rest.Span;
+        if (!TryTag(ref rest, field, WireType.Varint) || !TryVarint(ref rest, out var number))
+            return null;
+        _rest = _rest[^rest.Length..];
+        return number;
     }
 
-    private bool TryReadField()
+    public ulong? Fixed64(int field)
     {
-        if (!TryReadVarint(out var tag) || tag >> 3 is var field && (field <= (ulong)Field || field > 100))
-            return false;
-        (Field, Kind) = ((int)field, (ProtobufKind)(tag & 7));
-        switch (Kind)
-        {
-            case ProtobufKind.Varint:
-                if (!TryReadVarint(out var number))
-                    return false;
-                Number = number;
-                return true;
-            case ProtobufKind.Fixed64 when _rest.Length >= sizeof(ulong):
-                Number = BinaryPrimitives.ReadUInt64LittleEndian(_rest.Span);
-                _rest = _rest[sizeof(ulong)..];
-                return true;
-            case ProtobufKind.Bytes when TryReadVarint(out var length) && length <= (ulong)_rest.Length:
-                Bytes = _rest[..(int)length];
-                _rest = _rest[(int)length..];
-                return true;
-            default:
-                return false;
-        }
+        var rest = _rest.Span;
+        if (!TryTag(ref rest, field, WireType.Fixed64) || !BinaryPrimitives.TryReadUInt64LittleEndian(rest, out var number))
+            return null;
+        _rest = _rest[^(rest.Length - sizeof(ulong))..];
+        return number;
     }
 
-    private bool TryReadVarint(out ulong value)
+    /// <summary>An absent field is empty.</summary>
+    public ReadOnlyMemory<byte> Bytes(int field) => TryBytes(field, out var bytes) ? bytes : default;
+
+    public bool TryBytes(int field, out ReadOnlyMemory<byte> bytes)
+    {
+        bytes = default;
+        var rest = _rest.Span;
+        if (!TryTag(ref rest, field, WireType.LengthDelimited) || !TryVarint(ref rest, out var length) || length > (ulong)rest.Length)
+            return false;
+        bytes = _rest[^rest.Length..][..(int)length];
+        _rest = _rest[^(rest.Length - bytes.Length)..];
+        return true;
+    }
+
+    private static bool TryTag(ref ReadOnlySpan<byte> bytes, int field, WireType type) =>
+        TryVarint(ref bytes, out var tag) && tag == MakeTag(field, type);
+
+    private static bool TryVarint(ref ReadOnlySpan<byte> bytes, out ulong value)
     {
         value = 0;
-        var bytes = _rest.Span;
-        for (var i = 0; i < bytes.Length && i < 10; i++)
+        for (var i = 0; i < bytes.Length && i < MaxVarintSize; i++)
         {
             value |= (ulong)(bytes[i] & 0x7F) << (7 * i);
             if (bytes[i] >= 0x80)
                 continue;
-            _rest = _rest[(i + 1)..];
+            bytes = bytes[(i + 1)..];
             return true;
         }
 

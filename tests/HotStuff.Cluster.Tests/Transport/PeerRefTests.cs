@@ -78,11 +78,11 @@ public sealed class PeerRefTests : TestKit
     public void An_envelope_has_the_bytes_that_Akka_Remote_writes()
     {
         var to = new PeerAddress(new ReplicaId(1), "127.0.0.1", 5054);
-        var envelope = new AkkaEnvelope($"akka.tcp://{ConsensusSystem.Name}@127.0.0.1:5054/user/replica");
+        var envelope = new AkkaFrameWriter($"akka.tcp://{ConsensusSystem.Name}@127.0.0.1:5054/user/replica");
         var head = new byte[envelope.MaxHeadSize];
         byte[] payload = [1, 2, 3];
         var size = envelope.WriteHead(head, Manifests.Vote, payload.Length);
-        Assert.Equal(AkkaBytes.Message(to), (byte[])[.. head.AsSpan(0, size), .. payload, .. envelope.TailOf(Manifests.Vote)]);
+        Assert.Equal(AkkaBytes.Message(to), (byte[])[.. head.AsSpan(0, size), .. payload, .. AkkaFrameWriter.TailOf(Manifests.Vote)]);
     }
 
     private void Tell(int size) => _peer.Tell(new OutboundFrame(Manifests.Vote, new byte[size]), ActorRefs.NoSender);
