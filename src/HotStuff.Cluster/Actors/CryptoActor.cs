@@ -60,11 +60,11 @@ public sealed class CryptoActor : UntypedActor
             case Effect.CombineVotes or Effect.CombineComplaints or Effect.CombineEnds:
                 var combined = _setup.Verifier.Combine((Effect)message);
                 if (combined is ReplicaEvent.CertificateFormed formed)
-                    Certified(formed.Certificate.Value.Step);
+                    NoteCertified(formed.Certificate.Value.Step);
                 Sender.Tell(combined);
                 break;
             case StepCertified certified:
-                Certified(certified.Step);
+                NoteCertified(certified.Step);
                 break;
             case PresentEpoch present:
                 _setup = _setup with { Verifier = present.Verifier, Epoch = present.Configuration.Epoch };
@@ -82,21 +82,21 @@ public sealed class CryptoActor : UntypedActor
         }
     }
 
-    private void Certified(Step step) => _certified = step > _certified ? step : _certified;
+    private void NoteCertified(Step step) => _certified = step > _certified ? step : _certified;
 
     private void Check()
     {
         if (_waiting.Count < ParallelFrom || Environment.ProcessorCount == 1)
         {
             foreach (var frame in _waiting)
-                HandOn(Checked(frame));
+                Deliver(Checked(frame));
         }
         else
         {
             var outcomes = new Outcome[_waiting.Count];
             Parallel.For(0, outcomes.Length, i => outcomes[i] = Checked(_waiting[i]));
             foreach (var outcome in outcomes)
-                HandOn(outcome);
+                Deliver(outcome);
         }
 
         _waiting.Clear();
@@ -105,7 +105,7 @@ public sealed class CryptoActor : UntypedActor
     /// <summary>Decodes and verifies one frame. Calls run in parallel and must not change the actor's state.</summary>
     private Outcome Checked(InboundFrame frame)
     {
-        if (!_setup.Decoder.TryDecode(frame, out var message, out var refusal))
+        if (_setup.Decoder.Decode(frame, out var refusal) is not { } message)
         {
             frame.Source?.Refuse(TransportRefusal.Undecodable);
             return Outcome.Refused(refusal);
@@ -121,7 +121,7 @@ public sealed class CryptoActor : UntypedActor
             return default;
         }
 
-        if (message is TokenMessage)
+        if (message.LinkToken is not null)
             frame.Source?.Prove();
         var outcome = Checked(message);
         if (outcome.Refusal is Refusal.BadSignature)
@@ -129,24 +129,20 @@ public sealed class CryptoActor : UntypedActor
         return outcome;
     }
 
-    private Outcome Checked(PeerMessage message)
+    private Outcome Checked(PeerMessage message) => message switch
     {
-        if (ProtocolOf(message) is { } said)
-            return Checked(said, message.From);
-        return message switch
-        {
-            InboundCheckpointShare share => Told(_setup.Verifier.Verify(share.Message)),
-            CheckpointNotice notice => Told(_setup.Verifier.Verify(notice.Certificate)),
-            PassOn passOn => new Outcome(_consensus, new ClientEvent(
-                new ReplicaEvent.CommandsArrived(Given(passOn.Segments), PassedOn: true) { ForwardedBy = passOn.From })),
-            _ => new Outcome(_setup.Sync, message),
-        };
-    }
+        ProtocolMessage protocol => Checked(protocol.Message),
+        InboundCheckpointShare share => ForSnapshots(_setup.Verifier.Verify(share.Message)),
+        CheckpointNotice notice => ForSnapshots(_setup.Verifier.Verify(notice.Certificate)),
+        PassOn passOn => new Outcome(_consensus, new ClientEvent(
+            new ReplicaEvent.CommandsArrived(Authentic(passOn.Segments), PassedOn: true) { ForwardedBy = passOn.From })),
+        _ => new Outcome(_setup.Sync, message),
+    };
 
-    private Outcome Checked(ConsensusMessage message, ReplicaId from)
+    private Outcome Checked(ConsensusMessage message)
     {
         if (message.Epoch != _setup.Epoch)
-            return new Outcome(_consensus, new OtherEpoch(from, message));
+            return new Outcome(_consensus, new OtherEpoch(message.From, message));
         // n-f votes form the certificate; verifying later ones would be wasted work.
         if (message is Vote late && late.Statement.Step <= _certified)
             return default;
@@ -155,23 +151,8 @@ public sealed class CryptoActor : UntypedActor
             : Outcome.Refused(refusal);
     }
 
-    private static ConsensusMessage? ProtocolOf(PeerMessage message) => message switch
-    {
-        InboundProposal proposal => proposal.Message.Value,
-        InboundVote vote => vote.Message.Value,
-        InboundComplaint complaint => complaint.Message.Value,
-        InboundForwardedProposal forwarded => forwarded.Message.Value,
-        InboundStatus status => status.Message.Value,
-        InboundNextView next => next.Message.Value,
-        InboundInquiry inquiry => inquiry.Message.Value,
-        InboundRecollection answer => answer.Message.Value,
-        InboundEndShare share => share.Message.Value,
-        InboundEpochEnd end => end.Message.Value,
-        _ => null,
-    };
-
     /// <summary>Drops forwarded batches that fail verification, which their forwarder must have skipped.</summary>
-    private ImmutableArray<CommandSegment> Given(ImmutableArray<CommandSegment> segments) => segments.RemoveAll(segment =>
+    private ImmutableArray<CommandSegment> Authentic(ImmutableArray<CommandSegment> segments) => segments.RemoveAll(segment =>
     {
         if (_setup.Verifier.Verify(new Unverified<CommandSegment>(segment)).Reason is not { } refusal)
             return false;
@@ -179,13 +160,13 @@ public sealed class CryptoActor : UntypedActor
         return true;
     });
 
-    private Outcome Told<T>(Verification<T> verification)
+    private Outcome ForSnapshots<T>(Verification<T> verification)
         where T : class =>
         verification.Value is { } verified
             ? new Outcome(_setup.Snapshots, verified)
             : Outcome.Refused(verification.Reason ?? Refusal.Malformed);
 
-    private void HandOn(Outcome outcome)
+    private void Deliver(Outcome outcome)
     {
         if (outcome.Refusal is { } refusal)
             _setup.Counters.Refused(refusal);

@@ -65,9 +65,9 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
             case Effect.BeginEpoch begin:
                 NextEpoch = begin;
                 break;
-            case Effect.Broadcast { Message: EndShare share }:
+            case Effect.Broadcast { Message: var message } when WireCodec.HasToken(message.Type):
                 foreach (var link in Peers.Links)
-                    link.Target.Tell(WireEncoder.Encode(share, link.Own), ActorRefs.NoSender);
+                    link.Target.Tell(WireEncoder.Encode(message, link.Own), ActorRefs.NoSender);
                 break;
             case Effect.Broadcast broadcast:
                 var frame = WireEncoder.Encode(broadcast.Message);

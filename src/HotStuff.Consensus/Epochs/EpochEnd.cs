@@ -26,6 +26,8 @@ public sealed record EndShare(EndStatement Statement, SignatureShare Share) : Co
 
     /// <inheritdoc/>
     public override Epoch Epoch => Statement.Epoch;
+
+    internal override MessageType Type => MessageType.EndShare;
 }
 
 /// <summary>
@@ -65,4 +67,6 @@ public sealed record EpochEnd(ReplicaId Sender, Handover Handover) : ConsensusMe
 
     /// <inheritdoc/>
     public override Epoch Epoch => Handover.End.Epoch;
+
+    internal override MessageType Type => MessageType.EpochEnd;
 }

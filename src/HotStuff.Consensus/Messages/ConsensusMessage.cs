@@ -8,6 +8,23 @@ public abstract record ConsensusMessage
 
     /// <summary>The message's epoch.</summary>
     public virtual Epoch Epoch => Epoch.Genesis;
+
+    internal abstract MessageType Type { get; }
+}
+
+/// <summary>One value for each <see cref="ConsensusMessage"/>. The compiler finds a missing case in a switch over an enum only.</summary>
+internal enum MessageType
+{
+    Proposal,
+    Vote,
+    Complaint,
+    NextView,
+    ViewStatus,
+    ForwardedProposal,
+    Inquiry,
+    Recollection,
+    EndShare,
+    EpochEnd,
 }
 
 /// <summary>A leader's block for its view (paper, algorithm 3: GENERIC).</summary>
@@ -24,6 +41,8 @@ public sealed record Proposal(Block Block, TimeoutCertificate? EntryCertificate,
 
     /// <summary>The signed part, without the block.</summary>
     public SignedProposal Signed => new(new VoteStatement(Block.Epoch, Block.View, Block.Id, Phase.Generic), Signature);
+
+    internal override MessageType Type => MessageType.Proposal;
 }
 
 /// <summary>A replica's vote.</summary>
@@ -36,6 +55,8 @@ public sealed record Vote(VoteStatement Statement, SignatureShare Share) : Conse
 
     /// <inheritdoc/>
     public override Epoch Epoch => Statement.Epoch;
+
+    internal override MessageType Type => MessageType.Vote;
 }
 
 /// <summary>A signed timeout vote (paper: NEW-VIEW).</summary>
@@ -56,6 +77,8 @@ public sealed record Complaint(
 
     /// <inheritdoc/>
     public override Epoch Epoch => Statement.Epoch;
+
+    internal override MessageType Type => MessageType.Complaint;
 }
 
 /// <summary>
@@ -72,4 +95,6 @@ public sealed record NextView(ReplicaId Sender, QuorumCertificate HighQc, Timeou
 
     /// <inheritdoc/>
     public override Epoch Epoch => HighQc.Statement.Epoch;
+
+    internal override MessageType Type => MessageType.NextView;
 }

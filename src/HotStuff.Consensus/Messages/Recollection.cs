@@ -18,6 +18,8 @@ public sealed record Inquiry(ReplicaId Sender, UInt128 Number) : ConsensusMessag
 
     /// <summary>Sender's epoch. Peers in later epochs answer with its handover.</summary>
     public Epoch InEpoch { get; init; }
+
+    internal override MessageType Type => MessageType.Inquiry;
 }
 
 /// <summary>Recovery response to an <see cref="Inquiry"/>.</summary>
@@ -37,6 +39,8 @@ public sealed record Recollection(
 
     /// <summary>Whether the sender is neither recovering nor below its floor. False from older versions.</summary>
     public bool KnowsItsVotes { get; init; }
+
+    internal override MessageType Type => MessageType.Recollection;
 }
 
 /// <summary>A replica's latest signed statements, as held by a peer.</summary>

@@ -13,6 +13,8 @@ public sealed record ViewStatus(View View, SignedStatus Signed, TimeoutCertifica
 
     /// <inheritdoc/>
     public override Epoch Epoch => EntryCertificate.Statement.Epoch;
+
+    internal override MessageType Type => MessageType.ViewStatus;
 }
 
 /// <summary>A replica's promise that this is its final vote below a view. Signed once per view.</summary>
@@ -38,4 +40,6 @@ public sealed record ForwardedProposal(ReplicaId Sender, Proposal Proposal) : Co
 
     /// <inheritdoc/>
     public override Epoch Epoch => Proposal.Epoch;
+
+    internal override MessageType Type => MessageType.ForwardedProposal;
 }

@@ -1,4 +1,5 @@
 using HotStuff.Consensus;
+using static HotStuff.Consensus.ReplicaEvent;
 
 namespace HotStuff.Crypto;
 
@@ -8,27 +9,27 @@ public sealed partial class MessageVerifier
     /// <summary>Verifies a peer message and returns its event; null if refused.</summary>
     internal ReplicaEvent? Open(ConsensusMessage message, out Refusal refusal)
     {
-        (var happened, refusal) = message switch
+#pragma warning disable CS8524 // A default case would hide a missing message type.
+        (var happened, refusal) = message.Type switch
+#pragma warning restore CS8524
         {
-            Proposal proposal => Opened(
-                Verify(new Unverified<Proposal>(proposal)), verified => new ReplicaEvent.ProposalReceived(verified)),
-            Vote vote => Opened(Verify(new Unverified<Vote>(vote)), verified => new ReplicaEvent.VoteReceived(verified)),
-            Complaint complaint => Opened(
-                Verify(new Unverified<Complaint>(complaint)), verified => new ReplicaEvent.ComplaintReceived(verified)),
-            ForwardedProposal forwarded => Opened(
-                Verify(new Unverified<ForwardedProposal>(forwarded)),
-                verified => new ReplicaEvent.ProposalReceived(verified) { ForwardedBy = forwarded.Sender }),
-            ViewStatus status => Opened(Verify(new Unverified<ViewStatus>(status)), verified => new ReplicaEvent.StatusReceived(verified)),
-            NextView next => Opened(Verify(new Unverified<NextView>(next)), verified => new ReplicaEvent.NextViewReceived(verified)),
-            Inquiry inquiry => Opened(Verify(new Unverified<Inquiry>(inquiry)), verified => new ReplicaEvent.InquiryReceived(verified)),
-            Recollection answer => Opened(
-                Verify(new Unverified<Recollection>(answer)), verified => new ReplicaEvent.RecollectionReceived(verified)),
-            EndShare share => Opened(Verify(new Unverified<EndShare>(share)), verified => new ReplicaEvent.EndShareReceived(verified)),
-            EpochEnd end => Opened(Verify(new Unverified<EpochEnd>(end)), verified => new ReplicaEvent.EpochEndReceived(verified)),
-            _ => throw new ArgumentException($"not a message of the protocol: {message}", nameof(message)),
+            MessageType.Proposal => Opened(Verify(As<Proposal>(message)), verified => new ProposalReceived(verified)),
+            MessageType.Vote => Opened(Verify(As<Vote>(message)), verified => new VoteReceived(verified)),
+            MessageType.Complaint => Opened(Verify(As<Complaint>(message)), verified => new ComplaintReceived(verified)),
+            MessageType.NextView => Opened(Verify(As<NextView>(message)), verified => new NextViewReceived(verified)),
+            MessageType.ViewStatus => Opened(Verify(As<ViewStatus>(message)), verified => new StatusReceived(verified)),
+            MessageType.ForwardedProposal => Opened(
+                Verify(As<ForwardedProposal>(message)), verified => new ProposalReceived(verified) { ForwardedBy = message.From }),
+            MessageType.Inquiry => Opened(Verify(As<Inquiry>(message)), verified => new InquiryReceived(verified)),
+            MessageType.Recollection => Opened(Verify(As<Recollection>(message)), verified => new RecollectionReceived(verified)),
+            MessageType.EndShare => Opened(Verify(As<EndShare>(message)), verified => new EndShareReceived(verified)),
+            MessageType.EpochEnd => Opened(Verify(As<EpochEnd>(message)), verified => new EpochEndReceived(verified)),
         };
         return happened;
     }
+
+    private static Unverified<T> As<T>(ConsensusMessage message)
+        where T : ConsensusMessage => new((T)message);
 
     private static (ReplicaEvent? Happened, Refusal Refusal) Opened<T>(
         Verification<T> verification, Func<Verified<T>, ReplicaEvent> toEvent)

@@ -50,7 +50,7 @@ public sealed class PeersSnapshot
     /// <see cref="LinkProof"/> bypass this check.
     /// </summary>
     public bool Accepts(PeerMessage message) =>
-        Find(message.From) is { Proven: true } link && (message is not TokenMessage token || token.Token == link.Expected);
+        Find(message.From) is { Proven: true } link && (message.LinkToken is not { } token || token == link.Expected);
 }
 
 /// <summary>Notification sent on subscription and whenever a link changes.</summary>

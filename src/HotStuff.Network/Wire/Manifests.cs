@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
@@ -76,7 +77,8 @@ public static class Manifests
     /// <summary>All manifests.</summary>
     public static IReadOnlyList<string> All { get; } =
     [
-        Proposal, ForwardedProposal, Vote, Complaint, Status, NextView, PassOn, BlockRequest, BlockResponse, RangeRequest, RangeResponse,
-        CheckpointShare, CheckpointNotice, SnapshotRequest, SnapshotResponse, Inquiry, Recollection, EndShare, EpochEnd, Hello, LinkProof,
+        .. Enum.GetValues<MessageType>().Select(WireCodec.ManifestOf),
+        PassOn, BlockRequest, BlockResponse, RangeRequest, RangeResponse,
+        CheckpointShare, CheckpointNotice, SnapshotRequest, SnapshotResponse, Hello, LinkProof,
     ];
 }

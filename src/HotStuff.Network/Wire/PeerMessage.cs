@@ -12,6 +12,9 @@ public abstract record PeerMessage : IPeerTraffic
 {
     /// <summary>The claimed sender; always a known replica.</summary>
     public abstract ReplicaId From { get; }
+
+    /// <summary>The token that must match the sender's link; null for a message that proves itself.</summary>
+    internal virtual UInt128? LinkToken => null;
 }
 
 /// <summary>An unverified proposal.</summary>
@@ -25,27 +28,19 @@ public sealed record InboundProposal(Unverified<Proposal> Message) : PeerMessage
 /// <summary>
 /// An unverified vote. It needs a token because some schemes verify shares only when combined: a forgery could displace the real share.
 /// </summary>
-/// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="Message">The vote.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundVote(UInt128 Token, Unverified<Vote> Message) : TokenMessage(Token, Message.Value.From);
 
 /// <summary>An unverified complaint. It needs a token, like a vote.</summary>
-/// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="Message">The complaint.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundComplaint(UInt128 Token, Unverified<Complaint> Message) : TokenMessage(Token, Message.Value.From);
 
 /// <summary>An unverified forwarded proposal.</summary>
-/// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="Message">The proposal.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundForwardedProposal(UInt128 Token, Unverified<ForwardedProposal> Message)
     : TokenMessage(Token, Message.Value.From);
 
 /// <summary>An unverified report of a replica's last vote.</summary>
-/// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="Message">The status.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundStatus(UInt128 Token, Unverified<ViewStatus> Message) : TokenMessage(Token, Message.Value.From);
 
@@ -65,23 +60,19 @@ public abstract record TokenMessage(UInt128 Token, ReplicaId From) : PeerMessage
 {
     /// <inheritdoc/>
     public override ReplicaId From { get; } = From;
+
+    internal override UInt128? LinkToken => Token;
 }
 
 /// <summary>A recovery request.</summary>
-/// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="Message">The request.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundInquiry(UInt128 Token, Unverified<Inquiry> Message) : TokenMessage(Token, Message.Value.From);
 
 /// <summary>An unverified recovery response. The token ensures that each peer counts once.</summary>
-/// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="Message">The answer.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundRecollection(UInt128 Token, Unverified<Recollection> Message) : TokenMessage(Token, Message.Value.From);
 
 /// <summary>An unverified share, sent after executing an epoch's closing block. It needs a token, like a vote.</summary>
-/// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="Message">The share.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundEndShare(UInt128 Token, Unverified<EndShare> Message) : TokenMessage(Token, Message.Value.From);
 
@@ -151,16 +142,11 @@ public sealed record RangeResponse(
     : TokenMessage(Token, From);
 
 /// <summary>An unverified checkpoint share.</summary>
-/// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="Message">The share.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboundCheckpointShare(UInt128 Token, Unverified<CheckpointShare> Message)
     : TokenMessage(Token, Message.Value.Share.Signer);
 
 /// <summary>A checkpoint certificate for a replica still collecting shares.</summary>
-/// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="From">The sender.</param>
-/// <param name="Certificate">The certificate.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CheckpointNotice(UInt128 Token, ReplicaId From, Unverified<CheckpointCertificate> Certificate)
     : TokenMessage(Token, From);

@@ -1,0 +1,196 @@
+using System.Collections.Immutable;
+using Google.Protobuf;
+using HotStuff.Consensus;
+
+namespace HotStuff.Cluster;
+
+/// <content>Messages that the node's actors handle: handshake, forwarded commands and catch-up.</content>
+internal ref partial struct WireCodec
+{
+    public PeerMessage? ReadNodeMessage(string manifest, ReadOnlySpan<byte> frame) => manifest switch
+    {
+        Manifests.Hello => Read(Parse(Wire.Hello.Parser, frame)),
+        Manifests.LinkProof => Read(Parse(Wire.LinkProof.Parser, frame)),
+        Manifests.PassOn => Read(Parse(Wire.PassOn.Parser, frame)),
+        Manifests.BlockRequest => Read(Parse(Wire.BlockRequest.Parser, frame)),
+        Manifests.BlockResponse => Read(Parse(Wire.BlockResponse.Parser, frame)),
+        Manifests.RangeRequest => Read(Parse(Wire.RangeRequest.Parser, frame)),
+        Manifests.RangeResponse => Read(Parse(Wire.RangeResponse.Parser, frame)),
+        Manifests.CheckpointShare => Read(Parse(Wire.CheckpointShare.Parser, frame)),
+        Manifests.CheckpointNotice => Read(Parse(Wire.CheckpointNotice.Parser, frame)),
+        Manifests.SnapshotRequest => Read(Parse(Wire.SnapshotRequest.Parser, frame)),
+        Manifests.SnapshotResponse => Read(Parse(Wire.SnapshotResponse.Parser, frame)),
+        _ => null,
+    };
+
+    public static Wire.Hello Write(Hello hello) => new()
+    {
+        From = Write(hello.From),
+        To = Write(hello.To),
+        Instance = Write(hello.Instance),
+        Nonce = Write(hello.Nonce),
+        Version = (uint)hello.Version,
+        Signature = Write(hello.Signature),
+    };
+
+    private Hello Read(Wire.Hello wire) => new(
+        Replica(wire.From), Replica(wire.To), Token(wire.Instance), Token(wire.Nonce), Positive(wire.Version), Signature(wire.Signature));
+
+    public static Wire.LinkProof Write(LinkProof proof) => new()
+    {
+        From = Write(proof.From),
+        To = Write(proof.To),
+        Nonce = Write(proof.Nonce),
+        Token = Write(proof.Token),
+        Instance = Write(proof.Instance),
+        Signature = Write(proof.Signature),
+    };
+
+    private LinkProof Read(Wire.LinkProof wire) => new(
+        Replica(wire.From), Replica(wire.To), Token(wire.Nonce), Token(wire.Token), Token(wire.Instance), Signature(wire.Signature));
+
+    public static Wire.PassOn Write(PassOn passOn, ReadOnlyMemory<byte> segments) =>
+        new() { Token = Write(passOn.Token), From = Write(passOn.From), Segments = Wrap(segments) };
+
+    private PassOn? Read(Wire.PassOn wire)
+    {
+        var (token, from, bytes) = (Token(wire.Token), Replica(wire.From), wire.Segments.Memory);
+        return Failure is null && !bytes.IsEmpty && bytes.Length <= largest.MaxBlockBytes
+            && CommandSegment.TryReadAll(bytes, largest) is { } segments
+            ? new PassOn(token, from, [.. segments])
+            : Fail<PassOn>(Refusal.BadPayload);
+    }
+
+    public static Wire.BlockRequest Write(BlockRequest request) => new()
+    {
+        Token = Write(request.Token),
+        From = Write(request.From),
+        Request = (ulong)request.Request,
+        Head = Write(request.Head.Hash),
+        Above = (ulong)request.Above.Number,
+        MaxBytes = (uint)request.MaxBytes,
+    };
+
+    private BlockRequest Read(Wire.BlockRequest wire) =>
+        new(Token(wire.Token), Replica(wire.From), Number(wire.Request), BlockId(wire.Head), Height(wire.Above), Positive(wire.MaxBytes));
+
+    public static Wire.BlockResponse Write(BlockResponse response) => new()
+    {
+        Token = Write(response.Token),
+        From = Write(response.From),
+        Request = (ulong)response.Request,
+        Blocks = { response.Blocks.Select(block => Wrap(block.Value.Encoded)) },
+        More = response.More,
+        Checkpoint = response.Checkpoint is { } checkpoint ? Write(checkpoint.Value) : null,
+    };
+
+    private BlockResponse? Read(Wire.BlockResponse wire)
+    {
+        var (token, from, request) = (Token(wire.Token), Replica(wire.From), Number(wire.Request));
+        Unverified<CheckpointCertificate>? checkpoint = wire.Checkpoint is null ? null : Read(wire.Checkpoint);
+        return wire is { More: true, Blocks.Count: 0 } ? null : new(token, from, request, Blocks(wire.Blocks), wire.More, checkpoint);
+    }
+
+    public static Wire.RangeRequest Write(RangeRequest request) => new()
+    {
+        Token = Write(request.Token),
+        From = Write(request.From),
+        Request = (ulong)request.Request,
+        First = (ulong)request.First.Number,
+        Count = (uint)request.Count,
+        MaxBytes = (uint)request.MaxBytes,
+    };
+
+    private RangeRequest Read(Wire.RangeRequest wire) =>
+        new(Token(wire.Token), Replica(wire.From), Number(wire.Request), Height(wire.First), Positive(wire.Count), Positive(wire.MaxBytes));
+
+    public static Wire.RangeResponse Write(RangeResponse response) => new()
+    {
+        Token = Write(response.Token),
+        From = Write(response.From),
+        Request = (ulong)response.Request,
+        Blocks = { response.Blocks.Select(block => Wrap(block.Value.Encoded)) },
+        Certificate = response.Certificate is { } certificate ? Write(certificate.Value) : null,
+    };
+
+    private RangeResponse? Read(Wire.RangeResponse wire)
+    {
+        var (token, from, request) = (Token(wire.Token), Replica(wire.From), Number(wire.Request));
+        Unverified<QuorumCertificate>? certificate = wire.Certificate is null ? null : new(Read(wire.Certificate));
+        return certificate is null != (wire.Blocks.Count == 0) ? null : new(token, from, request, Blocks(wire.Blocks), certificate);
+    }
+
+    public static Wire.CheckpointShare Write(CheckpointShare share, UInt128 token) => new()
+    {
+        Token = Write(token),
+        From = Write(share.Share.Signer),
+        Statement = Write(share.Statement),
+        Share = Write(share.Share.Signature),
+    };
+
+    private InboundCheckpointShare Read(Wire.CheckpointShare wire) =>
+        new(Token(wire.Token), new(new CheckpointShare(Read(wire.Statement), Share(wire.From, wire.Share))));
+
+    public static Wire.CheckpointNotice Write(CheckpointNotice notice) =>
+        new() { Token = Write(notice.Token), From = Write(notice.From), Certificate = Write(notice.Certificate.Value) };
+
+    private CheckpointNotice Read(Wire.CheckpointNotice wire) => new(Token(wire.Token), Replica(wire.From), Read(wire.Certificate));
+
+    public static Wire.SnapshotRequest Write(SnapshotRequest request) => new()
+    {
+        Token = Write(request.Token),
+        From = Write(request.From),
+        Request = (ulong)request.Request,
+        Snapshot = Write(request.Snapshot),
+        Manifest = request.OfManifest,
+        Piece = (uint)request.Piece,
+    };
+
+    private SnapshotRequest Read(Wire.SnapshotRequest wire) =>
+        new(Token(wire.Token), Replica(wire.From), Number(wire.Request), Digest(wire.Snapshot), wire.Manifest, NonNegative(wire.Piece));
+
+    public static Wire.SnapshotResponse Write(SnapshotResponse response) => new()
+    {
+        Token = Write(response.Token),
+        From = Write(response.From),
+        Request = (ulong)response.Request,
+        Piece = Wrap(response.Piece),
+        Total = (uint)response.Total,
+    };
+
+    private SnapshotResponse? Read(Wire.SnapshotResponse wire) => wire.Piece.Length > largest.SnapshotChunkBytes
+        ? null
+        : new(Token(wire.Token), Replica(wire.From), Number(wire.Request), wire.Piece.Memory, NonNegative(wire.Total));
+
+    private static Wire.CheckpointCertificate Write(CheckpointCertificate certificate) =>
+        new() { Statement = Write(certificate.Statement), Signature = Write(certificate.Signature) };
+
+    private Unverified<CheckpointCertificate> Read(Wire.CheckpointCertificate? wire) =>
+        new(new CheckpointCertificate(Read(wire?.Statement), Signature(wire?.Signature)));
+
+    private static Wire.CheckpointStatement Write(CheckpointStatement statement) => new()
+    {
+        Epoch = (ulong)statement.Epoch.Number,
+        Height = (ulong)statement.Height.Number,
+        Block = Write(statement.Block.Hash),
+        Snapshot = Write(statement.Snapshot),
+    };
+
+    private CheckpointStatement Read(Wire.CheckpointStatement? wire) => wire is null
+        ? Fail<CheckpointStatement>()
+        : new(Epoch(wire.Epoch), Height(wire.Height), BlockId(wire.Block), Digest(wire.Snapshot));
+
+    /// <summary>Stops at the first failure, because each block costs a hash.</summary>
+    private ImmutableArray<Unverified<Block>> Blocks(IReadOnlyList<ByteString> wire)
+    {
+        var blocks = ImmutableArray.CreateBuilder<Unverified<Block>>();
+        foreach (var encoded in wire)
+        {
+            if (Failure is not null || Block(encoded.Memory) is not { } block)
+                break;
+            blocks.Add(new Unverified<Block>(block));
+        }
+
+        return blocks.ToImmutable();
+    }
+}
