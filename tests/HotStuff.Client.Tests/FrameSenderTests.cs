@@ -1,3 +1,5 @@
+using System.Buffers;
+using Google.Protobuf;
 using HotStuff.Client.Wire;
 
 namespace HotStuff.Client.Tests;
@@ -58,6 +60,39 @@ public class FrameSenderTests
         _sender.TrySend(FrameType.StatusRequest, Message);
 
         await cancellation.CancelAsync();
+        await running;
+
+        Assert.Equal(0, _sender.QueuedBytes);
+        Assert.False(_sender.TrySend(FrameType.StatusRequest, Message));
+    }
+
+    [Fact]
+    public void Frames_that_span_several_pieces_arrive_unchanged()
+    {
+        var (sender, expected) = (new FrameSender(int.MaxValue), new ArrayBufferWriter<byte>());
+        // Sizes around that of a piece make pieces end inside headers, too.
+        foreach (var size in Enumerable.Range((128 * 1024) - 16, 16).Concat([0, 1, 1_000_000, 0]))
+        {
+            var message = new Submit { Segment = ByteString.CopyFrom([.. Enumerable.Range(size, size).Select(i => (byte)i)]) };
+            Assert.True(sender.TrySend(FrameType.Submit, message));
+            Frame.Write(expected, FrameType.Submit, message, message.CalculateSize());
+        }
+
+        using var written = new MemoryStream();
+        _ = sender.RunAsync(written, CancellationToken.None);
+
+        Assert.True(expected.WrittenSpan.SequenceEqual(written.ToArray()));
+        Assert.Equal((0, written.Length), (sender.QueuedBytes, sender.TakenBytes));
+    }
+
+    [Fact]
+    public async Task A_failed_write_ends_it_and_frees_the_queue()
+    {
+        _connection.Gate = new TaskCompletionSource();
+        var running = _sender.RunAsync(_connection, CancellationToken.None);
+        Assert.All(Enumerable.Range(0, 3), _ => Assert.True(_sender.TrySend(FrameType.StatusRequest, Message)));
+
+        _connection.Gate.SetException(new IOException());
         await running;
 
         Assert.Equal(0, _sender.QueuedBytes);

@@ -114,10 +114,10 @@ internal static class Frame
 
     public static void Write(IBufferWriter<byte> destination, FrameType type, IMessage message, int messageSize)
     {
-        var header = destination.GetSpan(HeaderSize);
+        Span<byte> header = stackalloc byte[HeaderSize];
         BinaryPrimitives.WriteUInt32BigEndian(header, (uint)messageSize + 1);
         header[4] = (byte)type;
-        destination.Advance(HeaderSize);
+        destination.Write(header);
         message.WriteTo(destination);
     }
 

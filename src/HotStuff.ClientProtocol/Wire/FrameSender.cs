@@ -1,197 +1,55 @@
 using System.Buffers;
 using Google.Protobuf;
+using HotStuff.Crypto;
 
 namespace HotStuff.Client.Wire;
 
-/// <summary>
-/// The sending side of a connection. While the stream keeps up, it writes on the caller's thread and wakes no other. Otherwise frames
-/// gather in a bounded queue and leave together. <paramref name="taken"/> runs after each written buffer.
-/// </summary>
-internal sealed class FrameSender(int maxQueuedBytes, Traffic? traffic = null, Action? taken = null)
+/// <summary>The send queue of a client connection, on either side. <paramref name="taken"/> runs after each written piece.</summary>
+internal sealed class FrameSender(int maxQueuedBytes, Traffic? traffic = null, Action? taken = null) : SendQueue(maxQueuedBytes, PieceBytes)
 {
     // Writing in pieces shows whether the peer still reads.
     private const int PieceBytes = 128 * 1024;
 
-    // Further frames get another buffer: a growing one takes up to three times their memory. Larger buffers are not reused.
-    private const int MaxBufferBytes = 1024 * 1024;
+    /// <summary>Sends or queues a frame; false if full or closed.</summary>
+    public bool TrySend(FrameType type, IMessage message) => TrySend(new Outgoing(type, message, message.CalculateSize())) == Sent.Taken;
 
-    private readonly Lock _gate = new();
-    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Queue<ArrayBufferWriter<byte>> _full = new();
-    private ArrayBufferWriter<byte> _waiting = new();
-    private ArrayBufferWriter<byte> _sending = new();
-    private Stream? _connection;
-    private CancellationToken _cancellation;
-    private long _queuedBytes;
-    private long _takenBytes;
-    private bool _isBusy;
-    private bool _isCompleted;
-
-    /// <summary>Bytes in buffers not yet fully written.</summary>
-    public long QueuedBytes => Interlocked.Read(ref _queuedBytes);
-
-    /// <summary>Bytes written. If this stalls while bytes are queued, the peer is not reading.</summary>
-    public long TakenBytes => Interlocked.Read(ref _takenBytes);
-
-    /// <summary>Sends or queues a frame; false if full or closed. Thread-safe and non-blocking.</summary>
-    public bool TrySend(FrameType type, IMessage message)
+    protected override void CountQueued(long bytes)
     {
-        var size = message.CalculateSize();
-        var frameSize = Frame.HeaderSize + size;
-        lock (_gate)
-        {
-            if (_isCompleted || _queuedBytes + frameSize > maxQueuedBytes)
-                return false;
-            if (_waiting.WrittenCount + frameSize > MaxBufferBytes)
-                BeginBuffer(frameSize);
-            Frame.Write(_waiting, type, message, size);
-            Queue(frameSize);
-            if (_isBusy || _connection is null)
-                return true;
-            _isBusy = true;
-        }
-
-        Pump();
-        return true;
+        traffic?.CountQueued(bytes);
+        base.CountQueued(bytes);
     }
 
-    /// <summary>Closes the queue. <see cref="RunAsync"/> ends once it drains.</summary>
-    public void Complete()
+    protected override void CountSent(int bytes)
     {
-        lock (_gate)
-        {
-            _isCompleted = true;
-            if (!_isBusy && _connection is not null)
-                _ended.TrySetResult();
-        }
-    }
-
-    /// <summary>Closes the queue and drops its frames: their memory is free when this returns.</summary>
-    public void Drop()
-    {
-        lock (_gate)
-        {
-            _isCompleted = true;
-            Queue(-_waiting.WrittenCount - _full.Sum(buffer => (long)buffer.WrittenCount));
-            _full.Clear();
-            _waiting = new ArrayBufferWriter<byte>();
-        }
-    }
-
-    /// <summary>
-    /// Sends until <see cref="Complete"/> or a connection failure, which is left to the reading side. The stream is unused afterwards.
-    /// </summary>
-    public async Task RunAsync(Stream connection, CancellationToken cancellation)
-    {
-        lock (_gate)
-            (_connection, _cancellation, _isBusy) = (connection, cancellation, true);
-        Pump();
-        await using (cancellation.UnsafeRegister(static sender => ((FrameSender)sender!).Cancel(), this))
-            await _ended.Task;
-    }
-
-    // One thread at a time: the one that set _isBusy, then the write's continuation.
-    private void Pump()
-    {
-        while (TakeWaiting())
-        {
-            var sending = SendAsync(_sending.WrittenMemory);
-            if (!sending.IsCompletedSuccessfully)
-            {
-                _ = FinishAsync(sending);
-                return;
-            }
-
-            sending.GetAwaiter().GetResult();
-        }
-    }
-
-    private async Task FinishAsync(ValueTask sending)
-    {
-        try
-        {
-            await sending.ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is IOException or ObjectDisposedException or InvalidOperationException or OperationCanceledException)
-        {
-            Fail();
-            return;
-        }
-
-        Pump();
-    }
-
-    private async ValueTask SendAsync(ReadOnlyMemory<byte> bytes)
-    {
-        for (var rest = bytes; !rest.IsEmpty;)
-        {
-            var piece = rest[..Math.Min(rest.Length, PieceBytes)];
-            await _connection!.WriteAsync(piece, _cancellation).ConfigureAwait(false);
-            Interlocked.Add(ref _takenBytes, piece.Length);
-            rest = rest[piece.Length..];
-        }
-
-        // Only now is the buffer's memory free.
-        Queue(-bytes.Length);
-        traffic?.CountSent(bytes.Length);
+        base.CountSent(bytes);
+        traffic?.CountSent(bytes);
         taken?.Invoke();
     }
 
-    private void BeginBuffer(int size)
+    private readonly struct Outgoing(FrameType type, IMessage message, int messageSize) : IOutgoingFrame
     {
-        if (_waiting.WrittenCount > 0)
-            _full.Enqueue(_waiting);
-        _waiting = new ArrayBufferWriter<byte>(size);
+        public int Size => Frame.HeaderSize + messageSize;
+
+        public void WriteTo(IBufferWriter<byte> destination) => Frame.Write(destination, type, message, messageSize);
     }
+}
 
-    private bool TakeWaiting()
-    {
-        lock (_gate)
-        {
-            if (_full.TryDequeue(out var full))
-            {
-                _sending = full;
-                return true;
-            }
+/// <summary>Thread-safe byte counters over all connections.</summary>
+internal sealed class Traffic
+{
+    private long _sent;
+    private long _received;
+    private long _queued;
 
-            if (_sending.Capacity > MaxBufferBytes)
-                _sending = new ArrayBufferWriter<byte>();
-            _sending.ResetWrittenCount();
-            (_waiting, _sending) = (_sending, _waiting);
-            _isBusy = _sending.WrittenCount > 0;
-            if (!_isBusy && _isCompleted)
-                _ended.TrySetResult();
-            return _isBusy;
-        }
-    }
+    public long Sent => Interlocked.Read(ref _sent);
 
-    private void Cancel()
-    {
-        lock (_gate)
-        {
-            _isCompleted = true;
-            if (_isBusy)
-                return;
-        }
+    public long Received => Interlocked.Read(ref _received);
 
-        Fail();
-    }
+    public long Queued => Interlocked.Read(ref _queued);
 
-    private void Fail()
-    {
-        lock (_gate)
-        {
-            (_isCompleted, _isBusy) = (true, false);
-            _full.Clear();
-            (_waiting, _sending) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
-            Queue(-_queuedBytes);
-            _ended.TrySetResult();
-        }
-    }
+    public void CountSent(long bytes) => Interlocked.Add(ref _sent, bytes);
 
-    private void Queue(long bytes)
-    {
-        traffic?.CountQueued(bytes);
-        Interlocked.Add(ref _queuedBytes, bytes);
-    }
+    public void CountReceived(long bytes) => Interlocked.Add(ref _received, bytes);
+
+    public void CountQueued(long bytes) => Interlocked.Add(ref _queued, bytes);
 }

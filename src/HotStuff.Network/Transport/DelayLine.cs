@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 

@@ -1,19 +1,26 @@
+using System.Buffers;
+using System.Buffers.Binary;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
 /// <summary>A framed TCP connection that owns its stream.</summary>
 internal sealed class SocketConnection : AssociationHandle
 {
+    // Most blocks leave in one write.
+    private const int PieceBytes = 1024 * 1024;
+
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(200);
 
     private readonly Stream _stream;
     private readonly SocketTransport _transport;
     private readonly FrameReader _reader;
     private readonly SendQueue _sender;
+    private readonly Task _sending;
     private readonly DelayLine? _line;
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _isClosing;
@@ -28,13 +35,10 @@ internal sealed class SocketConnection : AssociationHandle
         IsStranger = secured.IsStranger;
         _transport = transport;
         _reader = new FrameReader(transport.MaxFrameBytes, transport.LongestNow);
-        _sender = new SendQueue(_stream, transport.MaxQueuedBytes, Close);
+        _sender = new SendQueue(transport.MaxQueuedBytes, PieceBytes) { AcceptsOneOversized = true };
+        _sending = SendAsync();
         if (transport.Delay > TimeSpan.Zero)
-            _line = new DelayLine(
-                transport.Delay,
-                transport.MaxQueuedBytes,
-                TimeProvider.System,
-                frame => Count(_sender.TrySend([], frame, []), frame.Length));
+            _line = new DelayLine(transport.Delay, transport.MaxQueuedBytes, TimeProvider.System, frame => Send(new([], frame, [])));
         // Reading must not start on the registering actor's thread.
         ReadHandlerSource = new TaskCompletionSource<IHandleEventListener>(TaskCreationOptions.RunContinuationsAsynchronously);
     }
@@ -51,7 +55,7 @@ internal sealed class SocketConnection : AssociationHandle
 
     public bool IsClosing => Volatile.Read(ref _isClosing) != 0;
 
-    public int WaitingBytes => _sender.WaitingBytes;
+    public long WaitingBytes => _sender.QueuedBytes;
 
     /// <summary>Sends without blocking; false once closed.</summary>
     /// <remarks>Dropped frames are reported as sent, because Akka's EndpointWriter would buffer them without bound.</remarks>
@@ -60,7 +64,7 @@ internal sealed class SocketConnection : AssociationHandle
     public bool Write(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body, ReadOnlySpan<byte> tail)
     {
         if (_line is null)
-            return Count(_sender.TrySend(head, body, tail), head.Length + body.Length + tail.Length);
+            return Send(new Outgoing(head, body, tail));
         var held = _line.TryAdd([.. head, .. body, .. tail]);
         if (held == Sent.QueueFull)
             _transport.Counters.CountUnsent();
@@ -123,10 +127,17 @@ internal sealed class SocketConnection : AssociationHandle
             listener.Notify(new InboundPayload(frame));
     }
 
-    private bool Count(Sent sent, int length)
+    private async Task SendAsync()
     {
+        await _sender.RunAsync(_stream, CancellationToken.None);
+        Close();
+    }
+
+    private bool Send(Outgoing frame)
+    {
+        var sent = _sender.TrySend(frame);
         if (sent == Sent.Taken)
-            _transport.Counters.CountSent(FrameReader.HeaderSize + length);
+            _transport.Counters.CountSent(frame.Size);
         else if (sent == Sent.QueueFull)
             _transport.Counters.CountUnsent();
         return sent != Sent.Ended;
@@ -142,17 +153,29 @@ internal sealed class SocketConnection : AssociationHandle
     private async Task EndAsync()
     {
         _line?.End();
-        try
-        {
-            await _sender.CompleteAsync().WaitAsync(Linger);
-        }
-        catch (TimeoutException)
-        {
-            // The peer is not reading.
-        }
-
+        _sender.Complete();
+        // It times out if the peer is not reading.
+        if (WaitingBytes > 0)
+            await _sending.WaitAsync(Linger).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _stream.DisposeAsync();
         _transport.Forget(this);
         _closed.SetResult();
+    }
+
+    private readonly ref struct Outgoing(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body, ReadOnlySpan<byte> tail) : IOutgoingFrame
+    {
+        private readonly ReadOnlySpan<byte> _head = head, _body = body, _tail = tail;
+
+        public int Size => FrameReader.HeaderSize + _head.Length + _body.Length + _tail.Length;
+
+        public void WriteTo(IBufferWriter<byte> destination)
+        {
+            Span<byte> length = stackalloc byte[FrameReader.HeaderSize];
+            BinaryPrimitives.WriteInt32LittleEndian(length, Size - length.Length);
+            destination.Write(length);
+            destination.Write(_head);
+            destination.Write(_body);
+            destination.Write(_tail);
+        }
     }
 }
