@@ -90,25 +90,24 @@ internal static class Frame
     {
         type = default;
         message = default;
-        if (buffer.Length < 4)
+        var prefix = new LengthPrefix(sizeof(int), 1, Math.Max(maxBytes, maxLongBytes));
+        if (buffer.Length < prefix.Size)
             return FrameRead.Incomplete;
 
         Span<byte> header = stackalloc byte[HeaderSize];
-        buffer.Slice(0, 4).CopyTo(header);
-        var length = BinaryPrimitives.ReadUInt32BigEndian(header);
-        if (length < 1 || length > (uint)Math.Max(maxBytes, maxLongBytes))
+        buffer.Slice(0, Math.Min(buffer.Length, HeaderSize)).CopyTo(header);
+        if (!prefix.TryRead(header, out var length))
             return FrameRead.BadLength;
         if (buffer.Length < HeaderSize)
             return FrameRead.Incomplete;
-        buffer.Slice(4, 1).CopyTo(header);
-        type = (FrameType)header[0];
-        if (length > (uint)maxBytes && type != longType)
+        type = (FrameType)header[prefix.Size];
+        if (length > maxBytes && type != longType)
             return FrameRead.BadLength;
-        if (buffer.Length < 4 + (long)length)
+        if (buffer.Length - prefix.Size < length)
             return FrameRead.Incomplete;
 
         message = buffer.Slice(HeaderSize, length - 1);
-        buffer = buffer.Slice(4 + (long)length);
+        buffer = buffer.Slice(message.End);
         return FrameRead.Complete;
     }
 

@@ -63,53 +63,25 @@ internal readonly record struct SignerFrame(SignerFrameKind Kind, uint Id, ReadO
     }
 }
 
-/// <summary>Reads untrusted frames into a fixed buffer.</summary>
+/// <summary>Reads untrusted frames.</summary>
 internal sealed class SignerFrameReader(Stream stream)
 {
-    private readonly byte[] _buffer = new byte[32 * 1024];
-    private int _start;
-    private int _end;
+    private const int KindAndId = SignerFrame.HeaderSize - sizeof(ushort);
+
+    private readonly FrameReader _frames = new(new LengthPrefix(sizeof(ushort), KindAndId, KindAndId + SignerFrame.MaxContent));
 
     /// <summary>Whether the next read returns without blocking.</summary>
-    public bool HasNext => Next() is not 0;
+    public bool HasNext => _frames.HasNext;
 
     /// <summary>Blocks for a frame; null at the end of the stream or on an invalid length.</summary>
     /// <exception cref="IOException">The connection has ended.</exception>
     public SignerFrame? Read()
     {
-        int length;
-        while ((length = Next()) == 0)
-        {
-            if (_start > 0)
-            {
-                _buffer.AsSpan(_start.._end).CopyTo(_buffer);
-                (_start, _end) = (0, _end - _start);
-            }
-
-            var read = stream.Read(_buffer, _end, _buffer.Length - _end);
-            if (read == 0)
-                return null;
-            _end += read;
-        }
-
-        if (length < 0)
-            return null;
-        var frame = _buffer.AsMemory(_start, length);
-        _start += length;
-        return new SignerFrame(
-            (SignerFrameKind)frame.Span[2], BinaryPrimitives.ReadUInt32BigEndian(frame.Span[3..]), frame[SignerFrame.HeaderSize..]);
-    }
-
-    /// <summary>Length of the next frame: 0 if incomplete, negative if invalid.</summary>
-    private int Next()
-    {
-        var here = _buffer.AsSpan(_start.._end);
-        if (here.Length < 2)
-            return 0;
-        var length = 2 + BinaryPrimitives.ReadUInt16BigEndian(here);
-        return length is < SignerFrame.HeaderSize or > SignerFrame.HeaderSize + SignerFrame.MaxContent ? -1
-            : here.Length < length ? 0
-            : length;
+        while (!HasNext && stream.Read(_frames.Free.Span) is > 0 and var read)
+            _frames.Advance(read);
+        return _frames.TryRead(out var frame)
+            ? new SignerFrame((SignerFrameKind)frame.Span[0], BinaryPrimitives.ReadUInt32BigEndian(frame.Span[1..]), frame[KindAndId..])
+            : null;
     }
 }
 

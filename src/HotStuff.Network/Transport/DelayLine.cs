@@ -15,7 +15,7 @@ internal sealed class DelayLine(TimeSpan delay, int maxBytes, TimeProvider time,
     /// <summary>Never blocks.</summary>
     public Sent TryAdd(byte[] frame)
     {
-        var size = FrameReader.HeaderSize + frame.Length;
+        var size = SocketConnection.HeaderSize + frame.Length;
         var held = Interlocked.Add(ref _bytes, size);
         var fits = held <= maxBytes || held == size;
         if (fits && _held.Writer.TryWrite((time.GetTimestamp(), frame)))
@@ -31,7 +31,7 @@ internal sealed class DelayLine(TimeSpan delay, int maxBytes, TimeProvider time,
             var left = delay - time.GetElapsedTime(added);
             if (left > TimeSpan.Zero)
                 await Task.Delay(TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds)), time);
-            Interlocked.Add(ref _bytes, -FrameReader.HeaderSize - frame.Length);
+            Interlocked.Add(ref _bytes, -SocketConnection.HeaderSize - frame.Length);
             if (!handOn(frame))
                 End();
         }

@@ -11,6 +11,8 @@ namespace HotStuff.Cluster;
 /// <summary>A framed TCP connection that owns its stream.</summary>
 internal sealed class SocketConnection : AssociationHandle
 {
+    public const int HeaderSize = sizeof(int);
+
     // Most blocks leave in one write.
     private const int PieceBytes = 1024 * 1024;
 
@@ -34,7 +36,7 @@ internal sealed class SocketConnection : AssociationHandle
         Peer = secured.Peer;
         IsStranger = secured.IsStranger;
         _transport = transport;
-        _reader = new FrameReader(transport.MaxFrameBytes, transport.LongestNow);
+        _reader = new FrameReader(PrefixUpTo(transport.MaxFrameBytes), transport.LongestNow);
         _sender = new SendQueue(transport.MaxQueuedBytes, PieceBytes) { AcceptsOneOversized = true };
         _sending = SendAsync();
         if (transport.Delay > TimeSpan.Zero)
@@ -56,6 +58,9 @@ internal sealed class SocketConnection : AssociationHandle
     public bool IsClosing => Volatile.Read(ref _isClosing) != 0;
 
     public long WaitingBytes => _sender.QueuedBytes;
+
+    /// <summary>DotNetty's framing.</summary>
+    public static LengthPrefix PrefixUpTo(int maxFrameBytes) => new(HeaderSize, 1, maxFrameBytes, IsLittleEndian: true);
 
     /// <summary>Sends without blocking; false once closed.</summary>
     /// <remarks>Dropped frames are reported as sent, because Akka's EndpointWriter would buffer them without bound.</remarks>
@@ -124,7 +129,7 @@ internal sealed class SocketConnection : AssociationHandle
     private void HandOn(IHandleEventListener listener)
     {
         while (_reader.TryRead(out var frame))
-            listener.Notify(new InboundPayload(frame));
+            listener.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(_reader.Retain(frame))));
     }
 
     private async Task SendAsync()
@@ -166,11 +171,11 @@ internal sealed class SocketConnection : AssociationHandle
     {
         private readonly ReadOnlySpan<byte> _head = head, _body = body, _tail = tail;
 
-        public int Size => FrameReader.HeaderSize + _head.Length + _body.Length + _tail.Length;
+        public int Size => HeaderSize + _head.Length + _body.Length + _tail.Length;
 
         public void WriteTo(IBufferWriter<byte> destination)
         {
-            Span<byte> length = stackalloc byte[FrameReader.HeaderSize];
+            Span<byte> length = stackalloc byte[HeaderSize];
             BinaryPrimitives.WriteInt32LittleEndian(length, Size - length.Length);
             destination.Write(length);
             destination.Write(_head);

@@ -2,13 +2,11 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using HotStuff.Crypto;
 
 namespace HotStuff.Operator;
 
-/// <summary>
-/// JSON messages with a four-byte, big-endian length prefix. Input is untrusted, so memory grows only with received bytes, up to
-/// <paramref name="maxRead"/>. All limits are in bytes.
-/// </summary>
+/// <summary>JSON messages with a four-byte, big-endian length prefix. Input is untrusted. All limits are in bytes.</summary>
 internal sealed class FrameChannel(Stream stream, int maxRead)
 {
     public const int MaxCallerFrame = 16 * 1024;
@@ -16,7 +14,6 @@ internal sealed class FrameChannel(Stream stream, int maxRead)
     public const int MaxNodeFrame = 4 * 1024 * 1024;
 
     private const int LengthSize = 4;
-    private const int Chunk = 16 * 1024;
 
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
     {
@@ -26,7 +23,7 @@ internal sealed class FrameChannel(Stream stream, int maxRead)
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    private readonly byte[] _chunk = new byte[Math.Min(Chunk, maxRead)];
+    private readonly FrameReader _frames = new(new LengthPrefix(LengthSize, 1, maxRead));
 
     /// <summary>Returns false without writing if the message is too long. Cancellation may leave a partial frame.</summary>
     public async Task<bool> WriteAsync<T>(T message, int maxBytes, CancellationToken cancellation)
@@ -55,26 +52,25 @@ internal sealed class FrameChannel(Stream stream, int maxRead)
     {
         using var late = new CancellationTokenSource(idle, time);
         using var bound = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        var begun = await stream.ReadAsync(_chunk.AsMemory(0, LengthSize), bound.Token);
-        if (begun == 0)
+        if (_frames.IsEmpty && !await ReceiveAsync(bound.Token))
             return null;
         late.CancelAfter(whole);
-        if (begun < LengthSize)
-            await stream.ReadExactlyAsync(_chunk.AsMemory(begun, LengthSize - begun), bound.Token);
-        var length = BinaryPrimitives.ReadInt32BigEndian(_chunk);
-        if (length < 1 || length > maxRead)
-            throw new InvalidDataException($"a frame of {length} bytes; allowed are 1 to {maxRead}");
-
-        using var json = new MemoryStream();
-        while (json.Length < length)
+        while (!_frames.HasNext)
         {
-            var read = await stream.ReadAsync(_chunk.AsMemory(0, Math.Min(_chunk.Length, length - (int)json.Length)), bound.Token);
-            if (read == 0)
+            if (!await ReceiveAsync(bound.Token))
                 throw new EndOfStreamException("the connection ended within a message");
-            json.Write(_chunk, 0, read);
         }
 
-        return Decode<T>(json.GetBuffer().AsSpan(0, length));
+        return _frames.TryRead(out var json)
+            ? Decode<T>(json.Span)
+            : throw new InvalidDataException($"a frame of {_frames.BadLength} bytes; allowed are 1 to {maxRead}");
+    }
+
+    private async Task<bool> ReceiveAsync(CancellationToken cancellation)
+    {
+        var read = await stream.ReadAsync(_frames.Free, cancellation);
+        _frames.Advance(read);
+        return read > 0;
     }
 
     private static T Decode<T>(ReadOnlySpan<byte> json)

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using CsCheck;
+using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
 
@@ -19,7 +20,7 @@ public sealed class FrameReaderTests
                 var frames = sizes.Select((length, i) => Bytes(length, i)).ToList();
                 using var stream = new MemoryStream();
                 frames.ForEach(frame => stream.Write(Framed(frame.Length, frame)));
-                var read = Read(new FrameReader(MaxFrame), stream.ToArray(), piece).Frames;
+                var read = Read(new FrameReader(SocketConnection.PrefixUpTo(MaxFrame)), stream.ToArray(), piece).Frames;
                 Assert.Equal(frames.Count, read.Count);
                 Assert.All(frames.Zip(read), pair => Assert.True(pair.First.AsSpan().SequenceEqual(pair.Second)));
             },
@@ -29,12 +30,12 @@ public sealed class FrameReaderTests
     [Fact]
     public void A_frame_stays_as_it_is_while_others_follow()
     {
-        var reader = new FrameReader(MaxFrame);
+        var reader = new FrameReader(SocketConnection.PrefixUpTo(MaxFrame));
         var first = Bytes(100_000, 1);
         var read = Feed(reader, Framed(first.Length, first), 50_000);
         for (var i = 0; i < 50; i++)
             Feed(reader, Framed(10_000, Bytes(10_000, i)), 10_000);
-        Assert.Equal(first, read.Single());
+        Assert.Equal(first, read.Single().ToArray());
     }
 
     [Theory]
@@ -45,7 +46,7 @@ public sealed class FrameReaderTests
     [InlineData(MaxFrame + 1)]
     public void A_length_that_is_not_allowed_breaks_the_stream_and_allocates_nothing(int length)
     {
-        var reader = new FrameReader(MaxFrame);
+        var reader = new FrameReader(SocketConnection.PrefixUpTo(MaxFrame));
         var before = reader.Capacity;
         var (frames, isBroken) = Read(reader, [.. Framed(3, [1, 2, 3]), .. Framed(length, new byte[100])], 50);
         Assert.Equal([[1, 2, 3]], frames);
@@ -57,14 +58,14 @@ public sealed class FrameReaderTests
     public void Garbage_gives_no_frame_above_the_largest_and_no_exception()
     {
         Gen.Byte.Array[0, 2_000].Sample(
-            bytes => Assert.All(Read(new FrameReader(64), bytes, 7).Frames, frame => Assert.InRange(frame.Length, 1, 64)), iter: 2_000);
+            bytes => Assert.All(Read(new FrameReader(SocketConnection.PrefixUpTo(64)), bytes, 7).Frames, frame => Assert.InRange(frame.Length, 1, 64)), iter: 2_000);
     }
 
     [Fact]
     public void Frames_of_another_epoch_are_dropped_as_they_arrive_and_the_others_come()
     {
         var longest = 1_000;
-        var reader = new FrameReader(MaxFrame, () => longest);
+        var reader = new FrameReader(SocketConnection.PrefixUpTo(MaxFrame), () => longest);
         var before = reader.Capacity;
         byte[] tooLong = [.. Framed(MaxFrame, new byte[MaxFrame]), .. Framed(1_001, new byte[1_001])];
         byte[] stream = [.. Framed(3, [1, 2, 3]), .. tooLong, .. Framed(1, [4])];
@@ -81,20 +82,20 @@ public sealed class FrameReaderTests
     public void Memory_follows_what_has_arrived_and_not_what_is_claimed()
     {
         const int Claimed = 64 * 1024 * 1024;
-        var reader = new FrameReader(Claimed);
+        var reader = new FrameReader(SocketConnection.PrefixUpTo(Claimed));
         Put(reader, Framed(Claimed, []));
         Assert.InRange(reader.Free.Length, 1, FrameReader.Ahead);
         for (var arrived = 0; arrived < Claimed / 4; arrived += 100_000)
         {
             Put(reader, new byte[100_000]);
-            Assert.InRange(reader.Capacity, arrived, Math.Max(FrameReader.Ahead, 2 * (arrived + 100_000 + FrameReader.HeaderSize)));
+            Assert.InRange(reader.Capacity, arrived, Math.Max(FrameReader.Ahead, 2 * (arrived + 100_000 + SocketConnection.HeaderSize)));
         }
     }
 
     [Fact]
     public void A_long_frame_leaves_no_large_buffer_behind()
     {
-        var reader = new FrameReader(MaxFrame);
+        var reader = new FrameReader(SocketConnection.PrefixUpTo(MaxFrame));
         Feed(reader, Framed(MaxFrame, new byte[MaxFrame]), MaxFrame);
         Assert.InRange(reader.Free.Length, 1, FrameReader.Ahead);
         Assert.InRange(reader.Capacity, 1, FrameReader.Ahead);
@@ -110,9 +111,9 @@ public sealed class FrameReaderTests
 
     private static byte[] Framed(int length, byte[] bytes)
     {
-        var framed = new byte[FrameReader.HeaderSize + bytes.Length];
+        var framed = new byte[SocketConnection.HeaderSize + bytes.Length];
         BinaryPrimitives.WriteInt32LittleEndian(framed, length);
-        bytes.CopyTo(framed, FrameReader.HeaderSize);
+        bytes.CopyTo(framed, SocketConnection.HeaderSize);
         return framed;
     }
 
@@ -122,9 +123,9 @@ public sealed class FrameReaderTests
         return (frames.ConvertAll(frame => frame.ToArray()), reader.IsBroken);
     }
 
-    private static List<Google.Protobuf.ByteString> Feed(FrameReader reader, ReadOnlySpan<byte> stream, int piece)
+    private static List<ReadOnlyMemory<byte>> Feed(FrameReader reader, ReadOnlySpan<byte> stream, int piece)
     {
-        var frames = new List<Google.Protobuf.ByteString>();
+        var frames = new List<ReadOnlyMemory<byte>>();
         while (!stream.IsEmpty && !reader.IsBroken)
         {
             var free = reader.Free.Span;
@@ -133,7 +134,7 @@ public sealed class FrameReaderTests
             stream = stream[count..];
             reader.Advance(count);
             while (reader.TryRead(out var frame))
-                frames.Add(frame);
+                frames.Add(reader.Retain(frame));
         }
 
         return frames;
