@@ -1,9 +1,9 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
 using HotStuff.Cluster;
+using HotStuff.Crypto;
 
 namespace HotStuff.Operator;
 
@@ -19,7 +19,7 @@ public sealed class CommandHost : IAsyncDisposable
     private readonly Socket _socket;
     private readonly byte[]? _tokenDigest;
     private readonly CancellationTokenSource _stop = new();
-    private readonly ConcurrentDictionary<Socket, (CommandSession Session, Task Running)> _connections = new();
+    private readonly ConnectionLimit<Caller> _connections;
     private readonly Task _accepting;
     private int _isDisposed;
 
@@ -31,14 +31,18 @@ public sealed class CommandHost : IAsyncDisposable
         _socket = socket;
         _tokenDigest = options.Token is { } token ? SHA256.HashData(Encoding.UTF8.GetBytes(token)) : null;
         LocalEndPoint = (IPEndPoint)socket.LocalEndPoint!;
-        _accepting = Task.Run(AcceptAsync);
+        _connections = new(options.MaxConnections, caller => !caller.Session.IsBusy, caller => caller.Socket.Dispose())
+        {
+            Rank = caller => caller.Session.IdleSince,
+        };
+        _accepting = Task.Run(() => TcpPort.AcceptAsync(socket, Begin, options.TimeProvider, _stop.Token));
     }
 
     /// <summary>The address and port in use.</summary>
     public IPEndPoint LocalEndPoint { get; }
 
     /// <summary>Connections open now.</summary>
-    public int Connections => _connections.Count;
+    public int Connections => _connections.Open.Count();
 
     /// <summary>Starts listening.</summary>
     /// <exception cref="SettingsException">The address is unusable, or is not loopback and authentication is off.</exception>
@@ -46,23 +50,17 @@ public sealed class CommandHost : IAsyncDisposable
         CommandHostOptions options, CommandCatalog catalog, OperatorContext context, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(options);
-        Socket? socket = null;
         try
         {
-            var address = IPAddress.TryParse(options.Host, out var parsed)
-                ? parsed
-                : (await Dns.GetHostAddressesAsync(options.Host, cancellation))[0];
+            var address = (await TcpPort.ResolveAsync(options.Host, cancellation))[0];
             options.RequireAuthentication(address);
-            socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            socket.Bind(new IPEndPoint(address, options.Port));
-            socket.Listen(64);
+            var socket = TcpPort.Listen(address, options.Port, backlog: 64);
             if (context.Member is IOperatedNode node && options.Security is { Expiry: not null } security)
                 node.Expiries[Expiring.CommandsCertificate] = () => security.Expiry.Value;
             return new CommandHost(options, catalog, context, socket);
         }
         catch (SocketException exception)
         {
-            socket?.Dispose();
             throw ListenProblem.Of("commands", "host", options.Host, options.Port, exception);
         }
     }
@@ -75,80 +73,27 @@ public sealed class CommandHost : IAsyncDisposable
         await _stop.CancelAsync();
         _socket.Dispose();
         await _accepting;
-        await Task.WhenAll(_connections.Values.Select(connection => connection.Running));
+        await _connections.WhenRemoved();
         _stop.Dispose();
         _options.Security?.Dispose();
     }
 
-    private async Task AcceptAsync()
+    private void Begin(Socket socket, IPEndPoint remote)
     {
-        while (!_stop.IsCancellationRequested)
-        {
-            try
-            {
-                Begin(await _socket.AcceptAsync(_stop.Token));
-            }
-            catch (Exception e) when (
-                _stop.IsCancellationRequested && e is OperationCanceledException or SocketException or ObjectDisposedException)
-            {
-                return;
-            }
-            catch (SocketException)
-            {
-                // Reset by the caller, or out of handles. The next accept may succeed.
-                await Task.Delay(TimeSpan.FromMilliseconds(10), _options.TimeProvider, CancellationToken.None);
-            }
-        }
-    }
-
-    private void Begin(Socket socket)
-    {
-        if (_connections.Count >= _options.MaxConnections && !TryMakeRoom())
+        if (!_connections.TryMakeRoom())
         {
             socket.Dispose();
             return;
         }
 
-        // The connection is listed before it runs, so that it cannot end first.
-        var listed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var session = new CommandSession(_options, _tokenDigest, _catalog, _context, CallerOf(socket));
-        _connections[socket] = (session, ServeAsync(socket, session, listed.Task));
-        listed.SetResult();
+        var session = new CommandSession(_options, _tokenDigest, _catalog, _context, remote.ToString());
+        _connections.Serve(new Caller(socket, session), () => ServeAsync(socket, session));
     }
 
-    /// <summary>Closes the longest idle connection; false if all are busy.</summary>
-    private bool TryMakeRoom()
-    {
-        var idle = _connections.Where(connection => !connection.Value.Session.IsBusy).ToList();
-        if (idle.Count == 0)
-            return false;
-        var oldest = idle.MinBy(connection => connection.Value.Session.IdleSince).Key;
-        _connections.TryRemove(oldest, out _);
-        oldest.Dispose();
-        return true;
-    }
-
-    private static string CallerOf(Socket socket)
+    private async Task ServeAsync(Socket socket, CommandSession session)
     {
         try
         {
-            return socket.RemoteEndPoint?.ToString() ?? "";
-        }
-        catch (SocketException)
-        {
-            // Already disconnected.
-            return "";
-        }
-    }
-
-    private async Task ServeAsync(Socket socket, CommandSession session, Task listed)
-    {
-        await listed;
-        try
-        {
-            socket.NoDelay = true;
-            // Detects stream readers that vanish silently.
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             await using var stream = new NetworkStream(socket, ownsSocket: false);
             await session.RunAsync(stream, _stop.Token);
         }
@@ -163,8 +108,9 @@ public sealed class CommandHost : IAsyncDisposable
         }
         finally
         {
-            _connections.TryRemove(socket, out _);
             socket.Dispose();
         }
     }
+
+    private sealed record Caller(Socket Socket, CommandSession Session);
 }

@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using HotStuff.Crypto;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 
@@ -16,14 +16,18 @@ internal sealed class HttpConnections(TimeProvider time)
     /// <summary>Maximum connections, excluding closing ones.</summary>
     public const int MostWithHealth = Most + 64;
 
-    private readonly ConcurrentDictionary<Connection, bool> _open = new();
+    private readonly ConnectionLimit<Connection> _open = new(MostWithHealth, one => !one.IsBusy, one => one.Abort())
+    {
+        Rank = one => one.IdleSince,
+    };
+
     private int _busy;
 
     public async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var opened = new Connection(connection, time.GetTimestamp());
-        MakeRoom();
-        _open[opened] = true;
+        _open.TryMakeRoom();
+        _open.Add(opened);
         connection.Features.Set(opened);
         try
         {
@@ -31,14 +35,14 @@ internal sealed class HttpConnections(TimeProvider time)
         }
         finally
         {
-            _open.TryRemove(opened, out _);
+            _open.Remove(opened);
         }
     }
 
     public async Task ServeAsync(HttpContext context, RequestDelegate next)
     {
         var connection = context.Features.Get<Connection>();
-        connection?.Work();
+        connection?.BeginRequest();
         var counts = context.GetEndpoint()?.Metadata.GetMetadata<Access>() != Access.Health;
         try
         {
@@ -56,47 +60,27 @@ internal sealed class HttpConnections(TimeProvider time)
         {
             if (counts)
                 Interlocked.Decrement(ref _busy);
-            connection?.Rest(time.GetTimestamp());
+            connection?.EndRequest(time.GetTimestamp());
         }
     }
 
-    private void MakeRoom()
+    private sealed class Connection(ConnectionContext context, long idleSince)
     {
-        if (_open.Count < MostWithHealth)
-            return;
-        var open = _open.Select(one => one.Key).Where(one => !one.IsEnding).ToList();
-        if (open.Count >= MostWithHealth)
-            open.Where(one => !one.IsBusy).MinBy(one => one.Since)?.End();
-    }
-
-    /// <summary>An open connection.</summary>
-    private sealed class Connection(ConnectionContext context, long since)
-    {
-        private long _since = since;
-
+        private long _idleSince = idleSince;
         private volatile bool _isBusy;
-        private volatile bool _isEnding;
 
         public bool IsBusy => _isBusy;
 
-        /// <summary>Whether it was evicted.</summary>
-        public bool IsEnding => _isEnding;
+        public long IdleSince => Volatile.Read(ref _idleSince);
 
-        /// <summary>Timestamp at which it became idle.</summary>
-        public long Since => Volatile.Read(ref _since);
+        public void BeginRequest() => _isBusy = true;
 
-        public void Work() => _isBusy = true;
-
-        public void Rest(long now)
+        public void EndRequest(long now)
         {
-            Volatile.Write(ref _since, now);
+            Volatile.Write(ref _idleSince, now);
             _isBusy = false;
         }
 
-        public void End()
-        {
-            _isEnding = true;
-            context.Abort(new ConnectionAbortedException("it made room for another connection"));
-        }
+        public void Abort() => context.Abort(new ConnectionAbortedException("it made room for another connection"));
     }
 }

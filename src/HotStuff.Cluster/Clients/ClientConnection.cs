@@ -62,7 +62,7 @@ public sealed partial class ClientConnection
     /// <summary>The client's endpoint.</summary>
     public EndPoint? Remote { get; }
 
-    internal IPAddress? Address => (Remote as IPEndPoint)?.Address;
+    internal IPAddress Address => (Remote as IPEndPoint)?.Address ?? IPAddress.None;
 
     internal long QueuedBytes => _sender.QueuedBytes;
 

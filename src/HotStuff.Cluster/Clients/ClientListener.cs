@@ -17,6 +17,9 @@ public sealed class ClientListener : IAsyncDisposable
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
 
+    // A new or just answered connection is not idle.
+    private static readonly TimeSpan LeastIdle = TimeSpan.FromSeconds(1);
+
     // A slow reader could flood the log by reconnecting.
     private static readonly TimeSpan BetweenWarnings = TimeSpan.FromMinutes(1);
 
@@ -24,7 +27,8 @@ public sealed class ClientListener : IAsyncDisposable
     private readonly IClientHandler _handler;
     private readonly Socket _socket;
     private readonly CancellationTokenSource _stop = new();
-    private readonly ClientConnections _connections;
+    private readonly ConnectionLimit<ClientConnection> _connections;
+    private readonly Lock _backlog = new();
     private readonly long[] _disconnects = new long[Enum.GetValues<ClientDisconnect>().Length];
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Traffic _traffic = new();
@@ -40,11 +44,14 @@ public sealed class ClientListener : IAsyncDisposable
         _options = options;
         _handler = handler;
         _socket = socket;
-        _connections = new ClientConnections(options);
+        _connections = new(options.MaxConnections, one => !one.IsBusy && one.Idle >= LeastIdle, one => one.End(ClientDisconnect.MadeRoom))
+        {
+            IsClosing = one => one.IsEnding,
+        };
         _credit = new SharedCredit(options.MaxQueuedBytesInAll, _traffic);
         LocalEndPoint = (IPEndPoint)socket.LocalEndPoint!;
-        _checking = options.TimeProvider.CreateTimer(_ => _connections.CheckReading(), null, CheckInterval, CheckInterval);
-        _accepting = Task.Run(AcceptAsync);
+        _checking = options.TimeProvider.CreateTimer(_ => CheckReading(), null, CheckInterval, CheckInterval);
+        _accepting = Task.Run(() => TcpPort.AcceptAsync(socket, Begin, options.TimeProvider, _stop.Token));
     }
 
     /// <summary>The address and port in use.</summary>
@@ -80,20 +87,13 @@ public sealed class ClientListener : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(handler);
         if (options.Limits.SignedCommands != (options.Signatures is not null))
             throw new ArgumentException("Signatures must be there where clients sign their commands, and only there", nameof(options));
-        Socket? socket = null;
         try
         {
-            var address = IPAddress.TryParse(options.Host, out var parsed)
-                ? parsed
-                : (await Dns.GetHostAddressesAsync(options.Host, cancellation))[0];
-            socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            socket.Bind(new IPEndPoint(address, options.Port));
-            socket.Listen(512);
-            return new ClientListener(options, handler, socket);
+            var addresses = await TcpPort.ResolveAsync(options.Host, cancellation);
+            return new ClientListener(options, handler, TcpPort.Listen(addresses[0], options.Port, backlog: 512));
         }
         catch (SocketException e)
         {
-            socket?.Dispose();
             var why = e.SocketErrorCode == SocketError.AddressAlreadyInUse ? "the port is in use" : e.Message;
             throw new IOException($"cannot listen for clients on {HostNames.WithPort(options.Host, options.Port)}: {why}", e);
         }
@@ -109,62 +109,64 @@ public sealed class ClientListener : IAsyncDisposable
         await _checking.DisposeAsync();
         _socket.Dispose();
         await _accepting;
-        await _connections.CloseAsync();
-
+        foreach (var connection in _connections.All)
+            connection.Close();
+        await _connections.WhenRemoved();
         _stop.Dispose();
     }
 
-    private async Task AcceptAsync()
+    private void Begin(Socket socket, IPEndPoint remote)
     {
-        while (!_stop.IsCancellationRequested)
+        Interlocked.Increment(ref _accepted);
+        var isOverrun = _connections.Count >= _options.MaxConnections + MaxRefusals;
+        var isRefused = !_connections.TryMakeRoom((open, idle) => ChooseEvicted(open, idle, remote.Address));
+        if (isOverrun)
         {
-            Socket socket;
-            try
-            {
-                socket = await _socket.AcceptAsync(_stop.Token);
-            }
-            catch (Exception e)
-                when (_stop.IsCancellationRequested && e is OperationCanceledException or SocketException or ObjectDisposedException)
-            {
-                return;
-            }
-            catch (SocketException)
-            {
-                // The client reset the connection, or handles ran out. The next accept may succeed.
-                await Task.Delay(TimeSpan.FromMilliseconds(10), _options.TimeProvider, CancellationToken.None);
-                continue;
-            }
+            socket.Dispose();
+            Count(ClientDisconnect.TooManyConnections);
+            return;
+        }
 
-            Interlocked.Increment(ref _accepted);
-            if (_connections.Count >= _options.MaxConnections + MaxRefusals)
-            {
-                _connections.TryMakeRoom(socket);
-                socket.Dispose();
-                Count(ClientDisconnect.TooManyConnections);
-                continue;
-            }
+        var connection = new ClientConnection(remote, _options, _handler, isRefused, _traffic, _credit, CheckBacklog);
+        _connections.Serve(connection, () => ServeAsync(connection, socket));
+    }
 
-            var isRefused = !_connections.TryMakeRoom(socket);
-            Begin(socket, isRefused);
+    /// <summary>
+    /// Chooses the longest idle connection of the address with the most connections. An address with over half of all connections may evict
+    /// only its own, and yields even a busy one to another address.
+    /// </summary>
+    private ClientConnection? ChooseEvicted(List<ClientConnection> open, List<ClientConnection> idle, IPAddress newcomer)
+    {
+        var byAddress = open.CountBy(connection => connection.Address).ToDictionary();
+        var (largest, count) = byAddress.MaxBy(address => address.Value);
+        if (count <= _options.MaxConnections / 2)
+            return LongestIdle(idle);
+        return largest.Equals(newcomer) ? LongestIdle(idle.Where(IsOfLargest)) : LongestIdle(idle) ?? LongestIdle(open.Where(IsOfLargest));
+
+        bool IsOfLargest(ClientConnection connection) => largest.Equals(connection.Address);
+
+        ClientConnection? LongestIdle(IEnumerable<ClientConnection> some) => some.MaxBy(one => (byAddress[one.Address], one.Idle));
+    }
+
+    /// <summary>Closes the connection with the largest send queue if the total exceeds its limit.</summary>
+    private void CheckBacklog()
+    {
+        lock (_backlog)
+        {
+            // Closing connections free their queues soon, so they do not count.
+            if (_connections.Open.Sum(connection => connection.QueuedBytes) > _options.MaxQueuedBytesInAll)
+                _connections.Open.MaxBy(connection => connection.QueuedBytes)?.End(ClientDisconnect.SlowReader);
         }
     }
 
-    private void Begin(Socket socket, bool isRefused)
+    private void CheckReading()
     {
-        socket.NoDelay = true;
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        var connection = new ClientConnection(
-            socket.RemoteEndPoint, _options, _handler, isRefused, _traffic, _credit, _connections.CheckBacklog);
-
-        // The connection is listed before it runs, so that it cannot end first.
-        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _connections.Add(connection, ServeAsync(connection, socket, started.Task));
-        started.SetResult();
+        foreach (var connection in _connections.All)
+            connection.CheckReading();
     }
 
-    private async Task ServeAsync(ClientConnection connection, Socket socket, Task started)
+    private async Task ServeAsync(ClientConnection connection, Socket socket)
     {
-        await started;
         try
         {
             var reason = await connection.RunAsync(socket);
@@ -175,10 +177,6 @@ public sealed class ClientListener : IAsyncDisposable
         catch (Exception e)
         {
             _failed.TrySetException(e);
-        }
-        finally
-        {
-            _connections.Remove(connection);
         }
     }
 

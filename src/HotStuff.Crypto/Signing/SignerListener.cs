@@ -9,7 +9,6 @@ internal sealed class SignerListener : IDisposable
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const int Backlog = 128;
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
 
     private readonly Socket _socket;
     private readonly SignerAddress _address;
@@ -32,7 +31,6 @@ internal sealed class SignerListener : IDisposable
         try
         {
             var socket = address is SignerAddress.Local local ? ListenOn(local.Path) : ListenOn((SignerAddress.Remote)address);
-            socket.Listen(Backlog);
             return new SignerListener(socket, address, certificate, token);
         }
         // An overlong Unix socket path throws ArgumentOutOfRangeException.
@@ -53,8 +51,7 @@ internal sealed class SignerListener : IDisposable
             }
             catch (SocketException)
             {
-                // The caller disconnected early, or handles ran out. Keep accepting.
-                Thread.Sleep(Pause);
+                Thread.Sleep(TcpPort.AcceptPause);
             }
             catch (ObjectDisposedException)
             {
@@ -95,16 +92,12 @@ internal sealed class SignerListener : IDisposable
         // No race: connections are impossible before Listen.
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(path, OwnerOnly);
+        socket.Listen(Backlog);
         return socket;
     }
 
-    private static Socket ListenOn(SignerAddress.Remote address)
-    {
-        var ip = IPAddress.TryParse(address.Host, out var given) ? given : Dns.GetHostAddresses(address.Host)[0];
-        var socket = new Socket(ip.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(ip, address.Port));
-        return socket;
-    }
+    private static Socket ListenOn(SignerAddress.Remote address) => TcpPort.Listen(
+        IPAddress.TryParse(address.Host, out var given) ? given : Dns.GetHostAddresses(address.Host)[0], address.Port, Backlog);
 
     /// <summary>Removes a killed process's stale socket, but no regular file or live socket.</summary>
     private static void RemoveLeftOver(string path)

@@ -25,8 +25,6 @@ internal sealed class OpsConnection : AssociationHandle, IHandleEventListener
     /// <summary>Whether the handshake has arrived.</summary>
     public bool IsMet => _isMet;
 
-    public long Since { get; } = TimeProvider.System.GetTimestamp();
-
     /// <inheritdoc/>
     public override bool Equals(object? obj) => ReferenceEquals(this, obj);
 

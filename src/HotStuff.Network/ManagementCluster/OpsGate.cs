@@ -1,7 +1,7 @@
-using System.Collections.Concurrent;
 using System.ComponentModel;
 using Akka.Actor;
 using Akka.Remote.Transport;
+using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
@@ -22,7 +22,9 @@ internal sealed class OpsGate : Transport, IAssociationEventListener
     /// <summary>Limit of inbound connections.</summary>
     public const int MaxConnections = 512;
 
-    private readonly ConcurrentDictionary<OpsConnection, bool> _inbound = new();
+    private readonly ConnectionLimit<OpsConnection> _inbound =
+        new(MaxConnections, link => !link.IsMet, link => link.Refuse(TransportRefusal.TooManyConnections));
+
     private readonly Transport _below;
     private readonly RefusalLog _log;
     private volatile IAssociationEventListener? _above;
@@ -69,16 +71,16 @@ internal sealed class OpsGate : Transport, IAssociationEventListener
         }
 
         var link = new OpsConnection(inbound.Association, this);
-        _inbound[link] = true;
-        // Evict the oldest connection without a handshake, or else the new one.
-        if (_inbound.Count > MaxConnections)
-            (_inbound.Keys.Where(one => !one.IsMet).MinBy(one => one.Since) ?? link).Refuse(TransportRefusal.TooManyConnections);
+        if (_inbound.TryMakeRoom())
+            _inbound.Add(link);
+        else
+            link.Refuse(TransportRefusal.TooManyConnections);
         _above!.Notify(new InboundAssociation(link));
     }
 
     public void Refuse(TransportRefusal reason, Address remote) => _log.Refuse(reason, remote);
 
-    public void Forget(OpsConnection link) => _inbound.TryRemove(link, out _);
+    public void Forget(OpsConnection link) => _inbound.Remove(link);
 
     private async Task LetInAsync(Task<IAssociationEventListener> above, TaskCompletionSource<IAssociationEventListener> below)
     {

@@ -50,8 +50,6 @@ internal sealed class SocketConnection : AssociationHandle
 
     public bool IsStranger { get; }
 
-    public long Since { get; } = TimeProvider.System.GetTimestamp();
-
     /// <summary>Whether it is exempt from eviction: outbound or authenticated.</summary>
     public bool IsTrusted => _isTrusted;
 

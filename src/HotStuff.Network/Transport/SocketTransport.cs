@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
@@ -18,8 +17,6 @@ namespace HotStuff.Cluster;
 public sealed class SocketTransport : Akka.Remote.Transport.Transport
 #pragma warning restore CA1001
 {
-    private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
-
     private readonly string _bindHost;
     private readonly string _host;
     private readonly int _port;
@@ -28,9 +25,9 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     private readonly bool _hasReadingThreads;
     private readonly RefusalLog _log;
     private readonly TaskCompletionSource<IAssociationEventListener> _listener = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly ConcurrentDictionary<SocketConnection, bool> _connections = new();
+    private readonly ConnectionLimit<SocketConnection> _connections;
     private readonly IConnectionSecurity? _security;
-    private readonly ConcurrentDictionary<Socket, long> _arriving = new();
+    private readonly ConnectionLimit<Socket> _securing;
     private readonly CancellationTokenSource _stopping = new();
     private Socket? _listening;
     private Task _accepting = Task.CompletedTask;
@@ -56,6 +53,8 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         _security = system.Settings.Setup.Get<ConnectionSecuritySetup>() is { HasValue: true } secured ? secured.Value.Security : null;
         Counters = TransportCounters.Of(system);
         _log = new RefusalLog(system, TimeProvider.System);
+        _connections = new(_maxConnections, connection => !connection.IsTrusted, Evict) { IsClosing = connection => connection.IsClosing };
+        _securing = new(_maxConnections, _ => true, socket => socket.Dispose());
     }
 
     internal int MaxFrameBytes { get; }
@@ -78,19 +77,8 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     /// <inheritdoc/>
     public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
-        var address = await ResolveAsync(_bindHost);
-        _listening = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            _listening.Bind(new IPEndPoint(address, _port));
-            _listening.Listen();
-        }
-        catch (SocketException)
-        {
-            _listening.Dispose();
-            throw;
-        }
-
+        var addresses = await TcpPort.ResolveAsync(_bindHost, CancellationToken.None);
+        _listening = TcpPort.Listen(Array.Find(addresses, one => one.AddressFamily == AddressFamily.InterNetwork) ?? addresses[0], _port);
         _local = new Address(SchemeIdentifier, System.Name, _host, ((IPEndPoint)_listening.LocalEndPoint!).Port);
         _accepting = AcceptAsync(_listening);
         return (_local, _listener);
@@ -109,7 +97,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
             // Linux can connect an unused ephemeral port to itself, which blocks later listeners.
             if (Equals(socket.LocalEndPoint, socket.RemoteEndPoint))
                 throw new SocketException((int)SocketError.ConnectionRefused);
-            Prepare(socket);
+            TcpPort.Prepare(socket);
             var secured = _security is null
                 ? new SecuredConnection(new NetworkStream(socket, ownsSocket: true))
                 : await _security.SecureOutboundAsync(socket, remoteAddress, timeout.Token);
@@ -139,52 +127,31 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         _listening?.Dispose();
         _listener.TrySetCanceled();
         await _accepting;
-        await Task.WhenAll(_connections.Keys.Select(connection => connection.CloseAsync()));
+        await Task.WhenAll(_connections.All.Select(connection => connection.CloseAsync()));
         return true;
     }
 
-    internal void Forget(SocketConnection connection) => _connections.TryRemove(connection, out _);
+    internal void Forget(SocketConnection connection) => _connections.Remove(connection);
 
     internal void Refuse(TransportRefusal reason, Address remote) => _log.Refuse(reason, remote);
-
-    private static async Task<IPAddress> ResolveAsync(string host)
-    {
-        if (IPAddress.TryParse(host, out var address))
-            return address;
-        var addresses = await Dns.GetHostAddressesAsync(host);
-        return addresses.FirstOrDefault(candidate => candidate.AddressFamily == AddressFamily.InterNetwork) ?? addresses[0];
-    }
 
     private async Task AcceptAsync(Socket listening)
     {
         try
         {
             var listener = await _listener.Task;
-            while (true)
-            {
-                if (await TryAcceptAsync(listening) is { } socket && AddressOf(socket) is { } remote)
-                    Accept(listener, socket, remote);
-            }
+            await TcpPort.AcceptAsync(listening, (socket, from) => Accept(listener, socket, from), TimeProvider.System, _stopping.Token);
         }
-        catch (Exception exception) when (exception is OperationCanceledException or ObjectDisposedException)
+        catch (OperationCanceledException)
         {
-            // Shut down.
+            // Shut down before Akka.Remote had started.
         }
     }
 
-    private void Accept(IAssociationEventListener listener, Socket socket, Address remote)
+    private void Accept(IAssociationEventListener listener, Socket socket, IPEndPoint from)
     {
-        try
-        {
-            Prepare(socket);
-        }
-        catch (SocketException)
-        {
-            // Already closed; keep accepting others.
-            socket.Dispose();
-            return;
-        }
-
+        var address = from.Address.IsIPv4MappedToIPv6 ? from.Address.MapToIPv4() : from.Address;
+        var remote = new Address(SchemeIdentifier, System.Name, HostNames.InAddress(address.ToString()), from.Port);
         if (_hasReadingThreads)
             ReadingThreads.Serve(socket, stream => ServeAsync(listener, socket, stream, remote));
         else
@@ -206,7 +173,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         }
         finally
         {
-            _arriving.TryRemove(socket, out _);
+            _securing.Remove(socket);
             socket.Dispose();
         }
     }
@@ -214,13 +181,12 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     /// <summary>Secures a connection within the timeout. At the limit, evicts the oldest pending one.</summary>
     private async Task<SecuredConnection> SecureAsync(IConnectionSecurity security, Socket socket, NetworkStream stream, Address remote)
     {
-        _arriving[socket] = TimeProvider.System.GetTimestamp();
-        if (_arriving.Count > _maxConnections)
-            _arriving.MinBy(arriving => arriving.Value).Key.Dispose();
+        _securing.TryMakeRoom();
+        _securing.Add(socket);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
         timeout.CancelAfter(_connectionTimeout);
         var secured = await security.SecureInboundAsync(socket, stream, timeout.Token);
-        _arriving.TryRemove(socket, out _);
+        _securing.Remove(socket);
         if (secured.Problem is { } problem && !_stopping.IsCancellationRequested)
             _log.Refuse(secured.Refusal, remote, problem);
         return secured;
@@ -228,7 +194,9 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
 
     private SocketConnection? TryAdmit(IAssociationEventListener listener, SecuredConnection secured, Address remote)
     {
-        if (_connections.Count >= _maxConnections && !TryMakeRoom())
+        // Closing connections linger, so they have a limit too.
+        var isCrowded = _connections.Count >= 2 * _maxConnections && _connections.Open.Count() < _maxConnections;
+        if (isCrowded || !_connections.TryMakeRoom())
         {
             Refuse(TransportRefusal.TooManyConnections, remote);
             secured.Stream!.Dispose();
@@ -240,58 +208,16 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         return connection;
     }
 
-    private static void Prepare(Socket socket)
+    private void Evict(SocketConnection connection)
     {
-        socket.NoDelay = true;
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-    }
-
-    /// <summary>Evicts the oldest unauthenticated connection, so attackers cannot keep the port full.</summary>
-    private bool TryMakeRoom()
-    {
-        var open = _connections.Keys.Where(connection => !connection.IsClosing).ToList();
-        if (open.Count < _maxConnections)
-            return _connections.Count < 2 * _maxConnections;
-        if (open.Where(connection => !connection.IsTrusted).MinBy(connection => connection.Since) is not { } oldest)
-            return false;
-        Refuse(TransportRefusal.TooManyConnections, oldest.RemoteAddress);
-        _ = oldest.CloseAsync();
-        return true;
-    }
-
-    private async Task<Socket?> TryAcceptAsync(Socket listening)
-    {
-        try
-        {
-            return await listening.AcceptAsync(_stopping.Token);
-        }
-        catch (SocketException)
-        {
-            // The connection is gone, or descriptors ran out.
-            await Task.Delay(AcceptPause, _stopping.Token);
-            return null;
-        }
-    }
-
-    private Address? AddressOf(Socket socket)
-    {
-        try
-        {
-            var remote = (IPEndPoint)socket.RemoteEndPoint!;
-            var address = remote.Address.IsIPv4MappedToIPv6 ? remote.Address.MapToIPv4() : remote.Address;
-            return new Address(SchemeIdentifier, System.Name, HostNames.InAddress(address.ToString()), remote.Port);
-        }
-        catch (SocketException)
-        {
-            socket.Dispose();
-            return null;
-        }
+        Refuse(TransportRefusal.TooManyConnections, connection.RemoteAddress);
+        _ = connection.CloseAsync();
     }
 
     private SocketConnection Open(SecuredConnection secured, Address remote)
     {
         var connection = new SocketConnection(secured, _local, remote, this);
-        _connections[connection] = true;
+        _connections.Add(connection);
         // Shutdown may have missed this connection.
         if (_stopping.IsCancellationRequested)
             _ = connection.CloseAsync();

@@ -1,0 +1,72 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace HotStuff.Crypto;
+
+/// <summary>Listens on a TCP port and accepts its connections.</summary>
+internal static class TcpPort
+{
+    /// <summary>Pause after a failed accept: the caller reset the connection, or handles ran out. The next accept may succeed.</summary>
+    public static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(10);
+
+    /// <exception cref="SocketException">The host name is unknown.</exception>
+    public static async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellation) =>
+        IPAddress.TryParse(host, out var address) ? [address] : await Dns.GetHostAddressesAsync(host, cancellation);
+
+    /// <exception cref="SocketException">The address cannot be bound.</exception>
+    public static Socket Listen(IPAddress address, int port, int backlog = int.MaxValue)
+    {
+        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            socket.Bind(new IPEndPoint(address, port));
+            socket.Listen(backlog);
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Accepts until <paramref name="stop"/>, which must precede the listening socket's disposal.</summary>
+    public static async Task AcceptAsync(Socket listening, Action<Socket, IPEndPoint> accepted, TimeProvider time, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            try
+            {
+                var socket = await listening.AcceptAsync(stop);
+                if (TryPrepare(socket) is { } remote)
+                    accepted(socket, remote);
+            }
+            catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)
+            {
+                await Task.Delay(AcceptPause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    /// <summary>Sends small frames at once, and detects a peer that vanishes silently.</summary>
+    public static void Prepare(Socket socket)
+    {
+        socket.NoDelay = true;
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+    }
+
+    private static IPEndPoint? TryPrepare(Socket socket)
+    {
+        try
+        {
+            Prepare(socket);
+            return (IPEndPoint)socket.RemoteEndPoint!;
+        }
+        catch (SocketException)
+        {
+            // The caller has disconnected already.
+            socket.Dispose();
+            return null;
+        }
+    }
+}
