@@ -101,15 +101,14 @@ public static class ConsensusSystem
     internal static void WhenConnectionEnds(ActorSystem system, Action<ReplicaId> ended) =>
         OutboundConnections.Of(system).Ended = address =>
         {
-            if (system.Settings.Setup.Get<PeerGateSetup>() is { HasValue: true } setup && setup.Value.ReplicaAt(address) is { } peer)
+            if (PeerGateSetup.Of(system)?.ReplicaAt(address) is { } peer)
                 ended(peer);
         };
 
     /// <summary>Replaces the set of admitted peers.</summary>
     internal static void LetIn(ActorSystem system, IReadOnlyList<PeerAddress> peers)
     {
-        if (system.Settings.Setup.Get<PeerGateSetup>() is { HasValue: true } setup)
-            setup.Value.Peers = peers;
+        PeerGateSetup.Of(system)?.Peers = peers;
         system.ActorSelection($"/user/{LinkLogActor}").Tell(peers.Select(peer => AddressOf(system, peer)).ToList());
     }
 

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Akka.Actor;
 using Akka.Remote.Transport;
+using Google.Protobuf;
 using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
@@ -14,77 +15,71 @@ public sealed class OpsGateProvider : ITransportAdapterProvider
 }
 
 /// <summary>
-/// Inbound filter of the management cluster, needed because Akka.Remote decodes before it checks. It drops frames that
-/// <see cref="OpsFrames"/> refuses and disconnects their senders.
+/// Inbound filter of the management cluster. It drops frames that <see cref="OpsFrames"/> refuses and disconnects their senders.
 /// </summary>
-internal sealed class OpsGate : Transport, IAssociationEventListener
+internal sealed class OpsGate(Transport below, ExtendedActorSystem system) : TransportFilter(below, system)
 {
     /// <summary>Limit of inbound connections.</summary>
     public const int MaxConnections = 512;
 
-    private readonly ConnectionLimit<OpsConnection> _inbound =
-        new(MaxConnections, link => !link.IsMet, link => link.Refuse(TransportRefusal.TooManyConnections));
+    private readonly ConnectionLimit<Connection> _inbound =
+        new(MaxConnections, link => !link.HasHandshake, link => link.Refuse(TransportRefusal.TooManyConnections));
 
-    private readonly Transport _below;
-    private readonly RefusalLog _log;
-    private volatile IAssociationEventListener? _above;
-
-    public OpsGate(Transport below, ExtendedActorSystem system)
-    {
-        _below = below;
-        System = system;
-        Config = below.Config;
-        SchemeIdentifier = below.SchemeIdentifier;
-        MaximumPayloadBytes = below.MaximumPayloadBytes;
-        _log = new RefusalLog(system, TimeProvider.System);
-    }
-
-    /// <inheritdoc/>
-    public override bool IsResponsibleFor(Address remote) => _below.IsResponsibleFor(remote);
-
-    /// <inheritdoc/>
-    public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
-    {
-        var (local, below) = await _below.Listen();
-        var above = new TaskCompletionSource<IAssociationEventListener>();
-        _ = LetInAsync(above.Task, below);
-        return (local, above);
-    }
-
-    /// <inheritdoc/>
     public override async Task<AssociationHandle> Associate(Address remoteAddress) =>
-        new OpsConnection(await _below.Associate(remoteAddress), this);
+        new Connection(await Below.Associate(remoteAddress), this);
 
-    /// <inheritdoc/>
-    public override Task<bool> Shutdown() => _below.Shutdown();
-
-    /// <inheritdoc/>
-    public override Task<bool> ManagementCommand(object message) => _below.ManagementCommand(message);
-
-    /// <inheritdoc/>
-    public void Notify(IAssociationEvent ev)
+    public override void Notify(IAssociationEvent ev)
     {
         if (ev is not InboundAssociation inbound)
         {
-            _above!.Notify(ev);
+            Above.Notify(ev);
             return;
         }
 
-        var link = new OpsConnection(inbound.Association, this);
+        var link = new Connection(inbound.Association, this);
         if (_inbound.TryMakeRoom())
             _inbound.Add(link);
         else
             link.Refuse(TransportRefusal.TooManyConnections);
-        _above!.Notify(new InboundAssociation(link));
+        Above.Notify(new InboundAssociation(link));
     }
 
-    public void Refuse(TransportRefusal reason, Address remote) => _log.Refuse(reason, remote);
-
-    public void Forget(OpsConnection link) => _inbound.Remove(link);
-
-    private async Task LetInAsync(Task<IAssociationEventListener> above, TaskCompletionSource<IAssociationEventListener> below)
+    private sealed class Connection(AssociationHandle below, OpsGate gate) : FilteredConnection(below)
     {
-        _above = await above;
-        below.TrySetResult(this);
+        private int _strikes;
+        private volatile bool _hasHandshake;
+
+        public bool HasHandshake => _hasHandshake;
+
+        public override bool Write(ByteString payload) => Below.Write(payload);
+
+        /// <summary>Counts a violation. Severe or repeated violations close the connection.</summary>
+        public void Refuse(TransportRefusal reason)
+        {
+            gate.Log.Refuse(reason, RemoteAddress);
+            if (reason < TransportRefusal.Recipient || ++_strikes >= InboundConnection.MaxStrikes)
+                Reject();
+        }
+
+        protected override bool Admits(ReadOnlyMemory<byte> bytes)
+        {
+            if (OpsFrames.Judge(bytes) is { } refusal)
+            {
+                Refuse(refusal);
+                return false;
+            }
+
+            // This is the handshake, or Akka ends the connection.
+            _hasHandshake = true;
+            return true;
+        }
+
+        protected override void Forget() => gate._inbound.Remove(this);
+
+        protected override void Close()
+        {
+            Forget();
+            base.Close();
+        }
     }
 }

@@ -5,7 +5,7 @@ namespace HotStuff.Cluster;
 
 /// <summary>Simulates latency for measurements, with order kept and unlimited bandwidth. Thread-safe.</summary>
 /// <remarks>Delays round up to milliseconds. An empty line accepts a frame of any size.</remarks>
-internal sealed class DelayLine(TimeSpan delay, int maxBytes, TimeProvider time, Func<byte[], bool> handOn)
+internal sealed class DelayLine(TimeSpan delay, int maxBytes, TimeProvider time, Func<byte[], bool> send)
 {
     private readonly Channel<(long Added, byte[] Frame)> _held =
         Channel.CreateUnbounded<(long, byte[])>(new UnboundedChannelOptions { SingleReader = true });
@@ -32,7 +32,7 @@ internal sealed class DelayLine(TimeSpan delay, int maxBytes, TimeProvider time,
             if (left > TimeSpan.Zero)
                 await Task.Delay(TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds)), time);
             Interlocked.Add(ref _bytes, -SocketConnection.HeaderSize - frame.Length);
-            if (!handOn(frame))
+            if (!send(frame))
                 End();
         }
     }

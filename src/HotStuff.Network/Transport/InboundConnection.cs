@@ -7,7 +7,7 @@ namespace HotStuff.Cluster;
 /// <summary>
 /// An accepted connection: a handshake, then messages for the entry actor. Violations close it at once or after <see cref="MaxStrikes"/>.
 /// </summary>
-internal sealed class InboundConnection : IHandleEventListener, IFrameSource
+internal sealed class InboundConnection(AssociationHandle connection, PeerGate gate) : IHandleEventListener, IFrameSource
 {
     public const int MaxStrikes = 8;
 
@@ -20,41 +20,29 @@ internal sealed class InboundConnection : IHandleEventListener, IFrameSource
     private static readonly (string Text, byte[] Bytes)[] KnownManifests =
         [.. Manifests.All.Select(manifest => (manifest, Encoding.UTF8.GetBytes(manifest)))];
 
-    private readonly AssociationHandle _connection;
-    private readonly PeerGate _gate;
-    private readonly long _since = TimeProvider.System.GetTimestamp();
     private byte[]? _originPath;
-    private long _heard;
+    private long _heard = TimeProvider.System.GetTimestamp();
     private int _strikes;
     private int _unproven;
     private volatile bool _isProven;
     private volatile bool _isOver;
-
-    public InboundConnection(AssociationHandle connection, PeerGate gate)
-    {
-        _connection = connection;
-        _gate = gate;
-        _heard = _since;
-    }
 
     /// <summary>The claimed address; null before the handshake.</summary>
     public Address? Origin { get; private set; }
 
     public bool IsProven => _isProven;
 
-    public long Since => _since;
+    public long Since { get; } = TimeProvider.System.GetTimestamp();
 
-    public void Begin() => _connection.ReadHandlerSource.SetResult(this);
-
-    /// <inheritdoc/>
     public void Notify(IHandleEvent ev)
     {
         switch (ev)
         {
             case InboundPayload when _isOver:
                 break;
-            case InboundPayload payload when _gate.IsTooLong(payload.Payload.Length):
-                _gate.Refuse(TransportRefusal.FrameLength, _connection.RemoteAddress);
+            // Another epoch may allow this length, so it is no strike.
+            case InboundPayload payload when payload.Payload.Length > gate.Setup.MaxFrameBytes():
+                gate.Log.Refuse(TransportRefusal.FrameLength, connection.RemoteAddress);
                 break;
             case InboundPayload payload:
                 Volatile.Write(ref _heard, TimeProvider.System.GetTimestamp());
@@ -63,7 +51,7 @@ internal sealed class InboundConnection : IHandleEventListener, IFrameSource
                 break;
             case Disassociated:
                 _isOver = true;
-                _gate.Forget(this);
+                gate.Forget(this);
                 break;
         }
     }
@@ -73,29 +61,27 @@ internal sealed class InboundConnection : IHandleEventListener, IFrameSource
     {
         if (_isOver)
             return;
-        var isMet = Volatile.Read(ref _originPath) is not null;
-        if (TimeProvider.System.GetElapsedTime(isMet ? Volatile.Read(ref _heard) : _since) > (isMet ? patience : handshake))
+        var hasHandshake = Volatile.Read(ref _originPath) is not null;
+        if (TimeProvider.System.GetElapsedTime(hasHandshake ? Volatile.Read(ref _heard) : Since) > (hasHandshake ? patience : handshake))
             Refuse(TransportRefusal.Silent);
-        else if (isMet)
-            _connection.Write(AkkaFrameWriter.Heartbeat);
+        else if (hasHandshake)
+            connection.Write(AkkaFrameWriter.Heartbeat);
         Volatile.Write(ref _unproven, 0);
     }
 
-    /// <inheritdoc/>
     public void Prove()
     {
         if (_isProven)
             return;
         _isProven = true;
-        (_connection as SocketConnection)?.Trust();
+        (connection as SocketConnection)?.Trust();
     }
 
-    /// <inheritdoc/>
     public void Refuse(TransportRefusal reason)
     {
         if (_isOver)
             return;
-        _gate.Refuse(reason, _connection.RemoteAddress);
+        gate.Log.Refuse(reason, connection.RemoteAddress);
         if (reason is < TransportRefusal.Recipient or TransportRefusal.Displaced || Interlocked.Increment(ref _strikes) >= MaxStrikes)
             End();
     }
@@ -105,7 +91,7 @@ internal sealed class InboundConnection : IHandleEventListener, IFrameSource
         if (AkkaFrame.TryParse(bytes) is not { } frame)
             return TransportRefusal.Malformed;
         if (_originPath is null)
-            return frame.Kind == AkkaFrameKind.Associate ? Meet(frame.Origin!) : TransportRefusal.OutOfPlace;
+            return frame.Kind == AkkaFrameKind.Associate ? Handshake(frame.Origin!) : TransportRefusal.OutOfPlace;
         if (frame.IsSystem)
             return TransportRefusal.SystemMessage;
         switch (frame.Kind)
@@ -122,24 +108,24 @@ internal sealed class InboundConnection : IHandleEventListener, IFrameSource
         }
     }
 
-    private TransportRefusal? Meet(Address origin)
+    private TransportRefusal? Handshake(Address origin)
     {
         // A certificate binds the connection to one replica for its whole life.
-        var peer = (_connection as SocketConnection)?.Peer;
-        if (!_gate.IsPeer(origin) || (peer is { } replica && !_gate.IsAt(replica, origin)))
+        var peer = (connection as SocketConnection)?.Peer;
+        if (!gate.IsPeer(origin) || (peer is { } replica && gate.Setup.ReplicaAt(origin) != replica))
             return TransportRefusal.NotAPeer;
         if (peer is not null)
             Prove();
         Origin = origin;
         Volatile.Write(ref _originPath, Encoding.UTF8.GetBytes(PeerGate.PathOf(origin) + "/"));
-        _gate.MakeRoom(origin);
-        _connection.Write(_gate.Handshake);
+        gate.MakeRoom(origin);
+        connection.Write(gate.Handshake);
         return null;
     }
 
     private TransportRefusal? Deliver(AkkaFrame frame, byte[] originPath)
     {
-        if (!frame.Recipient.Span.SequenceEqual(_gate.EntryPath.Span))
+        if (!frame.Recipient.Span.SequenceEqual(gate.EntryPath.Span))
             return TransportRefusal.Recipient;
         if (!frame.Sender.IsEmpty && (frame.Sender.Length > MaxSenderBytes || !frame.Sender.Span.StartsWith(originPath)))
             return TransportRefusal.Sender;
@@ -147,11 +133,11 @@ internal sealed class InboundConnection : IHandleEventListener, IFrameSource
             return TransportRefusal.Payload;
         if (!_isProven && Interlocked.Increment(ref _unproven) > MaxUnproven)
         {
-            _gate.Refuse(TransportRefusal.Unproven, _connection.RemoteAddress);
+            gate.Log.Refuse(TransportRefusal.Unproven, connection.RemoteAddress);
             return null;
         }
 
-        _gate.Deliver(new InboundFrame(manifest, frame.Payload) { Source = this });
+        gate.Deliver(new InboundFrame(manifest, frame.Payload) { Source = this });
         return null;
     }
 
@@ -169,7 +155,7 @@ internal sealed class InboundConnection : IHandleEventListener, IFrameSource
     private void End()
     {
         _isOver = true;
-        _gate.Forget(this);
-        _connection.Disassociate("it is over", Akka.Event.NoLogger.Instance);
+        gate.Forget(this);
+        connection.Disassociate("it is over", Akka.Event.NoLogger.Instance);
     }
 }

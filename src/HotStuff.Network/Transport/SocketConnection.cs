@@ -9,7 +9,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster;
 
 /// <summary>A framed TCP connection that owns its stream.</summary>
-internal sealed class SocketConnection : AssociationHandle
+internal sealed class SocketConnection : ConnectionHandle
 {
     public const int HeaderSize = sizeof(int);
 
@@ -26,7 +26,6 @@ internal sealed class SocketConnection : AssociationHandle
     private readonly DelayLine? _line;
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _isClosing;
-
     private volatile bool _isTrusted;
 
     public SocketConnection(SecuredConnection secured, Address local, Address remote, SocketTransport transport)
@@ -76,17 +75,6 @@ internal sealed class SocketConnection : AssociationHandle
 
     public void Trust() => _isTrusted = true;
 
-    /// <summary>Closes after lingering briefly for queued frames.</summary>
-#pragma warning disable CS0672 // Akka wants callers to give a reason, not implementations.
-    public override void Disassociate() => Close();
-#pragma warning restore CS0672
-
-    /// <inheritdoc/>
-    public override bool Equals(object? obj) => ReferenceEquals(this, obj);
-
-    /// <inheritdoc/>
-    public override int GetHashCode() => System.Runtime.CompilerServices.RuntimeHelpers.GetHashCode(this);
-
     public Task CloseAsync()
     {
         Close();
@@ -98,20 +86,20 @@ internal sealed class SocketConnection : AssociationHandle
         // Close ends this task.
         _ = _line?.RunAsync();
         var listener = await ReadHandlerSource.Task;
-        Action handOn = () => HandOn(listener);
+        Action deliver = () => Deliver(listener);
         try
         {
             while (!_reader.IsBroken && await _stream.ReadAsync(_reader.Free) is > 0 and var received)
             {
                 _reader.Advance(received);
                 _transport.Counters.CountReceived(received);
-                ReaderTurns.Run(handOn);
+                ReaderTurns.Run(deliver);
                 if (_reader.HasDropped())
-                    _transport.Refuse(TransportRefusal.FrameLength, RemoteAddress);
+                    _transport.Log.Refuse(TransportRefusal.FrameLength, RemoteAddress);
             }
 
             if (_reader.IsBroken)
-                _transport.Refuse(TransportRefusal.FrameLength, RemoteAddress);
+                _transport.Log.Refuse(TransportRefusal.FrameLength, RemoteAddress);
         }
         catch (Exception exception) when (exception is IOException or ObjectDisposedException or OperationCanceledException)
         {
@@ -124,7 +112,7 @@ internal sealed class SocketConnection : AssociationHandle
         }
     }
 
-    private void HandOn(IHandleEventListener listener)
+    private void Deliver(IHandleEventListener listener)
     {
         while (_reader.TryRead(out var frame))
             listener.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(_reader.Retain(frame))));
@@ -146,7 +134,8 @@ internal sealed class SocketConnection : AssociationHandle
         return sent != Sent.Ended;
     }
 
-    private void Close()
+    /// <summary>Closes after lingering briefly for queued frames.</summary>
+    protected override void Close()
     {
         // Callers await _closed instead.
         if (Interlocked.Exchange(ref _isClosing, 1) == 0)

@@ -23,7 +23,6 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     private readonly int _maxConnections;
     private readonly TimeSpan _connectionTimeout;
     private readonly bool _hasReadingThreads;
-    private readonly RefusalLog _log;
     private readonly TaskCompletionSource<IAssociationEventListener> _listener = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConnectionLimit<SocketConnection> _connections;
     private readonly IConnectionSecurity? _security;
@@ -49,10 +48,10 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         MaxQueuedBytes = (int)config.GetByteSize("max-queued-bytes")!.Value;
         MaxFrameBytes = (int)config.GetByteSize("maximum-frame-size")!.Value;
         MaximumPayloadBytes = MaxFrameBytes;
-        LongestNow = system.Settings.Setup.Get<PeerGateSetup>() is { HasValue: true } setup ? setup.Value.MaxFrameBytes : null;
+        LongestNow = PeerGateSetup.Of(system)?.MaxFrameBytes;
         _security = system.Settings.Setup.Get<ConnectionSecuritySetup>() is { HasValue: true } secured ? secured.Value.Security : null;
         Counters = TransportCounters.Of(system);
-        _log = new RefusalLog(system, TimeProvider.System);
+        Log = new RefusalLog(system, TimeProvider.System);
         _connections = new(_maxConnections, connection => !connection.IsTrusted, Evict) { IsClosing = connection => connection.IsClosing };
         _securing = new(_maxConnections, _ => true, socket => socket.Dispose());
     }
@@ -68,6 +67,8 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     internal TimeSpan Delay { get; }
 
     internal TransportCounters Counters { get; }
+
+    internal RefusalLog Log { get; }
 
     internal int Connections => _connections.Count;
 
@@ -102,7 +103,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
                 ? new SecuredConnection(new NetworkStream(socket, ownsSocket: true))
                 : await _security.SecureOutboundAsync(socket, remoteAddress, timeout.Token);
             if (secured.Problem is { } problem)
-                _log.Refuse(secured.Refusal, remoteAddress, problem);
+                Log.Refuse(secured.Refusal, remoteAddress, problem);
             if (secured.Stream is null)
                 throw new IOException($"it {secured.Problem}");
 
@@ -132,8 +133,6 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     }
 
     internal void Forget(SocketConnection connection) => _connections.Remove(connection);
-
-    internal void Refuse(TransportRefusal reason, Address remote) => _log.Refuse(reason, remote);
 
     private async Task AcceptAsync(Socket listening)
     {
@@ -188,7 +187,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         var secured = await security.SecureInboundAsync(socket, stream, timeout.Token);
         _securing.Remove(socket);
         if (secured.Problem is { } problem && !_stopping.IsCancellationRequested)
-            _log.Refuse(secured.Refusal, remote, problem);
+            Log.Refuse(secured.Refusal, remote, problem);
         return secured;
     }
 
@@ -198,7 +197,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         var isCrowded = _connections.Count >= 2 * _maxConnections && _connections.Open.Count() < _maxConnections;
         if (isCrowded || !_connections.TryMakeRoom())
         {
-            Refuse(TransportRefusal.TooManyConnections, remote);
+            Log.Refuse(TransportRefusal.TooManyConnections, remote);
             secured.Stream!.Dispose();
             return null;
         }
@@ -210,7 +209,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
 
     private void Evict(SocketConnection connection)
     {
-        Refuse(TransportRefusal.TooManyConnections, connection.RemoteAddress);
+        Log.Refuse(TransportRefusal.TooManyConnections, connection.RemoteAddress);
         _ = connection.CloseAsync();
     }
 
