@@ -11,18 +11,15 @@ namespace HotStuff.Cluster;
 /// frames are verified in parallel. It also combines shares for the consensus actor.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CryptoActor : UntypedActor
+public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 {
     private const int ParallelFrom = 4;
 
-    private Setup _setup;
+    private Setup _setup = setup;
     private readonly List<InboundFrame> _waiting = [];
     private PeersSnapshot _peers = PeersSnapshot.Empty;
     private Step _certified;
     private IActorRef _consensus = ActorRefs.Nobody;
-
-    /// <summary>Made by <see cref="Props"/>.</summary>
-    public CryptoActor(Setup setup) => _setup = setup;
 
     /// <summary>The actor's dependencies.</summary>
     /// <param name="Decoder">Decodes frames.</param>

@@ -96,7 +96,7 @@ internal sealed class NodeEpochs
     public OwnCertificate Certificate { get; }
 
     /// <summary>Authenticates management cluster members by replica key or by the seeds' secret.</summary>
-    public IConnectionSecurity MemberSecurity { get; }
+    public ReplicaSecurity MemberSecurity { get; }
 
     public EpochConfiguration Present => _present;
 

@@ -88,7 +88,7 @@ public sealed class OpsSystem
         IReadOnlyList<string> seeds,
         IReadOnlyList<string>? loggers,
         string role,
-        IConnectionSecurity? security = null,
+        ReplicaSecurity? security = null,
         TimeSpan? seedInterval = null)
     {
         var ops = settings.Ops;
@@ -116,7 +116,7 @@ public sealed class OpsSystem
         {
             var setup = ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), QuietRemoting.Setup);
             if (security is not null)
-                setup = setup.And(new ConnectionSecuritySetup(security));
+                setup = setup.And(security);
             var system = ActorSystem.Create(Name, ActorLog.AddTo(setup, settings));
             return new OpsSystem(system, ops.LeaveTimeout, seeds, seedInterval ?? SeedInterval);
         }

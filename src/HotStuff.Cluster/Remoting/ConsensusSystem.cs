@@ -64,14 +64,14 @@ public static class ConsensusSystem
         IReadOnlyList<PeerAddress> peers,
         ProtocolLimits largest,
         Func<int> maxFrameBytes,
-        Func<Func<Address, ReplicaId?>, IConnectionSecurity>? secure,
+        Func<Func<Address, ReplicaId?>, ReplicaSecurity>? secure,
         IReadOnlyList<string>? loggers)
     {
         var gate = new PeerGateSetup(peers) { MaxFrameBytes = maxFrameBytes };
         var setup = ActorSystemSetup.Create(
             BootstrapSetup.Create().WithConfig(Config(settings, self, largest, loggers)), QuietRemoting.Setup, gate);
         if (secure is not null)
-            setup = setup.And(new ConnectionSecuritySetup(secure(gate.ReplicaAt)));
+            setup = setup.And(secure(gate.ReplicaAt));
         try
         {
             var system = ActorSystem.Create(Name, ActorLog.AddTo(setup, settings));

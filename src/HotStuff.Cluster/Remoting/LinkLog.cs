@@ -7,13 +7,10 @@ namespace HotStuff.Cluster;
 
 /// <summary>Logs one line when a peer connects or disconnects. A message with an address list replaces the peers.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LinkLog : UntypedActor
+public sealed class LinkLog(IEnumerable<Address> peers) : UntypedActor
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly Dictionary<Address, bool?> _up;
-
-    /// <summary>Made by <see cref="Props"/>.</summary>
-    public LinkLog(IEnumerable<Address> peers) => _up = peers.ToDictionary(peer => peer, _ => (bool?)null);
+    private readonly Dictionary<Address, bool?> _up = peers.ToDictionary(peer => peer, _ => (bool?)null);
 
     /// <summary>Props of the actor.</summary>
     /// <param name="peers">The peers; other addresses are untrusted and ignored.</param>

@@ -13,20 +13,12 @@ namespace HotStuff.Cluster;
 /// </summary>
 /// <remarks>Local messages (timers, replies) are unbounded: losing one would stall the protocol, and they arrive only on request.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ConsensusMailbox : MailboxType, IProducesMessageQueue<ConsensusMailbox.Queue>
+public sealed class ConsensusMailbox(Settings settings, Config config)
+    : MailboxType(settings, config), IProducesMessageQueue<ConsensusMailbox.Queue>
 {
-    private readonly int _maxPeer;
-    private readonly long _maxPeerBytes;
-    private readonly int _maxClient;
-
-    /// <summary>Reads <c>max-peer-messages</c>, <c>max-peer-bytes</c> and <c>max-client-messages</c>.</summary>
-    public ConsensusMailbox(Settings settings, Config config)
-        : base(settings, config)
-    {
-        _maxPeer = config.GetInt("max-peer-messages");
-        _maxPeerBytes = config.GetLong("max-peer-bytes");
-        _maxClient = config.GetInt("max-client-messages");
-    }
+    private readonly int _maxPeer = config.GetInt("max-peer-messages");
+    private readonly long _maxPeerBytes = config.GetLong("max-peer-bytes");
+    private readonly int _maxClient = config.GetInt("max-client-messages");
 
     /// <inheritdoc/>
     public override IMessageQueue Create(IActorRef owner, ActorSystem system) =>

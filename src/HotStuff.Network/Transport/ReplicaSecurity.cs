@@ -2,10 +2,23 @@ using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Akka.Actor;
+using Akka.Actor.Setup;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
+
+/// <summary>Result of securing a connection.</summary>
+/// <param name="Stream">Null if refused.</param>
+/// <param name="Peer">The replica authenticated by certificate, if any.</param>
+/// <param name="Refusal">The reason to count.</param>
+/// <param name="Problem">Log text to follow the remote address.</param>
+internal readonly record struct SecuredConnection(
+    Stream? Stream, ReplicaId? Peer = null, TransportRefusal Refusal = default, string? Problem = null)
+{
+    /// <summary>Whether the remote key is unknown, perhaps from a later epoch. Such a connection gets no commands.</summary>
+    public bool IsStranger { get; init; }
+}
 
 /// <summary>
 /// TLS for replicas and the management cluster. Identity keys sign the certificates, so a forged connection ends before its data is read.
@@ -16,7 +29,7 @@ namespace HotStuff.Cluster;
 /// </remarks>
 internal sealed class ReplicaSecurity(
     TlsMode mode, ChainId chain, OwnCertificate own, IdentityCheck verify, Func<Address, ReplicaId?>? replicaAt, TimeProvider time)
-    : IConnectionSecurity
+    : Setup
 {
     private readonly ConcurrentDictionary<Address, long> _plain = new();
 
@@ -32,7 +45,6 @@ internal sealed class ReplicaSecurity(
     /// <summary>Whether a connection is local, and thus safe from eavesdropping.</summary>
     public Func<Socket, bool> IsOnThisMachine { get; init; } = ReplicaTls.IsOnThisMachine;
 
-    /// <inheritdoc/>
     public async Task<SecuredConnection> SecureOutboundAsync(Socket socket, Address remote, CancellationToken cancellation)
     {
         var stream = new NetworkStream(socket, ownsSocket: true);
@@ -58,7 +70,6 @@ internal sealed class ReplicaSecurity(
         }
     }
 
-    /// <inheritdoc/>
     public async Task<SecuredConnection> SecureInboundAsync(Socket socket, NetworkStream stream, CancellationToken cancellation)
     {
         var first = new byte[ReplicaTls.FirstBytes];

@@ -35,7 +35,7 @@ internal sealed class SocketConnection : ConnectionHandle
         Peer = secured.Peer;
         IsStranger = secured.IsStranger;
         _transport = transport;
-        _reader = new FrameReader(PrefixUpTo(transport.MaxFrameBytes), transport.LongestNow);
+        _reader = new FrameReader(PrefixUpTo((int)transport.MaximumPayloadBytes), transport.LongestNow);
         _sender = new SendQueue(transport.MaxQueuedBytes, PieceBytes) { AcceptsOneOversized = true };
         _sending = SendAsync();
         if (transport.Delay > TimeSpan.Zero)

@@ -17,15 +17,12 @@ namespace HotStuff.Cluster;
 public sealed class SocketTransport : Akka.Remote.Transport.Transport
 #pragma warning restore CA1001
 {
-    private readonly string _bindHost;
-    private readonly string _host;
-    private readonly int _port;
     private readonly int _maxConnections;
     private readonly TimeSpan _connectionTimeout;
     private readonly bool _hasReadingThreads;
     private readonly TaskCompletionSource<IAssociationEventListener> _listener = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConnectionLimit<SocketConnection> _connections;
-    private readonly IConnectionSecurity? _security;
+    private readonly ReplicaSecurity? _security;
     private readonly ConnectionLimit<Socket> _securing;
     private readonly CancellationTokenSource _stopping = new();
     private Socket? _listening;
@@ -38,27 +35,21 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         System = system;
         Config = config;
         SchemeIdentifier = "tcp";
-        _bindHost = config.GetString("hostname");
-        _host = config.GetString("public-hostname");
-        _port = config.GetInt("port");
         _maxConnections = config.GetInt("max-connections");
         _connectionTimeout = config.GetTimeSpan("connection-timeout");
         _hasReadingThreads = config.GetBoolean("reading-threads");
         Delay = config.GetTimeSpan("delay", TimeSpan.Zero);
         MaxQueuedBytes = (int)config.GetByteSize("max-queued-bytes")!.Value;
-        MaxFrameBytes = (int)config.GetByteSize("maximum-frame-size")!.Value;
-        MaximumPayloadBytes = MaxFrameBytes;
+        MaximumPayloadBytes = config.GetByteSize("maximum-frame-size")!.Value;
         LongestNow = PeerGateSetup.Of(system)?.MaxFrameBytes;
-        _security = system.Settings.Setup.Get<ConnectionSecuritySetup>() is { HasValue: true } secured ? secured.Value.Security : null;
+        _security = system.Settings.Setup.Get<ReplicaSecurity>().GetOrElse(null!);
         Counters = TransportCounters.Of(system);
         Log = new RefusalLog(system, TimeProvider.System);
         _connections = new(_maxConnections, connection => !connection.IsTrusted, Evict) { IsClosing = connection => connection.IsClosing };
         _securing = new(_maxConnections, _ => true, socket => socket.Dispose());
     }
 
-    internal int MaxFrameBytes { get; }
-
-    /// <summary>Current frame limit; null means <see cref="MaxFrameBytes"/>.</summary>
+    /// <summary>Current frame limit; null means the configured one.</summary>
     internal Func<int>? LongestNow { get; }
 
     internal int MaxQueuedBytes { get; }
@@ -78,9 +69,11 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     /// <inheritdoc/>
     public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
-        var addresses = await TcpPort.ResolveAsync(_bindHost, CancellationToken.None);
-        _listening = TcpPort.Listen(Array.Find(addresses, one => one.AddressFamily == AddressFamily.InterNetwork) ?? addresses[0], _port);
-        _local = new Address(SchemeIdentifier, System.Name, _host, ((IPEndPoint)_listening.LocalEndPoint!).Port);
+        var addresses = await TcpPort.ResolveAsync(Config.GetString("hostname"), CancellationToken.None);
+        var address = Array.Find(addresses, one => one.AddressFamily == AddressFamily.InterNetwork) ?? addresses[0];
+        _listening = TcpPort.Listen(address, Config.GetInt("port"));
+        var port = ((IPEndPoint)_listening.LocalEndPoint!).Port;
+        _local = new Address(SchemeIdentifier, System.Name, Config.GetString("public-hostname"), port);
         _accepting = AcceptAsync(_listening);
         return (_local, _listener);
     }
@@ -178,7 +171,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     }
 
     /// <summary>Secures a connection within the timeout. At the limit, evicts the oldest pending one.</summary>
-    private async Task<SecuredConnection> SecureAsync(IConnectionSecurity security, Socket socket, NetworkStream stream, Address remote)
+    private async Task<SecuredConnection> SecureAsync(ReplicaSecurity security, Socket socket, NetworkStream stream, Address remote)
     {
         _securing.TryMakeRoom();
         _securing.Add(socket);

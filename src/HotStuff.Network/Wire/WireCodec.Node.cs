@@ -5,7 +5,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <content>Messages that the node's actors handle: handshake, forwarded commands and catch-up.</content>
-internal ref partial struct WireCodec
+internal partial struct WireCodec
 {
     public PeerMessage? ReadNodeMessage(string manifest, ReadOnlySpan<byte> frame) => manifest switch
     {

@@ -15,7 +15,7 @@ internal sealed record ProtocolMessage(UInt128 Token, ConsensusMessage Message) 
 }
 
 /// <content>The messages of the protocol.</content>
-internal ref partial struct WireCodec
+internal partial struct WireCodec
 {
     // FrameReader's buffer can be twice as long as its frame.
     private const int MaxBufferPerBlock = 3;

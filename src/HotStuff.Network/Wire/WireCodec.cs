@@ -8,7 +8,7 @@ namespace HotStuff.Cluster;
 /// Converts between messages and protobuf; each <c>Write</c> stands beside its <c>Read</c>. Reading checks all bounds, and notes the first
 /// violation in <see cref="Failure"/>. The result must then be discarded. This file has the values that messages share.
 /// </summary>
-internal ref partial struct WireCodec(
+internal partial struct WireCodec(
     ChainId chain, Func<ReplicaId, bool> isKnown, Func<Epoch, ProtocolLimits> limitsIn, ProtocolLimits largest)
 {
     private const int TokenSize = 16;

@@ -15,10 +15,8 @@ public sealed class WireDecoder
     private static readonly Dictionary<string, MessageType> Types =
         Enum.GetValues<MessageType>().ToDictionary(WireCodec.ManifestOf, StringComparer.Ordinal);
 
-    private readonly ChainId _chain;
-    private readonly Func<ReplicaId, bool> _isKnown;
-    private readonly Func<Epoch, ProtocolLimits> _limitsIn;
-    private readonly ProtocolLimits _largest;
+    // Each frame is read by a copy.
+    private readonly WireCodec _codec;
 
     /// <summary>Creates a decoder for one committee.</summary>
     public WireDecoder(Committee committee, ProtocolLimits limits)
@@ -29,13 +27,8 @@ public sealed class WireDecoder
     /// <summary>
     /// Creates a multi-epoch decoder. <paramref name="largest"/> bounds forwarded commands, which may come from another epoch.
     /// </summary>
-    internal WireDecoder(ChainId chain, Func<ReplicaId, bool> isKnown, Func<Epoch, ProtocolLimits> limitsIn, ProtocolLimits largest)
-    {
-        _chain = chain;
-        _isKnown = isKnown;
-        _limitsIn = limitsIn;
-        _largest = largest;
-    }
+    internal WireDecoder(ChainId chain, Func<ReplicaId, bool> isKnown, Func<Epoch, ProtocolLimits> limitsIn, ProtocolLimits largest) =>
+        _codec = new WireCodec(chain, isKnown, limitsIn, largest);
 
     /// <summary>Decodes a frame; false if it is malformed, unknown or out of bounds.</summary>
     public bool TryDecode(InboundFrame frame, [NotNullWhen(true)] out PeerMessage? message, out Refusal refusal)
@@ -48,7 +41,7 @@ public sealed class WireDecoder
     /// <summary>Decodes a frame; null if refused. Every message of the protocol is a <see cref="ProtocolMessage"/>.</summary>
     internal PeerMessage? Decode(InboundFrame frame, out Refusal refusal)
     {
-        var codec = new WireCodec(_chain, _isKnown, _limitsIn, _largest);
+        var codec = _codec;
         PeerMessage? message;
         try
         {

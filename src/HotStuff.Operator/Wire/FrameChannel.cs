@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -28,16 +27,12 @@ internal sealed class FrameChannel(Stream stream, int maxRead)
     /// <summary>Returns false without writing if the message is too long. Cancellation may leave a partial frame.</summary>
     public async Task<bool> WriteAsync<T>(T message, int maxBytes, CancellationToken cancellation)
     {
-        var frame = new ArrayBufferWriter<byte>();
-        frame.Advance(frame.GetSpan(LengthSize)[..LengthSize].Length);
-        using (var json = new Utf8JsonWriter(frame, new JsonWriterOptions { Encoder = Options.Encoder }))
-            JsonSerializer.Serialize(json, message, Options);
-        var length = frame.WrittenCount - LengthSize;
-        if (length > maxBytes)
+        var json = JsonSerializer.SerializeToUtf8Bytes(message, Options);
+        if (json.Length > maxBytes)
             return false;
 
-        var bytes = frame.WrittenSpan.ToArray();
-        BinaryPrimitives.WriteInt32BigEndian(bytes, length);
+        byte[] bytes = [.. new byte[LengthSize], .. json];
+        BinaryPrimitives.WriteInt32BigEndian(bytes, json.Length);
         await stream.WriteAsync(bytes, cancellation);
         await stream.FlushAsync(cancellation);
         return true;
