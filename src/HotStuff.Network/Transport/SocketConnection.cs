@@ -93,7 +93,7 @@ internal sealed class SocketConnection : ConnectionHandle
             {
                 _reader.Advance(received);
                 _transport.Counters.CountReceived(received);
-                ReaderTurns.Run(deliver);
+                InlineTurns.Read(deliver);
                 if (_reader.HasDropped())
                     _transport.Log.Refuse(TransportRefusal.FrameLength, RemoteAddress);
             }

@@ -3,7 +3,7 @@ using Akka.Dispatch;
 
 namespace HotStuff.Cluster.Tests;
 
-public sealed class ReaderTurnsTests
+public sealed class InlineTurnsTests
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
 
@@ -12,7 +12,7 @@ public sealed class ReaderTurnsTests
     [Fact]
     public void A_thread_that_has_read_something_takes_the_turns_that_follow_from_it()
     {
-        ReaderTurns.Run(() => Assert.True(ReaderTurns.TryTake(Turn(2))));
+        InlineTurns.Read(() => InlineTurns.RunOnReader(Turn(2)));
 
         Assert.Equal([Environment.CurrentManagedThreadId, Environment.CurrentManagedThreadId], _threads);
     }
@@ -23,11 +23,11 @@ public sealed class ReaderTurnsTests
         const int Turns = 40;
         using var all = new CountdownEvent(Turns);
 
-        ReaderTurns.Run(() =>
+        InlineTurns.Read(() =>
         {
             for (var i = 0; i < Turns; i++)
             {
-                ReaderTurns.TryTake(new ActionRunnable(() =>
+                InlineTurns.RunOnReader(new ActionRunnable(() =>
                 {
                     _threads.Enqueue(Environment.CurrentManagedThreadId);
                     all.Signal();
@@ -41,13 +41,24 @@ public sealed class ReaderTurnsTests
     }
 
     [Fact]
-    public void Whoever_has_read_nothing_leaves_the_turns_to_the_pool() => Assert.False(ReaderTurns.TryTake(Turn(1)));
+    public void Whoever_has_read_nothing_leaves_the_turns_to_the_pool()
+    {
+        using var ran = new ManualResetEventSlim();
+        InlineTurns.RunOnReader(new ActionRunnable(() =>
+        {
+            _threads.Enqueue(Environment.CurrentManagedThreadId);
+            ran.Set();
+        }));
+
+        Assert.True(ran.Wait(Bound));
+        Assert.NotEqual(Environment.CurrentManagedThreadId, Assert.Single(_threads));
+    }
 
     /// <summary>A turn from which others follow.</summary>
     private ActionRunnable Turn(int turns) => new(() =>
     {
         _threads.Enqueue(Environment.CurrentManagedThreadId);
         if (turns > 1)
-            ReaderTurns.TryTake(Turn(turns - 1));
+            InlineTurns.RunOnReader(Turn(turns - 1));
     });
 }
