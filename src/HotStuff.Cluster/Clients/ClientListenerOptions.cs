@@ -1,6 +1,8 @@
 using System.ComponentModel;
+using System.Security.Authentication;
 using HotStuff.Client.Sessions;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Clients;
 
@@ -92,5 +94,48 @@ public sealed record ClientListenerOptions
     {
         var longestCommand = limits.MaxCommandBytes + limits.SegmentOverhead + Varint.MaxSize;
         return Math.Min(Math.Max(MaxSegmentBytes, longestCommand), limits.MaxBlockBytes);
+    }
+}
+
+/// <summary>Signing and verification for clients that sign their commands.</summary>
+/// <param name="Signer">Signs this replica's answers.</param>
+/// <param name="Verifier">The node's shared verifier, so commands are not verified again when they appear in a block.</param>
+/// <param name="Keys">The verifier's checker of session keys.</param>
+/// <param name="Height">The height of the last executed block; called on any thread.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record ClientSignatures(IReplicaSigner Signer, MessageVerifier Verifier, IClientKeys Keys, Func<Height> Height)
+{
+    private volatile Tuple<IReplicaSigner, MessageVerifier> _present = Tuple.Create(Signer, Verifier);
+
+    /// <summary>Signs this replica's answers.</summary>
+    public IReplicaSigner Signer => _present.Item1;
+
+    /// <summary>Verifies commands.</summary>
+    public MessageVerifier Verifier => _present.Item2;
+
+    /// <summary>Switches to another epoch's signer and verifier.</summary>
+    internal void Renew(IReplicaSigner signer, MessageVerifier verifier) => _present = Tuple.Create(signer, verifier);
+}
+
+/// <summary>TLS on the client port. Only the replica has a certificate; clients authenticate with their session key.</summary>
+internal sealed record ClientTls(OwnCertificate Own, bool IsRequired)
+{
+    /// <summary>Accepts a TLS or plain connection. The stream is null if the handshake fails.</summary>
+    /// <exception cref="IOException">The connection ended before its first bytes.</exception>
+    public async Task<(Stream? Stream, bool IsEncrypted)> AcceptAsync(Stream connection, CancellationToken cancellation)
+    {
+        var first = new byte[ReplicaTls.FirstBytes];
+        await connection.ReadExactlyAsync(first, cancellation);
+        var replayed = new ReplayedStream(first, connection);
+        if (!ReplicaTls.IsHandshake(first))
+            return (replayed, false);
+        try
+        {
+            return (await ReplicaTls.AcceptAsync(replayed, Own.Present, check: null, cancellation), true);
+        }
+        catch (Exception exception) when (exception is AuthenticationException or IOException)
+        {
+            return (null, true);
+        }
     }
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Akka.Actor;
 using HotStuff.Consensus;
 using HotStuff.Storage;
@@ -49,4 +50,39 @@ public sealed partial class PeersActor
     {
         public static readonly Tick Instance = new();
     }
+}
+
+/// <summary>Why a handshake message was refused.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public enum LinkRefusal
+{
+    /// <summary>The sender is not another validator.</summary>
+    NotAPeer,
+
+    /// <summary>The wire protocol version differs.</summary>
+    WrongVersion,
+
+    /// <summary>The rate limit was exceeded.</summary>
+    TooMany,
+
+    /// <summary>The message addresses another replica.</summary>
+    WrongRecipient,
+
+    /// <summary>The nonce is unknown or expired: a replay.</summary>
+    UnknownNonce,
+
+    /// <summary>The signature is invalid.</summary>
+    BadSignature,
+}
+
+/// <summary>Counts refused handshake messages. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class LinkCounters
+{
+    private readonly long[] _refused = new long[Enum.GetValues<LinkRefusal>().Length];
+
+    /// <summary>Number of refusals for a reason.</summary>
+    public long Refused(LinkRefusal reason) => Interlocked.Read(ref _refused[(int)reason]);
+
+    internal void Count(LinkRefusal reason) => Interlocked.Increment(ref _refused[(int)reason]);
 }

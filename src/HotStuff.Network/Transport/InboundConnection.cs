@@ -159,3 +159,13 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
         connection.Disassociate("it is over", Akka.Event.NoLogger.Instance);
     }
 }
+
+/// <summary>A frame's connection, for feedback after verification. Thread-safe.</summary>
+internal interface IFrameSource
+{
+    /// <summary>Counts a violation. Repeated violations close the connection.</summary>
+    void Refuse(TransportRefusal reason);
+
+    /// <summary>Marks the connection as authenticated.</summary>
+    void Prove();
+}

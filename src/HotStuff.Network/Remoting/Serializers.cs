@@ -1,0 +1,81 @@
+using System.Collections.Frozen;
+using System.ComponentModel;
+using System.Runtime.Serialization;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Remote.Serialization;
+using Akka.Serialization;
+
+namespace HotStuff.Cluster;
+
+/// <summary>
+/// The consensus system's only serializer for peer messages. It passes bytes unchanged, from <see cref="WireEncoder"/> and into
+/// <see cref="InboundFrame"/>.
+/// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+{
+    /// <summary>The identifier on the wire; it never changes.</summary>
+    public const int WireIdentifier = 4711;
+
+    /// <inheritdoc/>
+    public override int Identifier => WireIdentifier;
+
+    /// <inheritdoc/>
+    public override string Manifest(object o) => Outbound(o).Manifest;
+
+    /// <inheritdoc/>
+    public override byte[] ToBinary(object obj) => Outbound(obj).Bytes;
+
+    /// <inheritdoc/>
+    public override object FromBinary(byte[] bytes, string manifest) => new InboundFrame(manifest, bytes);
+
+    private static OutboundFrame Outbound(object message) =>
+        message as OutboundFrame ?? throw new ArgumentException($"{message.GetType()} is not a frame", nameof(message));
+}
+
+/// <summary>
+/// Akka's miscellaneous serializer, restricted to the configured <c>inbound-manifests</c>. Other manifests carry nested payloads or HOCON,
+/// which can overflow the stack.
+/// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class GuardedMiscSerializer(ExtendedActorSystem system, Config config) : SerializerWithStringManifest(system)
+{
+    private readonly MiscMessageSerializer _inner = new(system);
+    private readonly FrozenSet<string> _inbound = config.GetStringList("inbound-manifests").ToFrozenSet(StringComparer.Ordinal);
+
+    /// <inheritdoc/>
+    public override int Identifier => _inner.Identifier;
+
+    /// <inheritdoc/>
+    public override string Manifest(object o) => _inner.Manifest(o);
+
+    /// <inheritdoc/>
+    public override byte[] ToBinary(object obj) => _inner.ToBinary(obj);
+
+    /// <inheritdoc/>
+    public override object FromBinary(byte[] bytes, string manifest) => manifest is not null && _inbound.Contains(manifest)
+        ? _inner.FromBinary(bytes, manifest)
+        : throw new SerializationException("refused a message of Akka's own that no replica sends");
+}
+
+/// <summary>
+/// Takes over the <c>identifier</c> of a serializer that decodes sender-chosen types, and rejects everything. Its string manifest keeps
+/// Akka from resolving types. Akka drops rejected messages and continues.
+/// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class RejectSerializer(ExtendedActorSystem system, Config config) : SerializerWithStringManifest(system)
+{
+    /// <inheritdoc/>
+    public override int Identifier { get; } = config.GetInt("identifier");
+
+    /// <inheritdoc/>
+    public override string Manifest(object o) => "";
+
+    /// <inheritdoc/>
+    public override byte[] ToBinary(object obj) => throw new SerializationException($"{obj.GetType()} is never sent to another replica");
+
+    /// <inheritdoc/>
+    public override object FromBinary(byte[] bytes, string manifest) =>
+        throw new SerializationException($"serializer {Identifier} is switched off");
+}
