@@ -18,17 +18,23 @@ public sealed partial class ClientConnection
 
     private const int MaxNotices = 4 * Committee.MaxSize;
 
+    // Operators propose epochs rarely.
+    private const int MaxProposals = 16;
+
     private ByteString _clientNonce = ByteString.Empty;
     private ByteString _nonce = ByteString.Empty;
     private bool _hasSession;
     private int _sessionsInARow;
     private long _openedAt;
     private int _notices;
+    private int _proposals;
 
     /// <summary>Null if clients do not sign their commands.</summary>
     private ClientSignatures? Signatures => _options.Signatures;
 
     private int MaxFrameBytes => _isWelcome ? _options.MaxMessageBytes + Frame.Overhead : Frame.MaxHelloBytes;
+
+    private int MaxProposalBytes => _isWelcome && _options.Epochs is not null && _proposals < MaxProposals ? Frame.MaxProposalBytes : 0;
 
     private string TooLargeText =>
         $"allowed are {_options.PresentLimits.MaxCommandBytes} bytes a command, " +
@@ -45,7 +51,11 @@ public sealed partial class ClientConnection
         (FrameType.AddressNotices, true)
             when _options.Addresses is { } addresses && Frame.TryParse(Parsers.AddressNotices, message, out var notices) =>
             Exchange(notices, addresses),
-        (_, true) when _options.Epochs is { } epochs => Handle(type, message, epochs),
+        (FrameType.HandoversRequest, true)
+            when _options.Epochs is { } epochs && Frame.TryParse(Parsers.HandoversRequest, message, out var request) =>
+            Reply(FrameType.Handovers, epochs.Since(WireValues.Epoch(request.Since))),
+        (FrameType.ProposeEpoch, true)
+            when _options.Epochs is { } epochs && Frame.TryParse(Parsers.ProposeEpoch, message, out var proposal) => Take(proposal, epochs),
         _ => ClientDisconnect.BadMessage,
     };
 
@@ -75,8 +85,9 @@ public sealed partial class ClientConnection
         }
 
         _isWelcome = true;
-        var committee = Committee;
-        Greeted(hello, committee.Epoch);
+        var committee = _options.Epochs?.Present.Committee ?? _options.Committee;
+        lock (_announcing)
+            (_followsEpochs, _announced) = (hello.FollowsEpochs, committee.Epoch);
         var welcome = new Welcome
         {
             Replica = (uint)_options.Replica.Index,
@@ -108,9 +119,21 @@ public sealed partial class ClientConnection
     {
         // Each costs a verification.
         _notices += notices.Encoded.Count;
-        if (_notices > MaxNotices)
+        return _notices > MaxNotices ? ClientDisconnect.BadMessage : Reply(FrameType.AddressNotices, addresses.Exchange(notices));
+    }
+
+    private ClientDisconnect? Take(ProposeEpoch proposal, ClientEpochs epochs)
+    {
+        if (++_proposals > MaxProposals)
             return ClientDisconnect.BadMessage;
-        TrySend(FrameType.AddressNotices, addresses.Exchange(notices));
+        var problem = epochs.Propose(proposal.Change.Memory);
+        TrySendSigned(FrameType.EpochProposed, new EpochProposed { Id = proposal.Id, Problem = problem ?? "" });
+        return null;
+    }
+
+    private ClientDisconnect? Reply(FrameType type, IMessage message)
+    {
+        TrySend(type, message);
         return null;
     }
 

@@ -10,6 +10,10 @@ namespace HotStuff.Cluster.Clients;
 /// <content>Messages to the client.</content>
 public sealed partial class ClientConnection
 {
+    private readonly Lock _announcing = new();
+    private bool _followsEpochs;
+    private Epoch _announced;
+
     /// <summary>Sends signed results.</summary>
     /// <param name="batch">The results.</param>
     /// <param name="signature">
@@ -82,6 +86,19 @@ public sealed partial class ClientConnection
         ArgumentNullException.ThrowIfNull(status);
         _credit.ReleaseQuestion();
         return TrySendSigned(FrameType.StatusReply, WireValues.ToWire(id, status));
+    }
+
+    /// <summary>Announces a new epoch once, if the client supports epochs.</summary>
+    internal void TellEpoch(Epoch present)
+    {
+        lock (_announcing)
+        {
+            if (!_followsEpochs || present <= _announced)
+                return;
+            _announced = present;
+        }
+
+        TrySend(FrameType.EpochBegan, new EpochBegan { Epoch = (ulong)present.Number });
     }
 
     /// <summary>Sends a message with this replica's signature where clients expect one.</summary>

@@ -47,7 +47,7 @@ public sealed partial class ClientConnection
         _activeAt = options.TimeProvider.GetTimestamp();
         _credit = new ReadingCredit(
             () => options.PresentLimits.ClientWindow, () => options.MaxQueryBytes, options.MaxHeldBytes, () => QueuedBytes, shared);
-        _sender = new FrameSender(options.MaxQueuedBytes, traffic, _credit.GoOn);
+        _sender = new FrameSender(options.MaxQueuedBytes, traffic, _credit.WakeReader);
         Remote = remote;
     }
 
@@ -102,7 +102,7 @@ public sealed partial class ClientConnection
             (_taken, _takenAt) = (taken, _options.TimeProvider.GetTimestamp());
         else if (_options.TimeProvider.GetElapsedTime(_takenAt) >= _options.ReadTimeout)
             End(ClientDisconnect.SlowReader);
-        _credit.GoOn();
+        _credit.WakeReader();
     }
 
     /// <summary>Takes ownership of an accepted socket and serves it until the connection ends.</summary>

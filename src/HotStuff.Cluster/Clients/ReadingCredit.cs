@@ -64,7 +64,7 @@ internal sealed class ReadingCredit(
     }
 
     /// <summary>Wakes the reader if there is room. Call it after replies are read, and periodically for freed shared credit.</summary>
-    public void GoOn()
+    public void WakeReader()
     {
         lock (_lock)
         {
@@ -95,7 +95,7 @@ internal sealed class ReadingCredit(
             _bytes += bytes;
             if (!_isOver)
                 shared.Count(questions, bytes);
-            GoOn();
+            WakeReader();
         }
     }
 }

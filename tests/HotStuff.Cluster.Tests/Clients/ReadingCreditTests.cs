@@ -24,7 +24,7 @@ public sealed class ReadingCreditTests
         Assert.False(waiting.IsCompleted);
 
         unread = MaxBytes - QuestionBytes;
-        credit.GoOn();
+        credit.WakeReader();
         Assert.True(credit.MayRead);
         Assert.True(waiting.IsCompletedSuccessfully);
         credit.TakeQuestion();
