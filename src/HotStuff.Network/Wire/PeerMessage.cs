@@ -84,31 +84,23 @@ public sealed record InboundEpochEnd(Unverified<EpochEnd> Message) : PeerMessage
     public override ReplicaId From => Message.Value.From;
 }
 
-/// <summary>Commands forwarded to an upcoming leader.</summary>
-/// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="From">The sender.</param>
-/// <param name="Segments">Well-formed client batches, within block limits.</param>
+/// <summary>Commands forwarded to an upcoming leader: well-formed client batches, within block limits.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PassOn(UInt128 Token, ReplicaId From, ImmutableArray<CommandSegment> Segments) : TokenMessage(Token, From);
 
-/// <summary>Asks for a block and its ancestors.</summary>
-/// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="From">The sender.</param>
-/// <param name="Request">The request id.</param>
-/// <param name="Head">The newest block wanted.</param>
-/// <param name="Above">Exclusive lower height bound.</param>
-/// <param name="MaxBytes">Positive size limit; the first block may exceed it.</param>
+/// <summary>
+/// Asks for the block <paramref name="Head"/> and its ancestors higher than <paramref name="Above"/>. The size limit is positive, and the
+/// first block may exceed it.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BlockRequest(UInt128 Token, ReplicaId From, long Request, BlockId Head, Height Above, int MaxBytes)
     : TokenMessage(Token, From);
 
-/// <summary>Answers a <see cref="BlockRequest"/>.</summary>
-/// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="From">The sender.</param>
-/// <param name="Request">The request id.</param>
-/// <param name="Blocks">Newest first, parent links unchecked. Empty if the sender lacks the head.</param>
-/// <param name="More">Whether older requested blocks are available.</param>
-/// <param name="Checkpoint">The sender's newest checkpoint, if it pruned requested blocks.</param>
+/// <summary>
+/// Answers a <see cref="BlockRequest"/>. The blocks are newest first, with unchecked parent links; there are none if the sender lacks the
+/// head. <paramref name="More"/> says that older requested blocks are available. A sender that pruned requested blocks adds its newest
+/// checkpoint.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BlockResponse(
     UInt128 Token,
@@ -119,23 +111,18 @@ public sealed record BlockResponse(
     Unverified<CheckpointCertificate>? Checkpoint = null)
     : TokenMessage(Token, From);
 
-/// <summary>Asks for committed blocks by height.</summary>
-/// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="From">The sender.</param>
-/// <param name="Request">The request id.</param>
-/// <param name="First">The lowest height wanted.</param>
-/// <param name="Count">Positive limit of blocks.</param>
-/// <param name="MaxBytes">Positive size limit; the first block may exceed it.</param>
+/// <summary>
+/// Asks for committed blocks from the height <paramref name="First"/> on. Both limits are positive, and the first block may exceed the size
+/// limit.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RangeRequest(UInt128 Token, ReplicaId From, long Request, Height First, int Count, int MaxBytes)
     : TokenMessage(Token, From);
 
-/// <summary>Answers a <see cref="RangeRequest"/>.</summary>
-/// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="From">The sender.</param>
-/// <param name="Request">The request id.</param>
-/// <param name="Blocks">Oldest first, parent links unchecked. Empty if the sender has none with a certificate.</param>
-/// <param name="Certificate">The last block's QC; null without blocks.</param>
+/// <summary>
+/// Answers a <see cref="RangeRequest"/>. The blocks are oldest first, with unchecked parent links; there are none if the sender has none
+/// with a certificate. The certificate is the last block's QC, or null without blocks.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RangeResponse(
     UInt128 Token, ReplicaId From, long Request, ImmutableArray<Unverified<Block>> Blocks, Unverified<QuorumCertificate>? Certificate)
@@ -151,23 +138,18 @@ public sealed record InboundCheckpointShare(UInt128 Token, Unverified<Checkpoint
 public sealed record CheckpointNotice(UInt128 Token, ReplicaId From, Unverified<CheckpointCertificate> Certificate)
     : TokenMessage(Token, From);
 
-/// <summary>Requests a snapshot piece.</summary>
-/// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="From">The sender.</param>
-/// <param name="Request">The request id.</param>
-/// <param name="Snapshot">The manifest's digest.</param>
-/// <param name="OfManifest">Selects the manifest instead of the contents.</param>
-/// <param name="Piece">Zero-based index, in units of <see cref="ProtocolLimits.SnapshotChunkBytes"/>.</param>
+/// <summary>
+/// Requests a piece of a snapshot's contents or manifest. <paramref name="Snapshot"/> is the manifest's digest. <paramref name="Piece"/>
+/// counts from zero, in units of <see cref="ProtocolLimits.SnapshotChunkBytes"/>.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotRequest(UInt128 Token, ReplicaId From, long Request, Digest Snapshot, bool OfManifest, int Piece)
     : TokenMessage(Token, From);
 
-/// <summary>Answers a <see cref="SnapshotRequest"/>.</summary>
-/// <param name="Token">See <see cref="TokenMessage"/>.</param>
-/// <param name="From">The sender.</param>
-/// <param name="Request">The request id.</param>
-/// <param name="Piece">Untrusted bytes; empty if unavailable.</param>
-/// <param name="Total">The claimed manifest length; 0 for content pieces.</param>
+/// <summary>
+/// Answers a <see cref="SnapshotRequest"/> with untrusted bytes, or none if the piece is unavailable. <paramref name="Total"/> is the
+/// claimed manifest length; 0 for content pieces.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotResponse(UInt128 Token, ReplicaId From, long Request, ReadOnlyMemory<byte> Piece, int Total)
     : TokenMessage(Token, From)
