@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using System.Text;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Network;
 
 /// <summary>
 /// Allowlist of management cluster messages. All others are refused undecoded: system messages can suspend and stop actors, deep nesting

@@ -1,18 +1,9 @@
-using System.ComponentModel;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 using HotStuff.Crypto;
 
-namespace HotStuff.Cluster;
-
-/// <summary>Provides the <see cref="OpsGate"/> for <c>akka.remote.adapters</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class OpsGateProvider : ITransportAdapterProvider
-{
-    /// <inheritdoc/>
-    public Transport Create(Transport wrappedTransport, ExtendedActorSystem system) => new OpsGate(wrappedTransport, system);
-}
+namespace HotStuff.Network;
 
 /// <summary>
 /// Inbound filter of the management cluster. It drops frames that <see cref="OpsFrames"/> refuses and disconnects their senders.

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Akka.Actor;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Network;
 
 /// <summary>Handshake state and rate limits of one peer.</summary>
 internal sealed class Link(PeerAddress address, IActorRef target)

@@ -3,7 +3,7 @@ using System.Text;
 using Akka.Actor;
 using static Google.Protobuf.WireFormat;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Network;
 
 /// <summary>Kinds of Akka.Remote frames.</summary>
 internal enum AkkaFrameKind

@@ -6,7 +6,7 @@ using Google.Protobuf;
 using HotStuff.Consensus;
 using static Google.Protobuf.WireFormat;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Network;
 
 /// <summary>
 /// Encodes the frames that <see cref="AkkaFrame"/> parses: control frames, and the head and tail around a message to the actor at

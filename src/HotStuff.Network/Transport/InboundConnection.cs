@@ -2,7 +2,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Remote.Transport;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Network;
 
 /// <summary>
 /// An accepted connection: a handshake, then messages for the entry actor. Violations close it at once or after <see cref="MaxStrikes"/>.

@@ -1,6 +1,6 @@
 using Akka.Dispatch;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Network;
 
 /// <summary>
 /// Actor turns that a thread runs itself to avoid wake-ups; see <see cref="ReaderRunsExecutor"/> and <see cref="CallerRunsExecutor"/>.

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Network;
 
 /// <summary>
 /// A connection that Akka.Remote opened. The peer may return only a handshake with the dialled address, and control frames.

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
-using System.ComponentModel;
 using System.Text;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -9,7 +8,7 @@ using Akka.Remote.Transport;
 using Google.Protobuf;
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Network;
 
 /// <summary>The peers that a <see cref="PeerGate"/> admits.</summary>
 internal sealed class PeerGateSetup(IReadOnlyList<PeerAddress> peers) : Setup
@@ -38,14 +37,6 @@ internal sealed class PeerGateSetup(IReadOnlyList<PeerAddress> peers) : Setup
     public Func<int> MaxFrameBytes { get; init; } = () => int.MaxValue;
 
     public Action Changed { get; set; } = () => { };
-}
-
-/// <summary>Provides the <see cref="PeerGate"/> for <c>akka.remote.adapters</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerGateProvider : ITransportAdapterProvider
-{
-    /// <inheritdoc/>
-    public Transport Create(Transport wrappedTransport, ExtendedActorSystem system) => new PeerGate(wrappedTransport, system);
 }
 
 /// <summary>

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Network;
 
 /// <summary>Reference to a peer's entry actor that writes directly to the connection, on the sender's thread.</summary>
 /// <remarks>

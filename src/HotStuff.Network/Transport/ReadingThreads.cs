@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Network;
 
 /// <summary>Dedicated reader threads for inbound peer connections.</summary>
 internal static class ReadingThreads

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Network;
 
 /// <summary>Counts refusals and logs each reason at most once per <see cref="Interval"/>, against log flooding. Thread-safe.</summary>
 internal sealed class RefusalLog(ActorSystem system, TimeProvider time)

@@ -6,7 +6,7 @@ using Akka.Actor.Setup;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Network;
 
 /// <summary>Result of securing a connection.</summary>
 /// <param name="Stream">Null if refused.</param>

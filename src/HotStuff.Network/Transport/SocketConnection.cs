@@ -7,7 +7,7 @@ using Google.Protobuf;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Network;
 
 /// <summary>A framed TCP connection that owns its stream.</summary>
 internal sealed class SocketConnection : ConnectionHandle

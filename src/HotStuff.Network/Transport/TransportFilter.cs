@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Remote.Transport;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Network;
 
 /// <summary>An inbound filter between a transport and Akka.Remote, needed because Akka.Remote decodes before it checks.</summary>
 internal abstract class TransportFilter : Transport, IAssociationEventListener

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Google.Protobuf;
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Network;
 
 /// <content>Messages that the node's actors handle: handshake, forwarded commands and catch-up.</content>
 internal partial struct WireCodec

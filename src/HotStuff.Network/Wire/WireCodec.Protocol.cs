@@ -4,7 +4,7 @@ using HotStuff.Consensus;
 
 #pragma warning disable CS8524 // A default case would hide a missing message type.
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Network;
 
 /// <summary>An unverified message of the protocol. The token is zero if its type has none.</summary>
 internal sealed record ProtocolMessage(UInt128 Token, ConsensusMessage Message) : PeerMessage

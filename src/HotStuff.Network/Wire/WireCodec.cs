@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using Google.Protobuf;
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster;
+namespace HotStuff.Network;
 
 /// <summary>
 /// Converts between messages and protobuf; each <c>Write</c> stands beside its <c>Read</c>. Reading checks all bounds, and notes the first

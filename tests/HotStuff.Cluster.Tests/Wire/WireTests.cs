@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using CsCheck;
 using Google.Protobuf;
 using HotStuff.Consensus;
+using Wire = HotStuff.Network.Wire;
 
 namespace HotStuff.Cluster.Tests;
 

@@ -1,8 +1,26 @@
 using System.ComponentModel;
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
+using Akka.Remote.Transport;
 
 namespace HotStuff.Cluster;
+
+/// <summary>Provides the <see cref="PeerGate"/> for <c>akka.remote.adapters</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class PeerGateProvider : ITransportAdapterProvider
+{
+    /// <inheritdoc/>
+    public Transport Create(Transport wrappedTransport, ExtendedActorSystem system) => new PeerGate(wrappedTransport, system);
+}
+
+/// <summary>Provides the <see cref="OpsGate"/> for <c>akka.remote.adapters</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class OpsGateProvider : ITransportAdapterProvider
+{
+    /// <inheritdoc/>
+    public Transport Create(Transport wrappedTransport, ExtendedActorSystem system) => new OpsGate(wrappedTransport, system);
+}
 
 /// <summary>
 /// Runs actors on the sender's thread to avoid a wake-up. It suits short, non-blocking turns, as in Akka.Remote's outbound actors.
