@@ -29,7 +29,7 @@ public sealed class SignedListenerTests
         var chain = cluster.Genesis.ChainId;
         using var signer = ClientSigner.Create(chain, Height.Genesis);
         using var other = ClientSigner.Create(chain, Height.Genesis);
-        using var client = await RawClient.OpenAsync(cluster[0], chain, signer);
+        using var client = await RawClient.OpenAsync(cluster[0].Listener, cluster[0].Replica, chain, signer);
         await client.SendAsync(CommandSegment.Create(chain, signer, 1, Later, Commands));
         Assert.Equal(FrameType.Replies, (await client.ReceiveAsync())?.Type);
 

@@ -38,9 +38,9 @@ public sealed class CommandHostTests
     {
         await using var host = await TestHost.StartAsync();
         await using var client = await host.ConnectAsync();
-        host.Node.Report = _ => throw new InvalidOperationException("the actors\nhave ended");
+        host.Node.Answer = _ => throw new InvalidOperationException("the actors\nhave ended");
         var broken = await Assert.ThrowsAsync<CommandProblemException>(() => FirstLineAsync(client, "hotstuff view"));
-        host.Node.Report = _ => Task.FromException<NodeReport>(new TaskCanceledException());
+        host.Node.Answer = _ => Task.FromException<NodeReport>(new TaskCanceledException());
         var late = await Assert.ThrowsAsync<CommandProblemException>(() => FirstLineAsync(client, "hotstuff view"));
 
         Assert.Equal("the command failed: the actors have ended", broken.Message);
@@ -53,7 +53,7 @@ public sealed class CommandHostTests
     {
         await using var host = await TestHost.StartAsync();
         await using var client = await host.ConnectAsync();
-        host.Node.Report = async cancellation =>
+        host.Node.Answer = async cancellation =>
         {
             host.Time.Advance(TimeSpan.FromSeconds(91));
             await Task.Delay(Timeout.Infinite, cancellation);
@@ -63,7 +63,7 @@ public sealed class CommandHostTests
         Assert.Equal("the node did not answer in time", (await Assert.ThrowsAsync<CommandProblemException>(() => FirstLineAsync(client, "hotstuff view"))).Message);
         Assert.Equal("the command is longer than 16384 bytes", (await Assert.ThrowsAsync<CommandProblemException>(() => FirstLineAsync(client, new string('x', 20_000)))).Message);
         Assert.Equal("a command has at most 64 words", (await Assert.ThrowsAsync<CommandProblemException>(() => FirstLineAsync(client, string.Join(' ', Enumerable.Repeat("x", 65))))).Message);
-        host.Node.Report = _ => Task.FromResult(new NodeReport(host.Node.Status with { Version = new string('x', 5_000_000) }, null));
+        host.Node.Answer = _ => Task.FromResult(new NodeReport(host.Node.Status with { Version = new string('x', 5_000_000) }, null));
         Assert.Equal("the answer is longer than 4194304 bytes; ask for less", (await Assert.ThrowsAsync<CommandProblemException>(() => FirstLineAsync(client, "hotstuff status"))).Message);
         Assert.Equal("info", await FirstLineAsync(client, "log level"));
     }

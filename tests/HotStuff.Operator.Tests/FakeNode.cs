@@ -1,10 +1,11 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
-namespace HotStuff.Operator.Tests;
+namespace HotStuff.Testing;
 
 /// <summary>A node whose answers tests decide, and that remembers what was done to it.</summary>
 internal sealed class FakeNode : IEpochNode, IAsyncDisposable
@@ -13,12 +14,34 @@ internal sealed class FakeNode : IEpochNode, IAsyncDisposable
         KeyGenerator.Generate("test", 4, PortPlan.Default.Local);
 
     private readonly List<string> _done = [];
+    private ActorSystem? _ownSystem;
+
+    /// <summary>Without a shared system it starts its own.</summary>
+    public FakeNode(Genesis? genesis = null, ActorSystem? sharedSystem = null)
+    {
+        Genesis = genesis ?? Chain.Genesis;
+        Configuration = EpochConfiguration.Of(Genesis);
+        ConsensusSystem = sharedSystem ?? StartOwnSystem();
+    }
 
     public ReplicaId Self { get; set; } = new(1);
 
-    public Genesis Genesis => Chain.Genesis;
+    public Genesis Genesis { get; }
 
+    public EpochConfiguration Configuration { get; set; }
+
+    /// <summary>The keys of the default genesis file.</summary>
     public IReadOnlyList<ReplicaKeys> Keys => Chain.Keys;
+
+    public string? DataDirectory { get; init; }
+
+    string? IOperatedNode.DataDirectory => DataDirectory;
+
+    public ConcurrentDictionary<Expiring, Func<DateTimeOffset>> Expiries { get; } = [];
+
+    ConcurrentDictionary<Expiring, Func<DateTimeOffset>> IOperatedNode.Expiries => Expiries;
+
+    public string? SignerProblem { get; set; }
 
     public string KeyFile { get; set; } = "replica.key";
 
@@ -34,7 +57,7 @@ internal sealed class FakeNode : IEpochNode, IAsyncDisposable
 
     public LinkCounters Links { get; } = new();
 
-    public ActorSystem ConsensusSystem { get; } = ActorSystem.Create("hotstuff", "akka { stdout-loglevel = OFF, loglevel = OFF }");
+    public ActorSystem ConsensusSystem { get; private set; }
 
     public OpsSystem? Ops { get; set; }
 
@@ -46,37 +69,58 @@ internal sealed class FakeNode : IEpochNode, IAsyncDisposable
 
     public bool CanJoin { get; set; } = true;
 
-    public IReadOnlyList<BlockDescription> AllBlocks { get; set; } = [];
+    public IReadOnlyList<BlockDescription> NewestBlocks { get; set; } = [];
 
     /// <summary>What was done, in order.</summary>
     public IReadOnlyList<string> Done => _done;
 
-    public Func<CancellationToken, Task<NodeReport>>? Report { get; set; }
+    /// <summary>Replaces the answer with <see cref="Report"/>.</summary>
+    public Func<CancellationToken, Task<NodeReport>>? Answer { get; set; }
 
-    public NodeStatus Status { get; set; } = new()
+    /// <summary>Null makes the node never answer.</summary>
+    public NodeReport? Report { get; set; } = new(
+        new NodeStatus
+        {
+            Replica = new ReplicaId(1),
+            View = new View(17),
+            Leader = new ReplicaId(2),
+            Committed = new Height(14),
+            Executed = new Height(13),
+            LockedView = new View(15),
+            HighQcView = new View(16),
+            PeersProven = 2,
+            PendingCommands = 5,
+            Timeouts = 3,
+            Version = "0.1.0",
+        },
+        new Holdings(4, 5, 640, 6, 1));
+
+    public NodeStatus Status
     {
-        Replica = new ReplicaId(1),
-        View = new View(17),
-        Leader = new ReplicaId(2),
-        Committed = new Height(14),
-        Executed = new Height(13),
-        LockedView = new View(15),
-        HighQcView = new View(16),
-        PeersProven = 2,
-        PendingCommands = 5,
-        Timeouts = 3,
-        Version = "0.1.0",
-    };
+        get => Report!.Status;
+        set => Report = Report! with { Status = value };
+    }
 
-    public Task<NodeReport> ReportAsync(bool withDigest, CancellationToken cancellation) => Report is not null
-        ? Report(cancellation)
-        : Task.FromResult(new NodeReport(Status with { StateDigest = withDigest ? default(Digest) : null }, new Holdings(4, 5, 640, 6, 1)));
+    public int TimesAsked { get; private set; }
 
-    public Task<PeersSnapshot> PeersAsync(CancellationToken cancellation) => Task.FromResult(new PeersSnapshot(
+    /// <summary>Null lists all other validators, of which replica 3 is not authenticated.</summary>
+    public PeersSnapshot? Peers { get; init; }
+
+    public async Task<NodeReport> ReportAsync(bool withDigest, CancellationToken cancellation)
+    {
+        TimesAsked++;
+        if (Answer is not null)
+            return await Answer(cancellation);
+        if (Report is null)
+            await Task.Delay(Timeout.Infinite, cancellation);
+        return withDigest ? Report! with { Status = Status with { StateDigest = default(Digest) } } : Report!;
+    }
+
+    public Task<PeersSnapshot> PeersAsync(CancellationToken cancellation) => Task.FromResult(Peers ?? new PeersSnapshot(
         Genesis.Validators.Where(validator => validator.Replica != Self).Select(validator => new PeerLink(
             new PeerAddress(validator.Replica, validator.Address.Host, validator.Address.Ports.Consensus), ActorRefs.Nobody, validator.Replica.Index != 3, default, default))));
 
-    public IReadOnlyList<BlockDescription> Blocks(int most) => [.. AllBlocks.Take(most)];
+    public IReadOnlyList<BlockDescription> Blocks(int most) => [.. NewestBlocks.Take(most)];
 
     public void Pause()
     {
@@ -124,22 +168,20 @@ internal sealed class FakeNode : IEpochNode, IAsyncDisposable
 
     public void Kill() => _done.Add("kill");
 
+    public static ActorSystem CreateSystem() => ActorSystem.Create("hotstuff", "akka { stdout-loglevel = OFF, loglevel = OFF }");
+
+    /// <summary>Gives it an ActorSystem that no other node has, so that a test may change it.</summary>
+    public ActorSystem StartOwnSystem() => ConsensusSystem = _ownSystem = CreateSystem();
+
+    public void RemoveData() => Directory.Delete(DataDirectory!, recursive: true);
+
     public async ValueTask DisposeAsync()
     {
-        await ConsensusSystem.Terminate();
+        if (Directory.Exists(DataDirectory))
+            RemoveData();
+        if (_ownSystem is not null)
+            await _ownSystem.Terminate();
         if (Ops is { } ops)
             await ops.System.Terminate();
     }
-}
-
-/// <summary>A log in memory.</summary>
-internal sealed class FakeLog : ILogControl
-{
-    public string Level { get; set; } = "info";
-
-    public Broadcast<string> Lines { get; } = new(ILogControl.MaxPast);
-
-    public IAsyncEnumerable<string> TailAsync(int past, CancellationToken cancellation = default) => Lines.WatchAsync(past, cancellation);
-
-    public void Note(string line) => Lines.Publish(line);
 }

@@ -43,7 +43,7 @@ public sealed class PaletteTests : PaletteTest
     [Fact]
     public async Task Blocks_are_listed_and_no_more_than_asked_for()
     {
-        Node.AllBlocks = [Block(3, BlockState.Proposed), Block(2, BlockState.Locked), Block(1, BlockState.Committed)];
+        Node.NewestBlocks = [Block(3, BlockState.Proposed), Block(2, BlockState.Locked), Block(1, BlockState.Committed)];
 
         Assert.Equal(
             [

@@ -120,7 +120,7 @@ public sealed class ApiTests
     [Fact]
     public async Task A_replica_is_ready_when_it_has_caught_up_with_what_it_knows()
     {
-        await using var node = new FakeNode();
+        await using var node = SampleNode.Create();
         var status = node.Report!.Status;
 
         Assert.Equal("2 peers", Reason(status with { PeersProven = 1 }, quorum: 2));
@@ -151,7 +151,7 @@ public sealed class ApiTests
     [Fact]
     public async Task However_many_ask_the_replica_is_asked_now_and_then()
     {
-        await using var node = new FakeNode();
+        await using var node = SampleNode.Create();
         var time = new ManualTime();
         var observer = new NodeObserver(node, time);
 
@@ -222,7 +222,7 @@ public sealed class ApiTests
     [Fact]
     public async Task A_host_that_does_not_exist_is_one_line()
     {
-        await using var node = new FakeNode();
+        await using var node = SampleNode.Create();
 
         var problem = await Assert.ThrowsAsync<SettingsException>(() => WebServer.StartAsync(new HttpSettings(true, "no-such-host.invalid", 23_999, false, null), node));
 

@@ -16,7 +16,7 @@ public sealed class HttpsTests : IDisposable
     public async Task With_a_certificate_the_port_speaks_https_and_nothing_else()
     {
         var (certificate, key, thumbprint) = WriteCertificate();
-        await using var node = new FakeNode();
+        await using var node = SampleNode.Create();
         await using var server = await StartAsync(node, certificate, key);
         using var client = new HttpClient(new SocketsHttpHandler
         {
@@ -36,7 +36,7 @@ public sealed class HttpsTests : IDisposable
     public async Task A_certificate_without_its_key_is_refused()
     {
         var (certificate, key, _) = WriteCertificate();
-        await using var node = new FakeNode();
+        await using var node = SampleNode.Create();
         Assert.Equal(
             "hotstuff.http.certificate-key-file is empty; allowed: both or none",
             (await Assert.ThrowsAsync<SettingsException>(() => StartAsync(node, certificate, null))).Message);

@@ -41,7 +41,7 @@ public sealed class LiveFeedTests
         // The second "node" is a second later, in which unchanged blocks were not told again.
         await watch.NextAsync("node");
         var between = await watch.NamesUntilAsync("node");
-        server.Node.NewestBlocks = [FakeNode.Block(12, 11, 12, BlockState.Proposed), .. server.Node.NewestBlocks];
+        server.Node.NewestBlocks = [SampleNode.Block(12, 11, 12, BlockState.Proposed), .. server.Node.NewestBlocks];
         var blocks = await watch.NextAsync("blocks");
 
         Assert.DoesNotContain("blocks", between);

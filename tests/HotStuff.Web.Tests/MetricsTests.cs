@@ -80,7 +80,7 @@ public sealed partial class MetricsTests
     {
         await using var server = await ServerUnderTest.StartAsync();
         server.Node.Expiries[Expiring.GatewayGrant] = () => DateTimeOffset.FromUnixTimeSeconds(1_900_000_000);
-        var data = new DirectoryInfo(server.Node.DataDirectory);
+        var data = new DirectoryInfo(server.Node.DataDirectory!);
         File.WriteAllBytes(Path.Combine(data.CreateSubdirectory("snapshots").FullName, "a"), new byte[700]);
         File.WriteAllBytes(Path.Combine(data.FullName, "b"), new byte[77]);
 

@@ -28,7 +28,7 @@ internal sealed class ServerUnderTest : IAsyncDisposable
     public static async Task<ServerUnderTest> StartAsync(
         IHotStuffClient? gateway = null, string host = "127.0.0.1", bool withToken = false, TimeProvider? time = null)
     {
-        var node = new FakeNode();
+        var node = SampleNode.Create();
         var file = withToken ? WriteToken() : null;
         var settings = new HttpSettings(Enabled: true, host, Port: 0, Gateway: gateway is not null, file);
         var server = await WebServer.StartAsync(

@@ -31,10 +31,12 @@ internal sealed class RawClient : IDisposable
     }
 
     /// <summary>Connects, and says a proper Hello.</summary>
-    public static async Task<RawClient> GreetAsync(ClientListener listener, ChainId chain, string from = "127.0.0.1")
+    public static async Task<RawClient> GreetAsync(ClientListener listener, ChainId chain, string from = "127.0.0.1", ulong? id = null)
     {
         var sent = listener.BytesSent;
         var client = await ConnectAsync(listener, from);
+        if (id is { } given)
+            client.ClientId = new ClientId(given);
         await client.SendAsync(FrameType.Hello, client.Hello(chain));
         Assert.Equal(FrameType.Welcome, (await client.ReceiveAsync())?.Type);
 
@@ -45,11 +47,11 @@ internal sealed class RawClient : IDisposable
     }
 
     /// <summary>Connects to a replica whose clients sign their commands, and opens a session.</summary>
-    public static async Task<RawClient> OpenAsync(FakeReplica replica, ChainId chain, ClientSigner signer)
+    public static async Task<RawClient> OpenAsync(ClientListener listener, ReplicaId replica, ChainId chain, ClientSigner signer)
     {
-        var client = await ConnectAsync(replica.Listener);
+        var client = await ConnectAsync(listener);
         var nonce = await client.GreetSignedAsync(chain);
-        await client.SendAsync(FrameType.OpenSession, Open(replica.Replica, chain, signer, nonce));
+        await client.SendAsync(FrameType.OpenSession, Open(replica, chain, signer, nonce));
         (client.Signer, client.ClientId) = (signer, signer.Client);
         return client;
     }
@@ -131,6 +133,15 @@ internal sealed class RawClient : IDisposable
                 return null;
             }
         }
+    }
+
+    /// <summary>The next frame, which must be of this type.</summary>
+    public async Task<T> ReceiveAsync<T>(FrameType expected, MessageParser<T> parser)
+        where T : IMessage<T>
+    {
+        var frame = await ReceiveAsync();
+        Assert.Equal(expected, frame?.Type);
+        return parser.ParseFrom(frame!.Value.Message);
     }
 
     /// <summary>Reads until the connection ends.</summary>

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.TestKit;
 using HotStuff.Client;
+using HotStuff.Client.Tests.Support;
 using HotStuff.Client.Wire;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
@@ -207,7 +208,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     [Fact]
     public async Task Before_it_is_known_what_of_a_client_has_run_everything_is_looked_up_and_what_did_not_run_is_ordered()
     {
-        var client = await RawClient.ConnectAsync(_listener, Genesis.ChainId, 1);
+        var client = await RawClient.GreetAsync(_listener, Genesis.ChainId, id: 1);
         _clients.Add(client);
         _executor.ExpectMsg<ExecutorActor.HighestOf>();
         await client.SendAsync(Segment(1, 7));
@@ -264,7 +265,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
 
     private async Task<RawClient> ConnectAsync(ulong id, long highest = 0, bool isNew = true)
     {
-        var client = await RawClient.ConnectAsync(_listener, Genesis.ChainId, id);
+        var client = await RawClient.GreetAsync(_listener, Genesis.ChainId, id: id);
         _clients.Add(client);
         if (isNew)
         {

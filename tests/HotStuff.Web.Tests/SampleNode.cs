@@ -1,0 +1,65 @@
+using Akka.Actor;
+using HotStuff.Client;
+using HotStuff.Cluster;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+
+namespace HotStuff.Web.Tests;
+
+/// <summary>The figures of the node that the tests' server shows.</summary>
+internal static class SampleNode
+{
+    // Most tests only need one that has not ended.
+    private static readonly ActorSystem Shared = FakeNode.CreateSystem();
+
+    private static readonly Genesis Chain = KeyGenerator.Generate(
+        "fake", 4, PortPlan.From(23_000).Local, new ProtocolLimits { MaxCommandBytes = 2000 }, leaders: "round-robin").Genesis;
+
+    public static FakeNode Create() => new(Chain, Shared)
+    {
+        DataDirectory = Directory.CreateTempSubdirectory("hotstuff-fake-").FullName,
+        Peers = PeersSnapshot.Empty,
+        Report = new NodeReport(
+            new NodeStatus
+            {
+                Replica = new ReplicaId(1),
+                View = new View(12),
+                Leader = new ReplicaId(3),
+                Committed = new Height(9),
+                Executed = new Height(8),
+                LockedView = new View(10),
+                HighQcView = new View(11),
+                PeersProven = 3,
+                PendingCommands = 5,
+                Timeouts = 2,
+                Blocks = 7,
+                CommandsExecuted = 70,
+                Version = "1.2.3",
+                Uptime = TimeSpan.FromSeconds(61),
+                CpuSeconds = 1.5,
+                RssBytes = 100 * 1024 * 1024,
+            },
+            new Holdings(3, 5, 512, 6, 0))
+        {
+            Protocol = new ProtocolStatus(
+                new View(12),
+                new ReplicaId(3),
+                new Height(9),
+                new View(10),
+                new View(11),
+                UncommittedBlocks: 3,
+                PendingCommands: 5,
+                Timeouts: 2,
+                Proposed: 1)
+            {
+                CommittedView = new View(9),
+            },
+        },
+        NewestBlocks = [Block(11, 10, 11, BlockState.Certified), Block(10, 9, 10, BlockState.Locked), Block(9, 8, 9, BlockState.Committed)],
+    };
+
+    public static BlockDescription Block(byte id, byte parent, long view, BlockState state) =>
+        new(Id(id), Id(parent), new Height(id), new View(view), new ReplicaId(2), 100, 2048, state);
+
+    private static BlockId Id(byte id) => new(new Digest([.. Enumerable.Repeat(id, Digest.Size)]));
+}
