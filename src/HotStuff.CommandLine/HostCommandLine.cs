@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
+using System.Text.Unicode;
 
 namespace HotStuff.CommandLine;
 
@@ -70,5 +71,44 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
     {
         Console.Error.WriteLine($"hotstuff: {Printable.Of(line.ReplaceLineEndings(" "))}");
         return exitCode;
+    }
+}
+
+/// <summary>Checks the encoding of the process arguments.</summary>
+internal static class GivenArguments
+{
+    private const string Unreadable = "\uFFFD";
+    private const string File = "/proc/self/cmdline";
+
+    /// <summary>
+    /// The first argument with invalid UTF-8, or null. .NET replaces invalid bytes with U+FFFD, so distinct keys or paths would collide.
+    /// </summary>
+    public static string? NoText(string[] arguments) =>
+        Array.Find(arguments, argument => argument.Contains(Unreadable, StringComparison.Ordinal)) is { } unreadable && !AreText()
+            ? unreadable
+            : null;
+
+    // The user may have typed U+FFFD itself.
+    private static bool AreText() => !System.IO.File.Exists(File) || Utf8.IsValid(System.IO.File.ReadAllBytes(File));
+}
+
+/// <summary>The usual help, and the command's examples after it.</summary>
+internal sealed class HelpWithExamples(HelpAction help) : SynchronousCommandLineAction
+{
+    public override bool ClearsParseErrors => true;
+
+    public override int Invoke(ParseResult parseResult)
+    {
+        var result = help.Invoke(parseResult);
+        if (parseResult.CommandResult.Command is HostCommand { Examples.Count: > 0 } command)
+        {
+            var output = parseResult.InvocationConfiguration.Output;
+            output.WriteLine("Examples:");
+            foreach (var example in command.Examples)
+                output.WriteLine($"  {example}");
+            output.WriteLine();
+        }
+
+        return result;
     }
 }

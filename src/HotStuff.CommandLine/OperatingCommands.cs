@@ -1,4 +1,6 @@
 using System.CommandLine;
+using HotStuff.Hosting;
+using Serilog;
 
 namespace HotStuff.CommandLine;
 
@@ -32,3 +34,11 @@ internal static class OperatingCommands
 
 /// <summary>A lazily created command, so that its libraries load only for that command or for help.</summary>
 internal sealed record CommandEntry(string Name, Func<Command> Create);
+
+/// <summary>Hidden <c>hotstuff node</c> options that alter the replica for testing.</summary>
+internal interface INodeExtension
+{
+    IReadOnlyList<Option> Options { get; }
+
+    ReplicaSetup Change(ReplicaSetup setup, ParseResult arguments, ILogger log);
+}

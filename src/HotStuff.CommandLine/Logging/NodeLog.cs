@@ -5,6 +5,7 @@ using HotStuff.Hosting;
 using Serilog;
 using Serilog.Core;
 using Serilog.Events;
+using Serilog.Formatting;
 using Serilog.Formatting.Display;
 using Serilog.Sinks.SystemConsole.Themes;
 
@@ -116,4 +117,17 @@ internal static class NodeLog
     }
 
     private static FileSink SinkOf(LogFile file) => new(file, new MessageTemplateTextFormatter(Template, CultureInfo.InvariantCulture));
+}
+
+/// <summary>Writes each log event to a file in one piece.</summary>
+internal sealed class FileSink(LogFile file, ITextFormatter formatter) : ILogEventSink, IDisposable
+{
+    public void Emit(LogEvent logEvent)
+    {
+        using var text = new StringWriter(CultureInfo.InvariantCulture);
+        formatter.Format(logEvent, text);
+        file.Write(text.ToString());
+    }
+
+    public void Dispose() => file.Dispose();
 }

@@ -1,5 +1,7 @@
 using System.CommandLine;
+using HotStuff.Cluster;
 using HotStuff.Consensus;
+using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
 
@@ -43,4 +45,133 @@ internal sealed class SimulateCommand : HostCommand
             await SeedSimulation.RunAsync(request, cancellationToken);
         return ExitCode.Ok;
     }
+}
+
+/// <summary>Parses and validates the options of <c>hotstuff simulate</c>.</summary>
+internal sealed class SimulateOptions
+{
+    private const string AnyLeaders = "any";
+
+    private readonly Option<string> _protocol =
+        NewOption.Choice("--protocol", "Protocol variant", "chained", [.. ProtocolRules.Names]);
+
+    private readonly Option<string> _leaders = NewOption.Choice(
+        "--leaders", "How leaders are chosen, any as the seed decides", AnyLeaders, [.. LeaderElections.Names, AnyLeaders]);
+
+    private readonly Option<int> _replicas = NewOption.Integer("--replicas", "How many replicas", 4, 1, 64);
+    private readonly Option<(long First, long Last)> _seeds = SeedsOption();
+    private readonly Option<string[]> _faults = FaultsOption();
+    private readonly Option<int?> _seed = NewOption.OptionalInteger("--seed", "Runs one seed only", 0, int.MaxValue);
+
+    private readonly Option<bool> _trace = NewOption.Flag(
+        "--trace",
+        "Prints what happens with --seed, or in a scenario, as a sequence diagram; of a violation the shortest schedule");
+
+    private readonly Option<bool> _twins = NewOption.Flag(
+        "--twins",
+        "Runs the scenarios of the Twins method instead: with 4 replicas the exhaustive set, whole or those numbered by --seeds, "
+            + "with more a sample for each seed");
+
+    private readonly Option<string?> _scenario = NewOption.OptionalText(
+        "--scenario", $"Runs a small fixed scenario instead: {string.Join(", ", Scenarios.Names)}", "NAME");
+
+    private readonly Option<string?> _mermaid = NewOption.OptionalText(
+        "--mermaid", "Writes the sequence diagram of --seed or --scenario for Mermaid to a file", "FILE");
+
+    private readonly Option<string?> _page = NewOption.OptionalText(
+        "--page", "Writes --seed or --scenario, the latter at length, as a page that a browser plays from the file", "FILE");
+
+    private readonly Option<string?> _json = CommonOptions.Json();
+
+    /// <summary>In help order.</summary>
+    public IReadOnlyList<Option> All =>
+        [_protocol, _leaders, _replicas, _seeds, _faults, _seed, _trace, _twins, _scenario, _mermaid, _page, _json];
+
+    /// <exception cref="ProblemException">Options conflict, or an output file is not writable.</exception>
+    public void Check(ParseResult arguments)
+    {
+        if (arguments.GetValue(_scenario) is { } scenario)
+            CheckScenario(arguments, scenario);
+        else
+            CheckSeeds(arguments);
+        CommonOptions.RequireWritable(arguments, _json);
+        CommonOptions.RequireWritable(arguments, _mermaid);
+        CommonOptions.RequireWritable(arguments, _page);
+    }
+
+    public SimulationRequest Read(ParseResult arguments)
+    {
+        var (first, last) = arguments.GetValue(_seed) is { } seed ? (seed, seed) : arguments.GetValue(_seeds);
+        return new SimulationRequest
+        {
+            Protocol = arguments.GetRequiredValue(_protocol),
+            Leaders = arguments.GetRequiredValue(_leaders) is var leaders and not AnyLeaders ? leaders : null,
+            Replicas = arguments.GetValue(_replicas),
+            Faults = arguments.GetRequiredValue(_faults),
+            First = first,
+            Last = last,
+            AreSeedsGiven = arguments.GetValue(_seed) is not null || arguments.IsGiven(_seeds),
+            Twins = arguments.GetValue(_twins),
+            Scenario = arguments.GetValue(_scenario),
+            ReportFile = arguments.GetValue(_json),
+            Display = DisplayOf(arguments),
+        };
+    }
+
+    private RunDisplay DisplayOf(ParseResult arguments) =>
+        new(arguments.GetValue(_trace), arguments.GetValue(_mermaid), arguments.GetValue(_page));
+
+    private void CheckScenario(ParseResult arguments, string scenario)
+    {
+        if (!Scenarios.Names.Contains(scenario, StringComparer.Ordinal))
+            throw ProblemException.Usage($"--scenario is '{scenario}'; allowed are {string.Join(", ", Scenarios.Names)}");
+        var unfit = ((Option[])[_leaders, _replicas, _seeds, _faults, _seed, _twins, _json]).FirstOrDefault(arguments.IsGiven);
+        if (unfit is not null)
+            throw ProblemException.Usage($"{unfit.Name} is for worlds that a seed decides; it cannot be combined with --scenario");
+    }
+
+    private void CheckSeeds(ParseResult arguments)
+    {
+        if (arguments.GetValue(_twins))
+        {
+            var unfit = ((Option[])[_leaders, _faults]).FirstOrDefault(arguments.IsGiven);
+            if (unfit is not null)
+                throw ProblemException.Usage($"{unfit.Name} is for worlds that a seed decides; it cannot be combined with --twins");
+            if (arguments.GetValue(_replicas) is < TwinsSimulation.ExhaustiveReplicas or > 10)
+                throw ProblemException.Usage($"--replicas is '{arguments.GetValue(_replicas)}'; with --twins allowed are 4 to 10");
+        }
+
+        if (arguments.GetValue(_seed) is null && DisplayOf(arguments).IsAsked)
+            throw ProblemException.Usage("--trace, --mermaid and --page show one run; they need --seed or --scenario");
+        if (arguments.GetValue(_seed) is not null && arguments.IsGiven(_seeds))
+            throw ProblemException.Usage("--seeds is for many seeds; it cannot be combined with --seed");
+    }
+
+    private static Option<(long, long)> SeedsOption() => new("--seeds")
+    {
+        Description = "The seeds to run, both ends included",
+        HelpName = "FROM..TO",
+        DefaultValueFactory = _ => (1, 1000),
+        CustomParser = result =>
+        {
+            var text = result.Tokens[0].Value;
+            var ends = text.Split("..");
+            if (ends.Length == 2 && TryParse(ends[0], out var first) && TryParse(ends[1], out var last) && first <= last)
+                return (first, last);
+            result.AddError(
+                $"--seeds is '{text}'; allowed is FROM..TO, whole numbers from 0 to {int.MaxValue}, the first not above the last");
+            return default;
+        },
+    };
+
+    private static Option<string[]> FaultsOption() => new("--faults")
+    {
+        Description = $"What may go wrong, separated by commas: {string.Join(", ", FaultKinds.Names)}; all, or none",
+        HelpName = "LIST",
+        DefaultValueFactory = _ => [.. FaultKinds.Names],
+        CustomParser = result => NewOption.ParseSeveral(result, "--faults", [.. FaultKinds.Names], "all, none"),
+    };
+
+    private static bool TryParse(string text, out long value) =>
+        Units.TryParseInteger(text, out value, out _) && value is >= 0 and <= int.MaxValue;
 }

@@ -1,4 +1,6 @@
 using System.Globalization;
+using HotStuff.Consensus;
+using HotStuff.Storage;
 
 namespace HotStuff.Laboratory;
 
@@ -38,4 +40,75 @@ internal sealed record DeathPoint(PersistencePoint Point, int Number)
         PersistencePoint.AfterCommit => "after-commit",
         _ => "before-put",
     };
+}
+
+/// <summary>
+/// A store that kills its process at a chosen write. An external kill rarely lands between a write and the following message.
+/// <paramref name="die"/> must not return.
+/// </summary>
+internal sealed class MortalStore(IReplicaStore store, DeathPoint death, Action die) : IReplicaStore
+{
+    private int _left = death.Number;
+
+    public Height CommittedHeight => store.CommittedHeight;
+
+    public Height OldestHeight => store.OldestHeight;
+
+    public ISnapshotStore Snapshots => store.Snapshots;
+
+    public bool WasStoppedCleanly => store.WasStoppedCleanly;
+
+    public IReadOnlyList<Evidence> Evidence => store.Evidence;
+
+    public IReadOnlyList<Handover> Handovers => store.Handovers;
+
+    public void Keep(Handover handover) => store.Keep(handover);
+
+    public void Persist(SafetyRecord record, params ReadOnlySpan<Block> blocks)
+    {
+        Pass(PersistencePoint.BeforePersist);
+        store.Persist(record, blocks);
+        Pass(PersistencePoint.AfterPersist);
+    }
+
+    public QuorumCertificate? LastCertificate => store.LastCertificate;
+
+    public void Commit(IReadOnlyList<Block> blocks) => Commit(blocks, certificate: null);
+
+    public void Commit(IReadOnlyList<Block> blocks, QuorumCertificate? certificate)
+    {
+        Pass(PersistencePoint.BeforeCommit);
+        store.Commit(blocks, certificate);
+        Pass(PersistencePoint.AfterCommit);
+    }
+
+    public void Put(IReadOnlyList<Block> blocks)
+    {
+        Pass(PersistencePoint.BeforePut);
+        store.Put(blocks);
+    }
+
+    public SafetyRecord? LoadRecord() => store.LoadRecord();
+
+    public void TrustRecord(bool isLatest) => store.TrustRecord(isLatest);
+
+    public Block? Find(BlockId id) => store.Find(id);
+
+    public Block? FindCommitted(Height height) => store.FindCommitted(height);
+
+    public IReadOnlyList<Block> Uncommitted() => store.Uncommitted();
+
+    public void Prune(Height below) => store.Prune(below);
+
+    public void Restart(Block root) => store.Restart(root);
+
+    public bool Keep(Evidence evidence) => store.Keep(evidence);
+
+    public void Dispose() => store.Dispose();
+
+    private void Pass(PersistencePoint point)
+    {
+        if (point == death.Point && Interlocked.Decrement(ref _left) == 0)
+            die();
+    }
 }

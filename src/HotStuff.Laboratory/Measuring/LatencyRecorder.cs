@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.IO.Compression;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using HdrHistogram;
 using HdrHistogram.Utilities;
@@ -113,4 +114,17 @@ internal sealed class LatencyRecorder
 internal sealed record LatencySummary(double Mean, double Stddev, double P50, double P95, double P99, double Max)
 {
     public static LatencySummary None { get; } = new(0, 0, 0, 0, 0, 0);
+}
+
+/// <summary>A <see cref="LatencyRecorder"/> as base64 of its encoding.</summary>
+internal sealed class LatencyRecorderConverter : JsonConverter<LatencyRecorder>
+{
+    public override LatencyRecorder Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+        reader.TokenType == JsonTokenType.String && reader.TryGetBytesFromBase64(out var encoded)
+        && LatencyRecorder.TryDecode(encoded) is { } recorder
+            ? recorder
+            : throw new JsonException("not an encoded histogram");
+
+    public override void Write(Utf8JsonWriter writer, LatencyRecorder value, JsonSerializerOptions options) =>
+        writer.WriteBase64StringValue(value.Encode());
 }

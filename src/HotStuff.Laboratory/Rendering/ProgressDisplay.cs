@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using HotStuff.Simulation;
 using Spectre.Console;
 
 namespace HotStuff.Laboratory;
@@ -47,4 +48,38 @@ internal static class ProgressDisplay
         while (await Task.WhenAny(work, Task.Delay(LineInterval, CancellationToken.None)) != work)
             Terminal.Line($"{Stopwatch.GetElapsedTime(start).TotalSeconds,5:0.0} s  {detail()}");
     }
+}
+
+/// <summary>Shows the progress of a range of simulations.</summary>
+internal static class SeedProgress
+{
+    public static async Task<T> ShowAsync<T>(ISimulatedRange range, Task<T> work, string unit = "seeds")
+    {
+        var start = Stopwatch.GetTimestamp();
+        await ProgressDisplay.ShowAsync(work, () => (double)range.Done / range.Count, Describe);
+        return await work;
+
+        string Describe() =>
+            $"{range.Done:N0} of {range.Count:N0} {unit}, {range.Done / Stopwatch.GetElapsedTime(start).TotalSeconds:N0}/s, "
+            + $"{range.Violated:N0} violations";
+    }
+}
+
+/// <summary>Turns a growing count into a rate.</summary>
+internal sealed class RateMeter(Func<long> count)
+{
+    private long _lastCount;
+    private long _lastTime = Stopwatch.GetTimestamp();
+
+    /// <summary>The growth per second since the last call.</summary>
+    public double Next()
+    {
+        var now = Stopwatch.GetTimestamp();
+        var current = count();
+        var rate = (current - _lastCount) / Math.Max(1e-6, Stopwatch.GetElapsedTime(_lastTime, now).TotalSeconds);
+        (_lastCount, _lastTime) = (current, now);
+        return rate;
+    }
+
+    public string Describe() => $"{Next(),9:N0} commands/s, {_lastCount:N0} in all";
 }

@@ -1,4 +1,7 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using HotStuff.Simulation;
+using HotStuff.Web;
 
 namespace HotStuff.Laboratory;
 
@@ -28,4 +31,18 @@ internal sealed record RunDisplay(bool Trace, string? MermaidFile, string? PageF
         if (MermaidFile is not null)
             await File.WriteAllLinesAsync(MermaidFile, MermaidDiagram.Lines(trace, replicas), cancellationToken);
     }
+}
+
+/// <summary>A simulated run as a page in one file, which a browser plays without a server.</summary>
+internal static class ReplayFile
+{
+    // The default encoder escapes characters that could close the enclosing script element.
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    {
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
+    };
+
+    /// <exception cref="IOException">The file cannot be written.</exception>
+    public static Task WriteAsync(string path, ReplayTrace trace, CancellationToken cancellationToken) =>
+        File.WriteAllTextAsync(path, ReplayPage.Create(JsonSerializer.Serialize(trace, Json)), cancellationToken);
 }

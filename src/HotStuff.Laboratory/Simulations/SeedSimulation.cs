@@ -65,3 +65,10 @@ internal static class SeedSimulation
         [.. result.Violations.Select(found => new ViolationReport(found.Key, found.Value.Invariant, found.Value.Step))],
         Math.Round(result.Duration.TotalSeconds, 3));
 }
+
+/// <summary>The output of <c>hotstuff simulate --json</c>.</summary>
+internal sealed record SimulationReport(
+    string Protocol, long Seeds, long Steps, long Commits, IReadOnlyList<ViolationReport> Violations, double Seconds);
+
+/// <summary>A violated invariant, with its seed and step.</summary>
+internal sealed record ViolationReport(long Seed, string Invariant, long Step);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Text.Json.Serialization;
 
 namespace HotStuff.Laboratory;
@@ -134,4 +135,12 @@ internal sealed record ProcessUse(double CpuUserS, double CpuSystemS, double Rss
         RssPeakMb,
         Math.Round(GcPauseMs - earlier.GcPauseMs, 3),
         GcCount - earlier.GcCount);
+}
+
+/// <summary>A run's timeline as CSV.</summary>
+internal static class Timelines
+{
+    public static string ToCsv(IEnumerable<TimelineRow> rows) => string.Concat(
+        rows.Select(row => string.Create(CultureInfo.InvariantCulture, $"{row.Second},{row.Committed},{row.P50},{row.P99},{row.Max}\n"))
+            .Prepend("second,committed,p50_ms,p99_ms,max_ms\n"));
 }

@@ -133,3 +133,10 @@ internal sealed class LoadTally(LoadWindow window)
     private static int CountOf(LoadWindow window) =>
         Math.Max(1, (int)Math.Ceiling((window.Duration.TotalSeconds / SlotSecondsOf(window)) - 1e-6));
 }
+
+/// <summary>Identifies failures in which a command was explicitly refused.</summary>
+internal static class Refusals
+{
+    public static bool IsRefusal(this ClientFailure failure) =>
+        failure is ClientFailure.Rejected or ClientFailure.CommandTooLarge or ClientFailure.Overloaded;
+}
