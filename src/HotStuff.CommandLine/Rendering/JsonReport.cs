@@ -6,7 +6,7 @@ namespace HotStuff.CommandLine;
 /// <summary>Writes results as JSON files with keys in snake case.</summary>
 internal static class JsonReport
 {
-    private static readonly JsonSerializerOptions Format = new()
+    public static readonly JsonSerializerOptions Format = new()
     {
         PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
         WriteIndented = true,

@@ -38,6 +38,8 @@ internal sealed record Combination(IReadOnlyList<KeyValuePair<string, string>> L
 
     public IReadOnlyList<string> Arguments => [.. Options.SelectMany(option => option.Words)];
 
+    public RawRun[] RunsIn(IEnumerable<RawRun> runs) => [.. runs.Where(run => run.Has(Labels))];
+
     /// <summary>Adds an axis value, overriding options of the same name.</summary>
     public Combination With(string axis, AxisValue value) => new(
         [.. Labels, new(axis, value.Label)],
@@ -47,7 +49,7 @@ internal sealed record Combination(IReadOnlyList<KeyValuePair<string, string>> L
 /// <summary>A chart to draw.</summary>
 internal sealed record ChartDefinition
 {
-    /// <summary>One of <see cref="Kinds"/>.</summary>
+    /// <summary>One of <see cref="Chart.Kinds"/>.</summary>
     public required string Kind { get; init; }
 
     /// <summary>Its file's name without extension.</summary>
@@ -66,9 +68,6 @@ internal sealed record ChartDefinition
 
     /// <summary>Filters runs by axis labels.</summary>
     public IReadOnlyDictionary<string, string> Where { get; init; } = new Dictionary<string, string>(StringComparer.Ordinal);
-
-    public static IReadOnlyList<string> Kinds { get; } =
-        ["throughput-latency", "goodput", "latency-cdf", "timeline", "scaling", "lines", "bars", "cpu"];
 }
 
 /// <summary>One run of an experiment. Repeats count from 1.</summary>

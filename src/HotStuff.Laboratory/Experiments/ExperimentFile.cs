@@ -65,8 +65,8 @@ internal static class ExperimentFile
         // x may also be one option of a grouped axis.
         var numbers = axes.Concat(
             definition.Axes.SelectMany(axis => axis.Values).SelectMany(value => value.Options).Select(option => option.Name));
-        if (!ChartDefinition.Kinds.Contains(chart.Kind, StringComparer.Ordinal))
-            throw Refused("kind", chart.Kind, string.Join(", ", ChartDefinition.Kinds));
+        if (!Chart.Kinds.ContainsKey(chart.Kind))
+            throw Refused("kind", chart.Kind, string.Join(", ", Chart.Kinds.Keys));
         if (!IsFileName(chart.File))
             throw Refused("file", chart.File, "letters, digits, '-' and '_'");
         if (chart.Series.Concat(chart.Where.Keys).FirstOrDefault(name => !axes.Contains(name, StringComparer.Ordinal)) is { } unknown)

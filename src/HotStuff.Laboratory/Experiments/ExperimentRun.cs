@@ -46,7 +46,7 @@ internal sealed class ExperimentRun(
         foreach (var chart in definition.Charts)
         {
             var file = Path.Combine(directory, $"{chart.File}.png");
-            tell(ChartWriter.Write(definition, chart, good, file) ? $"{file} drawn" : $"{file} not drawn: no run has what it shows");
+            tell(Chart.Write(definition, chart, good, file) ? $"{file} drawn" : $"{file} not drawn: no run has what it shows");
         }
     }
 

@@ -1,4 +1,3 @@
-
 namespace HotStuff.Laboratory;
 
 /// <summary>A measured quantity.</summary>
@@ -72,6 +71,10 @@ internal sealed record Metric(string Name, string Label, Func<RawRun, double?> O
 /// <summary>Statistics over the repeats of a combination.</summary>
 internal readonly record struct Spread(double Median, double Min, double Max)
 {
+    public double[] Ends => [Min, Max];
+
+    public Spread Map(Func<double, double> map) => new(map(Median), map(Min), map(Max));
+
     public static Spread? Of(IEnumerable<double?> figures)
     {
         var sorted = figures.OfType<double>().Order().ToArray();

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 
 namespace HotStuff.Laboratory;
@@ -7,13 +6,6 @@ namespace HotStuff.Laboratory;
 /// <summary>One run's result, as stored in <c>raw/</c>.</summary>
 internal sealed record RawRun
 {
-    private static readonly JsonSerializerOptions Format = new()
-    {
-        PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        WriteIndented = true,
-    };
-
     public required string Experiment { get; init; }
 
     /// <summary>Value labels by axis.</summary>
@@ -48,7 +40,7 @@ internal sealed record RawRun
     {
         try
         {
-            return JsonSerializer.Deserialize<RawRun>(File.ReadAllText(path), Format) ?? throw new JsonException("it is null");
+            return JsonSerializer.Deserialize<RawRun>(File.ReadAllText(path), JsonReport.Format) ?? throw new JsonException("it is null");
         }
         catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
         {
@@ -60,7 +52,7 @@ internal sealed record RawRun
     public void Save(string path)
     {
         var unfinished = path + ".tmp";
-        File.WriteAllText(unfinished, JsonSerializer.Serialize(this, Format) + "\n");
+        File.WriteAllText(unfinished, JsonReport.ToText(this) + "\n");
         File.Move(unfinished, path, overwrite: true);
     }
 
@@ -72,6 +64,9 @@ internal sealed record RawRun
             ? number
             : null;
     }
+
+    public bool Has(IEnumerable<KeyValuePair<string, string>> labels) =>
+        labels.All(label => Labels.GetValueOrDefault(label.Key) == label.Value);
 
     public string Series(IReadOnlyList<string> axes) =>
         string.Join(", ", axes.Select(axis => Label(axis, Labels.GetValueOrDefault(axis, "?"))));

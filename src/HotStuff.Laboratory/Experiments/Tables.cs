@@ -23,17 +23,16 @@ internal static class Tables
             .. definition.Axes.Select(axis => axis.Name), "runs", "failed",
             .. Metric.All.SelectMany(metric => (string[])[$"{metric.Name}_median", $"{metric.Name}_min", $"{metric.Name}_max"]),
         ],
-        definition.Combinations().Select(combination => Row(
-            combination, [.. runs.Where(run => combination.Labels.All(label => run.Labels.GetValueOrDefault(label.Key) == label.Value))])));
+        definition.Combinations().Select(combination => Row(combination, combination.RunsIn(runs))));
 
-    private static IEnumerable<string> Row(Combination combination, IReadOnlyList<RawRun> runs)
+    private static IEnumerable<string> Row(Combination combination, RawRun[] runs)
     {
         var good = runs.Where(run => run.Failure is null).ToArray();
         return
         [
             .. combination.Labels.Select(label => label.Value),
             Text(good.Length),
-            Text(runs.Count - good.Length),
+            Text(runs.Length - good.Length),
             .. Metric.All.SelectMany(metric => Spread.Of(good.Select(metric.Of)) is { } spread
                 ? (string[])[Text(spread.Median), Text(spread.Min), Text(spread.Max)]
                 : ["", "", ""]),

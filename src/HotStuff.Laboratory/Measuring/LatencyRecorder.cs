@@ -34,6 +34,14 @@ internal sealed class LatencyRecorder
     /// <summary>Two significant digits in 13 KB, for use in large numbers.</summary>
     public static LatencyRecorder Coarse() => new(new IntHistogram(HighestMicroseconds, SignificantDigits - 1));
 
+    public static LatencyRecorder Sum(IEnumerable<LatencyRecorder?> parts)
+    {
+        var sum = new LatencyRecorder();
+        foreach (var part in parts.OfType<LatencyRecorder>())
+            sum.Add(part);
+        return sum;
+    }
+
     public long Count => _microseconds.TotalCount;
 
     public void Record(long stopwatchTicks, long count)

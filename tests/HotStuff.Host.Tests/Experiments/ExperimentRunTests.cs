@@ -104,7 +104,7 @@ public sealed class ExperimentRunTests : IDisposable
         Run().WriteResults();
 
         Assert.Equal(
-            ChartDefinition.Kinds.Order(StringComparer.Ordinal), _definition.Charts.Select(chart => chart.Kind).Order(StringComparer.Ordinal));
+            Chart.Kinds.Keys.Order(StringComparer.Ordinal), _definition.Charts.Select(chart => chart.Kind).Order(StringComparer.Ordinal));
         Assert.All(_definition.Charts, chart => Assert.Equal((1200, 750), SizeOf(_directory.File($"{chart.File}.png"))));
     }
 

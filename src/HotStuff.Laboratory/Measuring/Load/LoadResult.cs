@@ -64,35 +64,25 @@ internal sealed record LoadResult
     [JsonIgnore]
     public long Unanswered => Submitted - Committed - Rejected;
 
-    public static LoadResult Sum(IReadOnlyList<LoadResult> parts)
+    public static LoadResult Sum(IReadOnlyList<LoadResult> parts) => new()
     {
-        var (latencies, sendDelays) = (new LatencyRecorder(), new LatencyRecorder());
-        foreach (var part in parts)
-        {
-            latencies.Add(part.Latencies);
-            sendDelays.Add(part.SendDelays);
-        }
-
-        return new LoadResult
-        {
-            Submitted = parts.Sum(part => part.Submitted),
-            Committed = parts.Sum(part => part.Committed),
-            Rejected = parts.Sum(part => part.Rejected),
-            Limited = parts.Sum(part => part.Limited),
-            Measured = parts.Sum(part => part.Measured),
-            Latencies = latencies,
-            SendDelays = sendDelays,
-            Slots =
-            [
-                .. Enumerable.Range(0, parts.Select(part => part.Slots.Count).DefaultIfEmpty().Max())
-                    .Select(i => LoadSlot.Sum(parts.Select(part => part.Slots.ElementAtOrDefault(i)))),
-            ],
-            SlotSeconds = parts.Select(part => part.SlotSeconds).DefaultIfEmpty().Max(),
-            SegmentsRefused = parts.Sum(part => part.SegmentsRefused),
-            SegmentsResent = parts.Sum(part => part.SegmentsResent),
-            Processes = [.. parts.SelectMany(part => part.Processes)],
-        };
-    }
+        Submitted = parts.Sum(part => part.Submitted),
+        Committed = parts.Sum(part => part.Committed),
+        Rejected = parts.Sum(part => part.Rejected),
+        Limited = parts.Sum(part => part.Limited),
+        Measured = parts.Sum(part => part.Measured),
+        Latencies = LatencyRecorder.Sum(parts.Select(part => part.Latencies)),
+        SendDelays = LatencyRecorder.Sum(parts.Select(part => part.SendDelays)),
+        Slots =
+        [
+            .. Enumerable.Range(0, parts.Select(part => part.Slots.Count).DefaultIfEmpty().Max())
+                .Select(i => LoadSlot.Sum(parts.Select(part => part.Slots.ElementAtOrDefault(i)))),
+        ],
+        SlotSeconds = parts.Select(part => part.SlotSeconds).DefaultIfEmpty().Max(),
+        SegmentsRefused = parts.Sum(part => part.SegmentsRefused),
+        SegmentsResent = parts.Sum(part => part.SegmentsResent),
+        Processes = [.. parts.SelectMany(part => part.Processes)],
+    };
 
     /// <summary>Merges slots into rows of at least one second.</summary>
     public IReadOnlyList<TimelineRow> Timeline()
