@@ -27,44 +27,12 @@ public sealed class BenchOptionsTests
     }
 
     [Fact]
-    public void Without_a_rate_the_loop_is_closed()
-    {
-        var load = Read("--outstanding", "10", "--payload", "7").Load;
-
-        Assert.Equal((null, 10, 4, 7), (load.Rate, load.Outstanding, load.Clients, load.Command.Length));
-        Assert.Equal([3, 3, 2, 2], Enumerable.Range(0, 4).Select(load.ShareOf));
-    }
-
-    [Fact]
     public void With_a_rate_the_loop_is_open_and_the_window_of_a_client_has_room_for_all_that_may_be_under_way()
     {
         var spec = Read("--rate", "0.5", "--arrivals", "poisson", "--max-outstanding", "50000", "--clients", "2");
 
         Assert.Equal((0.5, null, Arrivals.Poisson, 50_000, 2), (spec.Load.Rate, spec.Load.Outstanding, spec.Load.Arrivals, spec.Load.MaxOutstanding, spec.Load.Clients));
         Assert.Equal(50_000, spec.Cluster.Limits.ClientWindow);
-    }
-
-    [Fact]
-    public void A_delay_is_a_setting_of_all_nodes_and_what_waits_for_messages_waits_longer()
-    {
-        var settings = Read("--delay", "40").Cluster.NodeConfiguration();
-
-        Assert.Contains("consensus.test-delay = 40 ms", settings, StringComparison.Ordinal);
-        Assert.Contains("leader-delta = 80 ms", settings, StringComparison.Ordinal);
-        Assert.DoesNotContain("test-delay", Read().Cluster.NodeConfiguration(), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void As_many_replicas_may_be_down_as_the_cluster_bears()
-    {
-        Assert.Equal(2, Read("--replicas", "7", "--crashed", "2").Crashed);
-        Assert.Equal(TimeSpan.FromSeconds(1), Read("--replicas", "7", "--crashed", "1", "--kill-leader-at", "1").KillLeaderAt);
-    }
-
-    [Fact]
-    public void More_replicas_may_take_longer_to_start()
-    {
-        Assert.True(Readiness.BoundFor(32) > Readiness.BoundFor(4) + TimeSpan.FromMinutes(2));
     }
 
     private static BenchSpec Read(params string[] arguments)

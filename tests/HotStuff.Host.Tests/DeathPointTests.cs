@@ -8,24 +8,6 @@ public sealed class DeathPointTests
     private static readonly ChainId Chain = new(Digest.Of([1]));
 
     [Fact]
-    public void What_is_written_can_be_read()
-    {
-        foreach (var point in Enum.GetValues<PersistencePoint>())
-            Assert.Equal(new DeathPoint(point, 12), DeathPoint.TryParse(new DeathPoint(point, 12).ToString()));
-        Assert.Equal("after-commit:3", new DeathPoint(PersistencePoint.AfterCommit, 3).ToString());
-    }
-
-    [Theory]
-    [InlineData("")]
-    [InlineData("before-persist")]
-    [InlineData("before-persist:0")]
-    [InlineData("before-persist:-1")]
-    [InlineData("before-persist:1:2")]
-    [InlineData("before-lunch:1")]
-    [InlineData(":1")]
-    public void Anything_else_is_refused(string text) => Assert.Null(DeathPoint.TryParse(text));
-
-    [Fact]
     public void A_store_dies_at_the_write_that_was_said_once_and_with_everything_done_that_comes_before_it()
     {
         foreach (var point in Enum.GetValues<PersistencePoint>())

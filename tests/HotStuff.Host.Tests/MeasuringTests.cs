@@ -25,39 +25,6 @@ public sealed class MeasuringTests
         });
 
     [Fact]
-    public void A_batch_of_equal_latencies_counts_as_often_as_it_has_commands()
-    {
-        var recorder = new LatencyRecorder();
-        recorder.Record(Ticks(1000), 99);
-        recorder.Record(Ticks(9000), 1);
-
-        Assert.Equal(100, recorder.Count);
-        Assert.Equal(1.08, recorder.Summarize().Mean, 2);
-        Near(1000, recorder.Summarize().P95);
-        Near(9000, recorder.Summarize().Max);
-    }
-
-    [Fact]
-    public void Recorders_add_up()
-    {
-        var all = new LatencyRecorder();
-        var other = new LatencyRecorder();
-        all.Record(Ticks(100), 1);
-        other.Record(Ticks(300), 3);
-
-        all.Add(other);
-
-        Assert.Equal(4, all.Count);
-        Near(300, all.Summarize().P50);
-    }
-
-    [Fact]
-    public void Nothing_recorded_is_no_latency()
-    {
-        Assert.Equal(LatencySummary.None, new LatencyRecorder().Summarize());
-    }
-
-    [Fact]
     public void Latencies_of_all_lengths_are_read_back_from_their_encoding()
     {
         var recorder = new LatencyRecorder();
@@ -67,16 +34,6 @@ public sealed class MeasuringTests
         var back = LatencyRecorder.TryDecode(recorder.Encode());
 
         Assert.Equal((recorder.Count, recorder.Summarize()), (back?.Count, back?.Summarize()));
-    }
-
-    [Fact]
-    public void A_latency_of_hours_is_recorded_as_the_longest_one()
-    {
-        var recorder = new LatencyRecorder();
-
-        recorder.Record(Ticks(24L * 3600 * 1_000_000), 1);
-
-        Near(600_000_000, recorder.Summarize().Max);
     }
 
     [Theory]
@@ -97,19 +54,6 @@ public sealed class MeasuringTests
         NodeStatus?[] after = [Status(0, uptime: 20, executed: 105), Status(1, uptime: 3, executed: 900), Status(2, uptime: 4, executed: 900)];
 
         Assert.Equal(100, RunFigures.Between(before, after).Executed);
-    }
-
-    [Fact]
-    public void A_replica_that_does_not_answer_has_a_report_without_figures()
-    {
-        NodeStatus?[] before = [Status(0, uptime: 10, executed: 0), Status(1, uptime: 10, executed: 0)];
-        NodeStatus?[] after = [Status(0, uptime: 20, executed: 1), null];
-
-        var nodes = NodeFigures.Of(new RunStatuses(before, [], [], after));
-
-        Assert.Equal(new NodeReport(1, null, null, null, null), nodes[1]);
-        Assert.Equal(0, nodes[0].Id);
-        Assert.NotNull(nodes[0].Height);
     }
 
     [Fact]

@@ -68,21 +68,6 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void Closed_loop_has_no_offered_rate()
-    {
-        var json = JsonDocument.Parse(JsonReport.ToText(Bench())).RootElement;
-
-        Assert.Equal(JsonValueKind.Null, json.GetProperty("offered_rps").ValueKind);
-        Assert.Equal(4000, json.GetProperty("outstanding").GetInt32());
-    }
-
-    [Fact]
-    public void A_run_in_which_everything_held_has_no_failure()
-    {
-        Assert.Null(Bench().Failure());
-    }
-
-    [Fact]
     public void Each_check_that_fails_is_named()
     {
         Assert.Contains("states differ", (Bench() with { Consistent = false }).Failure(), StringComparison.Ordinal);

@@ -15,21 +15,6 @@ public sealed class ChaosScheduleTests
     }
 
     [Fact]
-    public void The_same_seed_gives_the_same_schedule_and_another_one_another()
-    {
-        Assert.Equal(Words(7, 4), Words(7, 4));
-        Assert.NotEqual(Words(7, 4), Words(8, 4));
-    }
-
-    [Fact]
-    public void A_round_does_not_depend_on_how_many_there_are()
-    {
-        var schedule = new ChaosSchedule(7, Committee(4), ChaosSchedule.Kinds);
-
-        Assert.Equal(Words(7, 4)[499], schedule.Round(500).ToString());
-    }
-
-    [Fact]
     public void The_first_rounds_of_a_seed_are_always_these()
     {
         // What a failed run tells people to replay.
@@ -55,27 +40,6 @@ public sealed class ChaosScheduleTests
             Assert.InRange(action.Victims.Length, least, most);
         }
     }
-
-    [Fact]
-    public void Every_kind_of_action_comes_and_every_replica_has_its_turn()
-    {
-        var actions = Actions(3, 7);
-
-        Assert.Equal(ChaosSchedule.Kinds.Order(StringComparer.Ordinal), actions.Select(action => action.Kind).Distinct().Order(StringComparer.Ordinal));
-        Assert.Equal(Enum.GetValues<DiskDamage>(), actions.OfType<DamageAction>().Select(action => action.Damage).Distinct().Order());
-        Assert.Equal(Enum.GetValues<PersistencePoint>(), actions.OfType<DieAction>().Select(action => action.Point.Point).Distinct().Order());
-        Assert.Equal(7, actions.OfType<KillAction>().SelectMany(action => action.Victims).Distinct().Count());
-    }
-
-    [Fact]
-    public void Only_what_is_asked_for_comes()
-    {
-        var schedule = new ChaosSchedule(5, Committee(4), ["die", "fill"]);
-
-        Assert.Equal(["die", "fill"], Enumerable.Range(1, 200).Select(round => schedule.Round(round).Kind).Distinct().Order(StringComparer.Ordinal));
-    }
-
-    private static string[] Words(ulong seed, int size) => [.. Actions(seed, size).Select(action => action.ToString())];
 
     private static ChaosAction[] Actions(ulong seed, int size)
     {

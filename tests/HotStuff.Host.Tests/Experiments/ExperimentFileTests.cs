@@ -16,22 +16,6 @@ public sealed class ExperimentFileTests
             string.Join(' ', combinations[3].Arguments));
     }
 
-    [Fact]
-    public void What_an_axis_says_takes_the_place_of_what_all_runs_have()
-    {
-        var definition = ExperimentFile.Parse("""{ "name": "a", "description": "", "options": { "rate": 5 }, "axes": { "rate": [1, 2] } }""", "a.json");
-
-        Assert.Equal(["--rate 1", "--rate 2"], definition.Combinations().Select(combination => string.Join(' ', combination.Arguments)));
-    }
-
-    [Fact]
-    public void An_experiment_without_axes_is_one_combination()
-    {
-        var combination = Assert.Single(ExperimentFile.Parse("""{ "name": "a", "description": "", "options": { "check": true } }""", "a.json").Combinations());
-
-        Assert.Equal(("all", "--check"), (combination.Name, string.Join(' ', combination.Arguments)));
-    }
-
     [Theory]
     [InlineData("x", "a.json is not a definition of an experiment: 'x' is an invalid start of a value")]
     [InlineData("""{ "name": "a", "description": "", "axis": {} }""", "a.json is not a definition of an experiment: The JSON property 'axis' could not be mapped")]

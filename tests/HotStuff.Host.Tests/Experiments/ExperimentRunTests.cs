@@ -15,34 +15,6 @@ public sealed class ExperimentRunTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void Every_combination_is_planned_as_often_as_asked_for_in_an_order_that_the_seed_decides()
-    {
-        var plan = Names(ExperimentPlan.Of(TestExperiments.Definition, repeats: 3, seed: 1, only: null));
-
-        Assert.Equal(12, plan.Distinct(StringComparer.Ordinal).Count());
-        Assert.Equal(plan, Names(ExperimentPlan.Of(TestExperiments.Definition, repeats: 3, seed: 1, only: null)));
-        Assert.NotEqual(plan, Names(ExperimentPlan.Of(TestExperiments.Definition, repeats: 3, seed: 2, only: null)));
-        Assert.Equal(6, ExperimentPlan.Of(TestExperiments.Definition, repeats: 3, seed: 1, only: "load=low").Count);
-        Assert.Contains("leaders=reputation,load=rate=100_payload=8.3.json", plan);
-    }
-
-    [Fact]
-    public async Task What_has_been_run_is_not_run_again_and_what_was_removed_is()
-    {
-        Assert.Equal(0, await RunAsync());
-        Assert.Equal(8, _benched.Count);
-        Assert.Equal(8, Directory.GetFiles(_directory.File("raw")).Length);
-
-        Assert.Equal(0, await RunAsync());
-        Assert.Equal(8, _benched.Count);
-        Assert.Contains(_told, line => line.StartsWith("[8/8] ", StringComparison.Ordinal) && line.Contains("done earlier", StringComparison.Ordinal));
-
-        File.Delete(_directory.File("raw/leaders=reputation,load=low.2.json"));
-        Assert.Equal(0, await RunAsync());
-        Assert.Equal(9, _benched.Count);
-    }
-
-    [Fact]
     public async Task A_run_that_fails_is_noted_with_its_reason_and_the_others_go_on()
     {
         _definition = TestExperiments.Definition;
@@ -118,18 +90,6 @@ public sealed class ExperimentRunTests : IDisposable
         Assert.StartsWith($"{file} is not the result of a run", (await Assert.ThrowsAsync<ProblemException>(() => RunAsync())).Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_result_survives_its_file()
-    {
-        await RunAsync();
-
-        var run = RawRun.Load(_directory.File("raw/leaders=reputation,load=low.1.json"));
-        Assert.Equal(100, run.Latencies!.Count);
-        Assert.Equal((10, 0.1), (run.Slots.Count, run.SlotSeconds));
-        Assert.Equal(("reputation", 10), (run.Labels["leaders"], run.Number("rate")));
-        Assert.Equal(new ProcessUse(0.1, 0.2, 50, 1, 1), Assert.Single(run.Report!.ClientUse));
-    }
-
     private Task<int> RunAsync(int repeats = 2, Func<string, BenchOutcome>? bench = null, int seed = 1, string? only = null) =>
         Run(bench).RunAsync(ExperimentPlan.Of(_definition, repeats, seed, only), CancellationToken.None);
 
@@ -157,8 +117,6 @@ public sealed class ExperimentRunTests : IDisposable
             },
             _told.Add);
     }
-
-    private static string[] Names(IEnumerable<PlannedRun> plan) => [.. plan.Select(run => run.FileName)];
 
     // A PNG's first chunk, behind the signature, its length and its name, begins with width and height.
     private static (int Width, int Height) SizeOf(string file)

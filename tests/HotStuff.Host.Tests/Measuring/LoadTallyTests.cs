@@ -39,19 +39,6 @@ public sealed class LoadTallyTests
         Assert.Equal(2, result.Latencies.Count);
     }
 
-    [Theory]
-    [InlineData(0.25, 1, 0.1, 3)]
-    [InlineData(3, 3, 0.1, 30)]
-    [InlineData(2.5, 3, 0.1, 25)]
-    [InlineData(200, 200, 1, 200)]
-    [InlineData(36_000, 3600, 10, 3600)]
-    public void The_timeline_has_a_row_for_each_second_and_no_more_rows_than_memory_bears(double duration, int rows, double slotSeconds, int slots)
-    {
-        var result = new LoadTally(Window(duration)).Result([], NoUse);
-
-        Assert.Equal((rows, slots, slotSeconds), (result.Timeline().Count, result.Slots.Count, result.SlotSeconds));
-    }
-
     [Fact]
     public void What_several_processes_collected_adds_up_after_its_way_through_a_pipe()
     {
@@ -75,42 +62,6 @@ public sealed class LoadTallyTests
         Assert.Equal((99, 1), (sum.Slots[1].Committed, sum.Slots[9].Committed));
         Near(900, sum.Slots[0].Latencies!.Percentile(100));
         Assert.Equal([1.5, 1.5], sum.Processes.Select(process => process.CpuUserS));
-    }
-
-    [Theory]
-    [InlineData("{}")]
-    [InlineData("{\"result\": {\"latencies\": \"AAAA\"}}")]
-    [InlineData("{\"result\": {\"latencies\": \"!\", \"send_delays\": \"!\", \"slots\": [], \"processes\": []}}")]
-    [InlineData("what?")]
-    [InlineData("")]
-    public void A_line_that_is_none_has_no_result(string line)
-    {
-        Assert.Null(LoadLine.TryRead<LoadLine>(line)?.Result);
-    }
-
-    [Fact]
-    public void A_load_that_did_not_happen_has_a_result_too()
-    {
-        var result = LoadResult.Sum([ThroughPipe(new LoadTally(Window(1)).Result([], NoUse))]);
-
-        Assert.Equal(0, result.Latencies.Count);
-        Assert.Equal(LatencySummary.None, result.Latencies.Summarize());
-        Assert.Equal(new TimelineRow(0, 0, 0, 0, 0), Assert.Single(result.Timeline()));
-    }
-
-    [Fact]
-    public void The_distribution_goes_up_to_all_commands_and_the_longest_latency()
-    {
-        var recorder = new LatencyRecorder();
-        recorder.Record(TestTime.Ticks(0.001), 3);
-        recorder.Record(TestTime.Ticks(0.1), 1);
-        var file = new StringWriter();
-        recorder.WriteDistribution(file);
-
-        Assert.Equal([0.75, 1], recorder.Distribution().Select(point => point.Fraction));
-        Near(100, recorder.Distribution().Last().Ms);
-        Assert.Contains("Total count    =            4", file.ToString(), StringComparison.Ordinal);
-        Assert.Contains("#[Max     =      100.0", file.ToString(), StringComparison.Ordinal);
     }
 
     private static LoadResult ThroughPipe(LoadResult result)

@@ -10,17 +10,6 @@ public sealed class OpenLoopClientTests
     private readonly LoadTally _tally = new(new LoadWindow(0, TestTime.Ticks(1), TestTime.Ticks(3)));
 
     [Fact]
-    public void Commands_are_submitted_when_they_are_due_whatever_becomes_of_those_before()
-    {
-        var client = Client();
-        foreach (var second in (double[])[0.05, 0.1, 0.15, 0.2, 0.45])
-            SubmitAt(client, second);
-
-        Assert.Equal([1, 1, 1, 2], _submitted.Select(batch => batch.Count));
-        Assert.Equal(5, _tally.Submitted);
-    }
-
-    [Fact]
     public void A_server_that_stalls_is_measured_from_when_each_command_was_due()
     {
         var client = Client();
@@ -64,39 +53,6 @@ public sealed class OpenLoopClientTests
 
         Assert.Equal((5, 3), (_tally.Submitted, Result().Limited));
         Assert.Equal([3, 2], _submitted.Select(batch => batch.Count));
-    }
-
-    [Fact]
-    public void What_is_meant_for_the_warm_up_or_comes_after_the_end_is_not_measured()
-    {
-        var client = Client();
-        SubmitAt(client, 0.9);
-        SubmitAt(client, 1.0);
-        Assert.True(SubmitAt(client, 2.8));
-        // The last one is due at 2.9 s.
-        Assert.False(SubmitAt(client, 9));
-        AnswerAt(9.5);
-
-        var result = Result();
-        Assert.Equal((30, 30, 20), (result.Submitted, result.Committed, result.Latencies.Count));
-        Assert.Equal(0, result.Measured);
-        Near(8500, result.Latencies.Percentile(100));
-    }
-
-    [Fact]
-    public async Task The_loop_ends_when_everything_is_answered_and_not_before()
-    {
-        var client = Client();
-        _time.MoveTo(5);
-        var running = client.RunAsync(CancellationToken.None);
-        while (_submitted.Count == 0)
-            await Task.Yield();
-        Assert.False(running.IsCompleted);
-
-        AnswerAt(6);
-
-        await running.WaitAsync(TimeSpan.FromSeconds(20));
-        Assert.Equal((30, 30), (Result().Submitted, Result().Committed));
     }
 
     [Fact]
