@@ -28,6 +28,12 @@ internal static class CommonOptions
         }
     }
 
+    public static void RequireWritable(ParseResult arguments, params IEnumerable<Option<string?>> options)
+    {
+        foreach (var option in options)
+            RequireWritable(arguments, option);
+    }
+
     /// <summary>Checks an output file before there is a result to lose. Preserves its content.</summary>
     public static void RequireWritable(ParseResult arguments, Option<string?> option)
     {

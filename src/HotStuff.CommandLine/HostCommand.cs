@@ -10,6 +10,13 @@ internal abstract class HostCommand : Command
 
     public abstract IReadOnlyList<string> Examples { get; }
 
+    /// <summary>Adds options, in the order of the help.</summary>
+    protected void Add(params IEnumerable<Option> options)
+    {
+        foreach (var option in options)
+            Options.Add(option);
+    }
+
     /// <summary>Returns the exit code.</summary>
     protected abstract Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken);
 }

@@ -20,11 +20,11 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
     public async Task<int> RunAsync(string[] arguments)
     {
         if (GivenArguments.NoText(arguments) is { } unreadable)
-            return Say(
+            return Fail(
                 $"'{unreadable}' is not UTF-8; kv takes keys and values of other bytes as hexadecimal, with --hex", ExitCode.BadUsage);
         var parsed = Parse(arguments.Length == 0 ? ["--help"] : arguments);
         if (parsed.Action is ParseErrorAction)
-            return Say(Problem(parsed, arguments), ExitCode.BadUsage);
+            return Fail(Problem(parsed, arguments), ExitCode.BadUsage);
 
         using var interruption = new Interruption();
         try
@@ -35,11 +35,11 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
         }
         catch (OperationCanceledException) when (interruption.Token.IsCancellationRequested)
         {
-            return Say("interrupted", ExitCode.Failed);
+            return Fail("interrupted", ExitCode.Failed);
         }
         catch (Exception problem) when (Ending.Of(problem) is { } ending)
         {
-            return Say(ending.Reason, ending.ExitCode);
+            return Fail(ending.Reason, ending.ExitCode);
         }
     }
 
@@ -67,7 +67,7 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
             : $"'{word}' is not a command or option of '{command}'; --help lists them";
     }
 
-    private static int Say(string line, int exitCode)
+    private static int Fail(string line, int exitCode)
     {
         Console.Error.WriteLine($"hotstuff: {Printable.Of(line.ReplaceLineEndings(" "))}");
         return exitCode;

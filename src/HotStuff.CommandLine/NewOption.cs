@@ -7,21 +7,8 @@ namespace HotStuff.CommandLine;
 /// <summary>Creates options that parse like node settings. Their one-line errors state the given and allowed values.</summary>
 internal static class NewOption
 {
-    private static readonly Kind<int> WholeNumber = new(
-        "N", "a whole number", (string text, out int value, out string? problem) =>
-    {
-        var found = Units.TryParseInteger(text, out var number, out problem) && number is >= int.MinValue and <= int.MaxValue;
-        value = found ? (int)number : default;
-        return found;
-    });
-
-    private static readonly Kind<int> Size = new(
-        "BYTES", "a size in bytes, or with KiB or MiB,", (string text, out int value, out string? problem) =>
-    {
-        var found = Units.TryParseBytes(text, out var bytes, out problem) && bytes is >= int.MinValue and <= int.MaxValue;
-        value = found ? (int)bytes : default;
-        return found;
-    });
+    private static readonly Kind<int> WholeNumber = new("N", "a whole number", Narrowed(Units.TryParseInteger));
+    private static readonly Kind<int> Size = new("BYTES", "a size in bytes, or with KiB or MiB,", Narrowed(Units.TryParseBytes));
 
     private static readonly Kind<int> WholeMilliseconds = new(
         "MS", "a whole number of milliseconds", (string text, out int value, out string? problem) =>
@@ -130,6 +117,13 @@ internal static class NewOption
 
         return option;
     }
+
+    private static TryParse<int> Narrowed(TryParse<long> parse) => (string text, out int value, out string? problem) =>
+    {
+        var found = parse(text, out var number, out problem) && number is >= int.MinValue and <= int.MaxValue;
+        value = found ? (int)number : default;
+        return found;
+    };
 
     private static string ParseChoice(ArgumentResult result, string name, string[] allowed)
     {

@@ -29,8 +29,7 @@ internal sealed class EvidenceCommand : HostCommand
             _replicas.Read(arguments), includeDigest: false, PresentReplicas.AnswerBound, includeEvidence: true, cancellationToken);
         var answers = chain.Replicas;
         var pieces = Collect(chain.Epochs!, answers);
-        if (arguments.GetValue(_json) is { } file)
-            await JsonReport.WriteAsync(file, pieces, cancellationToken);
+        await JsonReport.WriteAsync(arguments.GetValue(_json), pieces, cancellationToken);
 
         if (pieces.Count > 0)
             Terminal.Output.Write(TableOf(pieces));

@@ -13,9 +13,7 @@ internal sealed class KvCommand : HostCommand
 {
     private const int DefaultScanLimit = 100;
 
-    private readonly Option<string> _directory = CommonOptions.Directory();
-    private readonly Option<string?> _genesis = CommonOptions.Genesis("The genesis file of the cluster, instead of --dir");
-    private readonly Option<string?> _epoch = PresentReplicas.EpochOption();
+    private readonly PresentReplicas _replicas = new();
     private readonly CredentialOptions _credentials = new();
     private readonly Option<string?> _json = CommonOptions.Json();
     private readonly Option<string?> _receipt = NewOption.OptionalText(
@@ -35,11 +33,10 @@ internal sealed class KvCommand : HostCommand
         : base("kv", "Reads and writes the key-value store of a running cluster. "
             + "@FILE stands for the arguments in a file, @@TEXT for a text that begins with @; behind -- there are no options.")
     {
-        foreach (var option in (Option[])[_directory, _genesis, _epoch, .. _credentials.All, _json, _receipt, _hex])
-        {
+        _replicas.AddTo(this);
+        Add([.. _credentials.All, _json, _receipt, _hex]);
+        foreach (var option in Options)
             option.Recursive = true;
-            Options.Add(option);
-        }
 
         var key = new Argument<string>("KEY") { Description = "The key, as UTF-8" };
         var value = new Argument<string>("VALUE") { Description = "The value, as UTF-8" };
@@ -131,8 +128,7 @@ internal sealed class KvCommand : HostCommand
             _reads = options.Contains(parent._read);
             foreach (var argument in arguments)
                 Arguments.Add(argument);
-            foreach (var option in options)
-                Options.Add(option);
+            Add(options);
         }
 
         public override IReadOnlyList<string> Examples => [];
@@ -150,14 +146,12 @@ internal sealed class KvCommand : HostCommand
             else if (Options.Contains(_parent._wait) && arguments.IsGiven(_parent._wait))
                 throw ProblemException.Usage("--wait is only for --proof; other answers need no checkpoint");
             var command = _command(arguments);
-            var genesis = CommonOptions.FindGenesis(arguments.GetValue(_parent._genesis), arguments.GetRequiredValue(_parent._directory));
-            var options = new ClientOptions { Genesis = genesis, EpochFile = arguments.GetValue(_parent._epoch) };
-            await using var client = await HotStuffClient.ConnectAsync(_parent._credentials.AddTo(options, arguments), cancellationToken);
+            var options = _parent._credentials.AddTo(_parent._replicas.Read(arguments), arguments);
+            await using var client = await HotStuffClient.ConnectAsync(options, cancellationToken);
             var result = await AskAllAsync(client, command, arguments, cancellationToken);
 
             var isHex = arguments.GetValue(_parent._hex);
-            if (arguments.GetValue(_parent._json) is { } file)
-                await JsonReport.WriteAsync(file, Report(result, isHex), cancellationToken);
+            await JsonReport.WriteAsync(arguments.GetValue(_parent._json), Report(result, isHex), cancellationToken);
             Print(result, isHex, hasReceipt: arguments.GetValue(_parent._receipt) is not null);
             return Problem(result, isHex) is { } problem ? throw new ProblemException(problem) : ExitCode.Ok;
         }

@@ -32,8 +32,7 @@ internal sealed class PbmCommand : HostCommand
         : base("pbm", "Gives operator commands to a node: one, or at a prompt, or each line of standard input.")
     {
         Arguments.Add(_words);
-        foreach (var option in (Option[])[_json, _tokenFile, _trust, _certificate, _certificateKey])
-            Options.Add(option);
+        Add(_json, _tokenFile, _trust, _certificate, _certificateKey);
     }
 
     public override IReadOnlyList<string> Examples =>

@@ -25,8 +25,7 @@ internal sealed class SeedCommand : HostCommand
     public SeedCommand()
         : base("seed", "Runs a seed of the management cluster without a replica until SIGTERM or Ctrl-C.")
     {
-        foreach (var option in (Option[])[_config, _host, _bindHost, _port, _seeds])
-            Options.Add(option);
+        Add(_config, _host, _bindHost, _port, _seeds);
     }
 
     public override IReadOnlyList<string> Examples =>

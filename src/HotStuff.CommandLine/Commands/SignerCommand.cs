@@ -21,8 +21,7 @@ internal sealed class SignerCommand : HostCommand
     public SignerCommand()
         : base("signer", "Signs for a replica's node, and refuses what contradicts an earlier signature, until SIGTERM or Ctrl-C.")
     {
-        foreach (var option in (Option[])[_genesis, _key, _record, _listen, _tokenFile, _parentPipe])
-            Options.Add(option);
+        Add(_genesis, _key, _record, _listen, _tokenFile, _parentPipe);
         // For the commands that start replicas.
         _parentPipe.Hidden = true;
     }

@@ -25,15 +25,9 @@ internal sealed class StatusCommand : HostCommand
         CommonOptions.RequireWritable(arguments, _json);
         var (epoch, answers) = await HotStuffClient.AskStatusAsync(
             _present.Read(arguments), includeDigest: false, PresentReplicas.AnswerBound, cancellation: cancellationToken);
-        if (arguments.GetValue(_json) is { } file)
-        {
-            var highest = answers.Max(answer => answer?.Committed.Number) ?? 0;
-            await JsonReport.WriteAsync(
-                file,
-                epoch.Validators.Zip(answers, (validator, answer) => Report(validator, answer, highest)).ToArray(),
-                cancellationToken);
-        }
-
+        var highest = answers.Max(answer => answer?.Committed.Number) ?? 0;
+        var report = epoch.Validators.Zip(answers, (validator, answer) => Report(validator, answer, highest)).ToArray();
+        await JsonReport.WriteAsync(arguments.GetValue(_json), report, cancellationToken);
         Terminal.Output.Write(StatusTable.Of(epoch.Validators, answers));
 
         var reachable = answers.OfType<NodeStatus>().Count();
@@ -42,30 +36,21 @@ internal sealed class StatusCommand : HostCommand
             : throw new ProblemException($"{answers.Count - reachable} of {answers.Count} replicas do not answer {PresentReplicas.InTime}");
     }
 
-    private static StatusReport Report(Validator validator, NodeStatus? answer, long highest)
+    /// <summary>One replica in the output of <c>--json</c>. The figures are null if it does not answer.</summary>
+    private static object Report(Validator validator, NodeStatus? status, long highest) => new
     {
-        var address = validator.Address.At(validator.Address.Ports.Client);
-        return answer is { } status
-            ? new StatusReport(
-                validator.Replica.Index, address, Reachable: true, status.View.Number, status.Leader.Index, status.Executed.Number,
-                status.Committed.Number, status.LockedView.Number, highest - status.Committed.Number, status.PeersProven,
-                status.PendingCommands, status.Timeouts, status.Version)
-            : new StatusReport(
-                validator.Replica.Index, address, Reachable: false, null, null, null, null, null, null, null, null, null, null);
-    }
-
-    private sealed record StatusReport(
-        int Id,
-        string Address,
-        bool Reachable,
-        long? View,
-        int? Leader,
-        long? Height,
-        long? CommittedHeight,
-        long? LockedView,
-        long? Lag,
-        int? Peers,
-        long? PendingCommands,
-        long? Timeouts,
-        string? Version);
+        Id = validator.Replica.Index,
+        Address = validator.Address.At(validator.Address.Ports.Client),
+        Reachable = status is not null,
+        View = status?.View.Number,
+        Leader = status?.Leader.Index,
+        Height = status?.Executed.Number,
+        CommittedHeight = status?.Committed.Number,
+        LockedView = status?.LockedView.Number,
+        Lag = highest - status?.Committed.Number,
+        Peers = status?.PeersProven,
+        status?.PendingCommands,
+        status?.Timeouts,
+        status?.Version,
+    };
 }

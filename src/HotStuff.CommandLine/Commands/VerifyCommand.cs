@@ -20,8 +20,7 @@ internal sealed class VerifyCommand : HostCommand
         : base("verify", "Checks a receipt, or a proof of a value, and says what it proves. It needs the genesis file and no connection.")
     {
         Arguments.Add(_file);
-        Options.Add(_directory);
-        Options.Add(_genesis);
+        Add(_directory, _genesis);
     }
 
     public override IReadOnlyList<string> Examples => ["hotstuff verify receipt.json --genesis genesis.json"];
@@ -34,39 +33,37 @@ internal sealed class VerifyCommand : HostCommand
         var isValue = ProofFile.WhatIn(file, content) == StateProofFile.Proves;
         var genesis = CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetRequiredValue(_directory));
         if (isValue)
-            Say(
-                genesis,
-                new StateProof(StateProofFile.Decode(file, content)).Verify(genesis, out var problem) ?? throw Nothing(file, problem));
+            Print(genesis, new StateProof(StateProofFile.Decode(file, content)).Verify(genesis, out var why) ?? throw Nothing(file, why));
         else
-            Say(genesis, new Receipt(ReceiptFile.Decode(file, content)).Verify(genesis, out var problem) ?? throw Nothing(file, problem));
+            Print(genesis, new Receipt(ReceiptFile.Decode(file, content)).Verify(genesis, out var why) ?? throw Nothing(file, why));
         return Task.FromResult(ExitCode.Ok);
     }
 
     private static ProblemException Nothing(string file, string problem) => new($"{file} proves nothing: {problem}");
 
-    private static void Say(Genesis genesis, ProvenCommand proven)
+    private static void Print(Genesis genesis, ProvenCommand proven)
     {
         Console.WriteLine("proven: the replicas executed this command");
-        Say("chain", $"{genesis.Chain} ({genesis.ChainId})");
-        Say("height", $"{proven.Height.Number}");
-        Say("command", Shown(proven.Command, KeyValueWords.OfCommand(proven.Command.Span)));
-        Say("result", Shown(proven.Result, KeyValueWords.OfResult(proven.Result)));
-        Say("client", $"{proven.Client}, command {proven.Sequence}");
-        Say("signed by", SignersOf(proven.Signers, proven.Epoch));
+        Print("chain", $"{genesis.Chain} ({genesis.ChainId})");
+        Print("height", $"{proven.Height.Number}");
+        Print("command", Shown(proven.Command, KeyValueWords.OfCommand(proven.Command.Span)));
+        Print("result", Shown(proven.Result, KeyValueWords.OfResult(proven.Result)));
+        Print("client", $"{proven.Client}, command {proven.Sequence}");
+        Print("signed by", SignersOf(proven.Signers, proven.Epoch));
     }
 
-    private static void Say(Genesis genesis, ProvenValue proven)
+    private static void Print(Genesis genesis, ProvenValue proven)
     {
         Console.WriteLine(proven.Value is null ? "proven: the key had no value" : "proven: the key had this value");
-        Say("chain", $"{genesis.Chain} ({genesis.ChainId})");
-        Say("height", $"{proven.Height.Number}");
-        Say("key", Shown(proven.Key, null));
+        Print("chain", $"{genesis.Chain} ({genesis.ChainId})");
+        Print("height", $"{proven.Height.Number}");
+        Print("key", Shown(proven.Key, null));
         if (proven.Value is { } value)
-            Say("value", Shown(value, null));
-        Say("signed by", SignersOf(proven.Signers, proven.Epoch));
+            Print("value", Shown(value, null));
+        Print("signed by", SignersOf(proven.Signers, proven.Epoch));
     }
 
-    private static void Say(string what, string text) => Console.WriteLine($"  {what,-11}{text}");
+    private static void Print(string what, string text) => Console.WriteLine($"  {what,-11}{text}");
 
     private static string SignersOf(IReadOnlyList<ReplicaId> signers, Epoch epoch) =>
         $"{string.Join(", ", signers)}: f+1 of the replicas of epoch {epoch.Number}";

@@ -1,3 +1,4 @@
+using System.Collections;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -35,9 +36,9 @@ internal sealed class ClusterDirectory(string root)
         : throw ProblemException.Usage(
             $"--dir is '{Root}', where there is no cluster (no genesis.json); 'hotstuff up --dir {Root}' makes one");
 
-    public NodeSettings NodeSettings(ReplicaId id) => Cluster.NodeSettings.From(NodeConfiguration.Load(
+    public NodeSettings NodeSettings(ReplicaId id, IDictionary? environment = null) => Cluster.NodeSettings.From(NodeConfiguration.Load(
         SharedSettings,
-        Environment.GetEnvironmentVariables(),
+        environment ?? Environment.GetEnvironmentVariables(),
         new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["hotstuff.genesis-file"] = GenesisFile,

@@ -1,26 +1,17 @@
-using System.Globalization;
 using HotStuff.Cluster;
 using HotStuff.Operator;
 using Serilog.Core;
 using Serilog.Events;
-using Serilog.Formatting.Display;
 
 namespace HotStuff.CommandLine;
 
 /// <summary>Lets operators set the log level and tail the log.</summary>
-internal sealed class LogControl : ILogControl, ILogEventSink
+internal sealed class LogControl(string level) : ILogControl, ILogEventSink
 {
-    private readonly MessageTemplateTextFormatter _formatter = new(NodeLog.Template, CultureInfo.InvariantCulture);
     private readonly Broadcast<string> _lines = new(ILogControl.MaxPast);
-    private volatile string _level;
+    private volatile string _level = level;
 
-    public LogControl(string level)
-    {
-        _level = level;
-        Switch = new LoggingLevelSwitch(LevelOf(level));
-    }
-
-    public LoggingLevelSwitch Switch { get; }
+    public LoggingLevelSwitch Switch { get; } = new(LevelOf(level));
 
     public string Level
     {
@@ -38,9 +29,7 @@ internal sealed class LogControl : ILogControl, ILogEventSink
 
     public void Emit(LogEvent logEvent)
     {
-        using var text = new StringWriter(CultureInfo.InvariantCulture);
-        _formatter.Format(logEvent, text);
-        foreach (var line in text.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        foreach (var line in NodeLog.Format(logEvent).Split('\n', StringSplitOptions.RemoveEmptyEntries))
             _lines.Publish(line.TrimEnd());
     }
 

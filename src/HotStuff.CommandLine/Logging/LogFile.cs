@@ -23,19 +23,14 @@ internal sealed class LogFile : TextWriter
         _file = Open();
     }
 
-    /// <inheritdoc/>
     public override Encoding Encoding => Encoding.UTF8;
 
-    /// <inheritdoc/>
     public override void Write(char value) => Write([value]);
 
-    /// <inheritdoc/>
     public override void Write(char[] buffer, int index, int count) => Write(buffer.AsSpan(index, count));
 
-    /// <inheritdoc/>
     public override void Write(string? value) => Write(value.AsSpan());
 
-    /// <inheritdoc/>
     public override void WriteLine(string? value) => Write(value + NewLine);
 
     /// <summary>Concurrent writes do not interleave.</summary>
@@ -54,7 +49,6 @@ internal sealed class LogFile : TextWriter
         }
     }
 
-    /// <inheritdoc/>
     protected override void Dispose(bool disposing)
     {
         lock (_lock)

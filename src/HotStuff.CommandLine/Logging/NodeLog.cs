@@ -5,7 +5,6 @@ using HotStuff.Hosting;
 using Serilog;
 using Serilog.Core;
 using Serilog.Events;
-using Serilog.Formatting;
 using Serilog.Formatting.Display;
 using Serilog.Sinks.SystemConsole.Themes;
 
@@ -14,7 +13,9 @@ namespace HotStuff.CommandLine;
 /// <summary>A node's human-readable log.</summary>
 internal static class NodeLog
 {
-    public const string Template = $"{{UtcTimestamp:{LogTime.Format}}} {{Level:u3}} {{Replica}} {{Message:lj}}{{NewLine}}{{Exception}}";
+    private const string Template = $"{{UtcTimestamp:{LogTime.Format}}} {{Level:u3}} {{Replica}} {{Message:lj}}{{NewLine}}{{Exception}}";
+
+    private static readonly MessageTemplateTextFormatter Formatter = new(Template, CultureInfo.InvariantCulture);
 
     /// <summary>Installs the process-wide logger.</summary>
     public static Logger Create(LogControl control, string replica, LogFileSettings settings)
@@ -66,7 +67,7 @@ internal static class NodeLog
     {
         var log = new LoggerConfiguration()
             .MinimumLevel.Is(LogEventLevel.Information)
-            .WriteTo.Sink(SinkOf(new LogFile(file, new LogFileSettings())))
+            .WriteTo.Sink(new FileSink(new LogFile(file, new LogFileSettings())))
             .CreateLogger();
         Log.Logger = log;
         return log;
@@ -82,7 +83,7 @@ internal static class NodeLog
         {
             using var log = new LoggerConfiguration()
                 .Enrich.WithProperty("Replica", "node")
-                .WriteTo.Sink(SinkOf(new LogFile(path, new LogFileSettings())))
+                .WriteTo.Sink(new FileSink(new LogFile(path, new LogFileSettings())))
                 .CreateLogger();
             write(log);
         }
@@ -107,7 +108,7 @@ internal static class NodeLog
 
         // Other console output belongs in the log too.
         Console.SetOut(file);
-        return configuration.WriteTo.Sink(SinkOf(file));
+        return configuration.WriteTo.Sink(new FileSink(file));
     }
 
     private static LoggerConfiguration ToConsole(LoggerConfiguration configuration)
@@ -116,18 +117,18 @@ internal static class NodeLog
         return configuration.WriteTo.Console(outputTemplate: Template, theme: plain ? ConsoleTheme.None : AnsiConsoleTheme.Code);
     }
 
-    private static FileSink SinkOf(LogFile file) => new(file, new MessageTemplateTextFormatter(Template, CultureInfo.InvariantCulture));
-}
-
-/// <summary>Writes each log event to a file in one piece.</summary>
-internal sealed class FileSink(LogFile file, ITextFormatter formatter) : ILogEventSink, IDisposable
-{
-    public void Emit(LogEvent logEvent)
+    public static string Format(LogEvent logEvent)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);
-        formatter.Format(logEvent, text);
-        file.Write(text.ToString());
+        Formatter.Format(logEvent, text);
+        return text.ToString();
     }
 
-    public void Dispose() => file.Dispose();
+    /// <summary>Writes each log event to a file in one piece.</summary>
+    private sealed class FileSink(LogFile file) : ILogEventSink, IDisposable
+    {
+        public void Emit(LogEvent logEvent) => file.Write(Format(logEvent));
+
+        public void Dispose() => file.Dispose();
+    }
 }

@@ -13,8 +13,9 @@ internal static class JsonReport
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    public static Task WriteAsync(string path, object report, CancellationToken cancellationToken) =>
-        File.WriteAllTextAsync(path, ToText(report) + "\n", cancellationToken);
+    /// <summary>Writes nothing without a path.</summary>
+    public static Task WriteAsync(string? path, object report, CancellationToken cancellationToken) =>
+        path is null ? Task.CompletedTask : File.WriteAllTextAsync(path, ToText(report) + "\n", cancellationToken);
 
     public static string ToText(object report) => JsonSerializer.Serialize(report, report.GetType(), Format);
 }

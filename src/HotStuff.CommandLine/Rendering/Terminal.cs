@@ -54,18 +54,13 @@ internal sealed class TerminalOutput(IAnsiConsoleOutput output) : IAnsiConsoleOu
 {
     private const int LeastWidth = 40;
 
-    /// <inheritdoc/>
     public TextWriter Writer => output.Writer;
 
-    /// <inheritdoc/>
     public bool IsTerminal => output.IsTerminal;
 
-    /// <inheritdoc/>
     public int Width => Math.Max(LeastWidth, output.Width);
 
-    /// <inheritdoc/>
     public int Height => output.Height;
 
-    /// <inheritdoc/>
     public void SetEncoding(Encoding encoding) => output.SetEncoding(encoding);
 }

@@ -31,8 +31,7 @@ internal sealed class GrantCommand : HostCommand
         Arguments.Add(_client);
         foreach (var required in (Option[])[_authority, _name, _until])
             required.Required = true;
-        foreach (var option in (Option[])[_authority, _name, _rights, _scope, _until, _out, _directory, _genesis])
-            Options.Add(option);
+        Add(_authority, _name, _rights, _scope, _until, _out, _directory, _genesis);
     }
 
     public override IReadOnlyList<string> Examples =>

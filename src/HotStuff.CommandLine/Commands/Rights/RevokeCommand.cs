@@ -9,17 +9,14 @@ internal sealed class RevokeCommand : HostCommand
 {
     private readonly Argument<string> _client = new("KEY") { Description = "The client's public key, or the file of its grant" };
     private readonly CredentialOptions _credentials = new();
-    private readonly Option<string> _directory = CommonOptions.Directory();
-    private readonly Option<string?> _genesis = CommonOptions.Genesis("The genesis file of the chain, instead of --dir");
-    private readonly Option<string?> _epoch = NewOption.OptionalText(
-        "--epoch", "The file of a later epoch, when no replica of the genesis file is left", "FILE");
+    private readonly PresentReplicas _replicas = new();
 
     public RevokeCommand()
         : base("revoke", "Takes all rights from the owner of a key, for ever. Needs the right to administer.")
     {
         Arguments.Add(_client);
-        foreach (var option in (Option[])[.. _credentials.All, _directory, _genesis, _epoch])
-            Options.Add(option);
+        Add(_credentials.All);
+        _replicas.AddTo(this);
     }
 
     public override IReadOnlyList<string> Examples => ["hotstuff revoke alice.grant --client-key admin.key --grant admin.grant"];
@@ -28,8 +25,7 @@ internal sealed class RevokeCommand : HostCommand
     {
         var given = arguments.GetRequiredValue(_client);
         var key = File.Exists(given) ? GrantFile.Load(given).ClientKey.ToArray() : PublicKeys.Read("KEY", given);
-        var genesis = CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetRequiredValue(_directory));
-        var options = _credentials.AddTo(new ClientOptions { Genesis = genesis, EpochFile = arguments.GetValue(_epoch) }, arguments);
+        var options = _credentials.AddTo(_replicas.Read(arguments), arguments);
         if (options.Credentials is null)
             throw ProblemException.Usage("--client-key and --grant are missing; they show the right to administer");
         await using var client = await HotStuffClient.ConnectAsync(options, cancellationToken);
