@@ -8,48 +8,6 @@ namespace HotStuff.Laboratory;
 /// <summary><c>hotstuff simulate</c>: checks clusters under faults in virtual time, and replays violations.</summary>
 internal sealed class SimulateCommand : HostCommand
 {
-    private readonly SimulateOptions _options = new();
-    private readonly Func<IProtocolRules>? _rules;
-
-    /// <summary>Tests pass deliberately broken rules.</summary>
-    public SimulateCommand(Func<IProtocolRules>? rules = null)
-        : base(
-            "simulate",
-            "Runs clusters in virtual time with faults that a seed decides, checks every invariant at every step, and replays what breaks.")
-    {
-        _rules = rules;
-        foreach (var option in _options.All)
-            Options.Add(option);
-    }
-
-    public override IReadOnlyList<string> Examples =>
-    [
-        "hotstuff simulate --seeds 1..10000",
-        "hotstuff simulate --protocol hotstuff2 --replicas 7 --faults loss,crash,disk --json simulate.json",
-        "hotstuff simulate --protocol basic --seed 42 --trace",
-        "hotstuff simulate --protocol hotstuff2 --twins",
-        "hotstuff simulate --protocol hotstuff2 --twins --seed 81720 --trace",
-        "hotstuff simulate --protocol basic --scenario view-change --trace --mermaid view-change.mmd",
-        "hotstuff simulate --protocol chained --scenario view-change --page view-change.html",
-    ];
-
-    protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
-    {
-        _options.Check(arguments);
-        var request = _options.Read(arguments) with { Rules = _rules };
-        if (request.Scenario is not null)
-            await ScenarioSimulation.RunAsync(request, cancellationToken);
-        else if (request.Twins)
-            await TwinsSimulation.RunAsync(request, cancellationToken);
-        else
-            await SeedSimulation.RunAsync(request, cancellationToken);
-        return ExitCode.Ok;
-    }
-}
-
-/// <summary>Parses and validates the options of <c>hotstuff simulate</c>.</summary>
-internal sealed class SimulateOptions
-{
     private const string AnyLeaders = "any";
 
     private readonly Option<string> _protocol =
@@ -83,39 +41,55 @@ internal sealed class SimulateOptions
 
     private readonly Option<string?> _json = CommonOptions.Json();
 
-    /// <summary>In help order.</summary>
-    public IReadOnlyList<Option> All =>
-        [_protocol, _leaders, _replicas, _seeds, _faults, _seed, _trace, _twins, _scenario, _mermaid, _page, _json];
+    private readonly Func<IProtocolRules>? _rules;
 
-    /// <exception cref="ProblemException">Options conflict, or an output file is not writable.</exception>
-    public void Check(ParseResult arguments)
+    /// <summary>Tests pass deliberately broken rules.</summary>
+    public SimulateCommand(Func<IProtocolRules>? rules = null)
+        : base(
+            "simulate",
+            "Runs clusters in virtual time with faults that a seed decides, checks every invariant at every step, and replays what breaks.")
     {
-        if (arguments.GetValue(_scenario) is { } scenario)
+        _rules = rules;
+        Add(_protocol, _leaders, _replicas, _seeds, _faults, _seed, _trace, _twins, _scenario, _mermaid, _page, _json);
+    }
+
+    public override IReadOnlyList<string> Examples =>
+    [
+        "hotstuff simulate --seeds 1..10000",
+        "hotstuff simulate --protocol hotstuff2 --replicas 7 --faults loss,crash,disk --json simulate.json",
+        "hotstuff simulate --protocol basic --seed 42 --trace",
+        "hotstuff simulate --protocol hotstuff2 --twins",
+        "hotstuff simulate --protocol hotstuff2 --twins --seed 81720 --trace",
+        "hotstuff simulate --protocol basic --scenario view-change --trace --mermaid view-change.mmd",
+        "hotstuff simulate --protocol chained --scenario view-change --page view-change.html",
+    ];
+
+    protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
+    {
+        var scenario = arguments.GetValue(_scenario);
+        if (scenario is not null)
             CheckScenario(arguments, scenario);
         else
             CheckSeeds(arguments);
-        CommonOptions.RequireWritable(arguments, _json);
-        CommonOptions.RequireWritable(arguments, _mermaid);
-        CommonOptions.RequireWritable(arguments, _page);
-    }
+        CommonOptions.RequireWritable(arguments, _json, _mermaid, _page);
 
-    public SimulationRequest Read(ParseResult arguments)
-    {
-        var (first, last) = arguments.GetValue(_seed) is { } seed ? (seed, seed) : arguments.GetValue(_seeds);
-        return new SimulationRequest
+        var spec = new WorldSpec
         {
             Protocol = arguments.GetRequiredValue(_protocol),
             Leaders = arguments.GetRequiredValue(_leaders) is var leaders and not AnyLeaders ? leaders : null,
             Replicas = arguments.GetValue(_replicas),
             Faults = arguments.GetRequiredValue(_faults),
-            First = first,
-            Last = last,
-            AreSeedsGiven = arguments.GetValue(_seed) is not null || arguments.IsGiven(_seeds),
-            Twins = arguments.GetValue(_twins),
-            Scenario = arguments.GetValue(_scenario),
-            ReportFile = arguments.GetValue(_json),
-            Display = DisplayOf(arguments),
+            Rules = _rules,
         };
+        var (first, last) = arguments.GetValue(_seed) is { } seed ? (seed, seed) : arguments.GetValue(_seeds);
+        var run = new SimulationRun(spec, first, last, DisplayOf(arguments), arguments.GetValue(_json), cancellationToken);
+        if (scenario is not null)
+            await run.ScenarioAsync(scenario);
+        else if (arguments.GetValue(_twins))
+            await run.TwinsAsync(areSeedsGiven: arguments.IsGiven(_seed) || arguments.IsGiven(_seeds));
+        else
+            await run.SeedsAsync();
+        return ExitCode.Ok;
     }
 
     private RunDisplay DisplayOf(ParseResult arguments) =>
@@ -137,7 +111,7 @@ internal sealed class SimulateOptions
             var unfit = ((Option[])[_leaders, _faults]).FirstOrDefault(arguments.IsGiven);
             if (unfit is not null)
                 throw ProblemException.Usage($"{unfit.Name} is for worlds that a seed decides; it cannot be combined with --twins");
-            if (arguments.GetValue(_replicas) is < TwinsSimulation.ExhaustiveReplicas or > 10)
+            if (arguments.GetValue(_replicas) is < SimulationRun.ExhaustiveReplicas or > 10)
                 throw ProblemException.Usage($"--replicas is '{arguments.GetValue(_replicas)}'; with --twins allowed are 4 to 10");
         }
 

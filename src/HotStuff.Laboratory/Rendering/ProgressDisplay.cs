@@ -48,15 +48,12 @@ internal static class ProgressDisplay
         while (await Task.WhenAny(work, Task.Delay(LineInterval, CancellationToken.None)) != work)
             Terminal.Line($"{Stopwatch.GetElapsedTime(start).TotalSeconds,5:0.0} s  {detail()}");
     }
-}
 
-/// <summary>Shows the progress of a range of simulations.</summary>
-internal static class SeedProgress
-{
+    /// <summary>Shows the progress of a range of simulations.</summary>
     public static async Task<T> ShowAsync<T>(ISimulatedRange range, Task<T> work, string unit = "seeds")
     {
         var start = Stopwatch.GetTimestamp();
-        await ProgressDisplay.ShowAsync(work, () => (double)range.Done / range.Count, Describe);
+        await ShowAsync(work, () => (double)range.Done / range.Count, Describe);
         return await work;
 
         string Describe() =>

@@ -8,13 +8,17 @@ namespace HotStuff.Laboratory;
 /// <summary>The optional outputs of a simulated run: a printed sequence diagram, a Mermaid file and a replay page.</summary>
 internal sealed record RunDisplay(bool Trace, string? MermaidFile, string? PageFile)
 {
+    // The default encoder escapes characters that could close the enclosing script element.
+    private static readonly JsonSerializerOptions Json =
+        new(JsonSerializerDefaults.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
+
     public bool IsAsked => Trace || MermaidFile is not null || PageFile is not null;
 
     public async Task WritePageAsync(ReplayTrace trace, CancellationToken cancellationToken)
     {
         if (PageFile is null)
             return;
-        await ReplayFile.WriteAsync(PageFile, trace, cancellationToken);
+        await File.WriteAllTextAsync(PageFile, ReplayPage.Create(JsonSerializer.Serialize(trace, Json)), cancellationToken);
         Console.Out.WriteLine(
             $"{PageFile}: {trace.Duration:0} ms of virtual time with {trace.Cluster.Replicas.Count} replicas "
             + $"and {trace.Messages.Count} messages; open it in a browser");
@@ -31,18 +35,4 @@ internal sealed record RunDisplay(bool Trace, string? MermaidFile, string? PageF
         if (MermaidFile is not null)
             await File.WriteAllLinesAsync(MermaidFile, MermaidDiagram.Lines(trace, replicas), cancellationToken);
     }
-}
-
-/// <summary>A simulated run as a page in one file, which a browser plays without a server.</summary>
-internal static class ReplayFile
-{
-    // The default encoder escapes characters that could close the enclosing script element.
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
-    };
-
-    /// <exception cref="IOException">The file cannot be written.</exception>
-    public static Task WriteAsync(string path, ReplayTrace trace, CancellationToken cancellationToken) =>
-        File.WriteAllTextAsync(path, ReplayPage.Create(JsonSerializer.Serialize(trace, Json)), cancellationToken);
 }

@@ -64,21 +64,6 @@ internal static class SimulationSummary
             Terminal.Line($"  r{scenario.Size + i} is the twin of {scenario.Twins[i]}");
     }
 
-    /// <summary>Prints a failing seed's minimized plan.</summary>
-    public static void WriteShortest(WorldSpec spec, long seed)
-    {
-        var shortest = Shrinking.Shrink(World.Run(Planner.Draw((ulong)seed, spec)));
-        Terminal.Line("The shortest schedule of the first one:");
-        Write(shortest.Plan);
-        Terminal.Line($"  {shortest.Violation}");
-        var leaders = spec.Leaders is null ? "" : $" --leaders {spec.Leaders}";
-        var faults = spec.Faults.Count == FaultKinds.Names.Count ? ""
-            : spec.Faults.Count == 0 ? " --faults none"
-            : $" --faults {string.Join(',', spec.Faults)}";
-        Terminal.Line(
-            $"Replay it: hotstuff simulate --protocol {spec.Protocol}{leaders} --replicas {spec.Replicas}{faults} --seed {seed} --trace");
-    }
-
     public static void Write(WorldPlan plan)
     {
         Terminal.Line(plan.ToString());

@@ -19,6 +19,8 @@ internal sealed class ReplayRecorder
         _cluster = cluster;
         _diaries = [.. cluster.Replicas.Select(replica => new Diary(cluster, replica))];
         _messages = new MessageLog(cluster);
+        cluster.Watch += _messages.Send;
+        cluster.Arrived += _messages.Hear;
         cluster.Observe += (replica, happened, _) => _diaries[replica.Node].Open(happened);
         cluster.Doing += (replica, effect) => _diaries[replica.Node].Add(effect);
     }
@@ -155,35 +157,26 @@ internal sealed class ReplayRecorder
 }
 
 /// <summary>Records the send and arrival times of simulated messages.</summary>
-internal sealed class MessageLog
+internal sealed class MessageLog(SimulatedCluster cluster)
 {
-    private readonly SimulatedCluster _cluster;
-    private readonly MessageLabels _labels;
+    private readonly MessageLabels _labels = new(cluster.Rules);
     private readonly List<ReplayMessage> _messages = [];
     private readonly Dictionary<object, List<int>> _byMessage = new(ReferenceEqualityComparer.Instance);
-
-    public MessageLog(SimulatedCluster cluster)
-    {
-        _cluster = cluster;
-        _labels = new MessageLabels(cluster.Rules);
-        cluster.Watch += Send;
-        cluster.Arrived += Hear;
-    }
 
     /// <summary>All messages in send order.</summary>
     public IReadOnlyList<ReplayMessage> All => [.. _messages.OrderBy(message => message.At)];
 
-    private void Send(Envelope envelope)
+    public void Send(Envelope envelope)
     {
         if (!_byMessage.TryGetValue(envelope.Message, out var places))
             _byMessage.Add(envelope.Message, places = []);
         places.Add(_messages.Count);
-        _messages.Add(Describe(envelope, _cluster.Now.TotalMilliseconds, null));
+        _messages.Add(Describe(envelope, cluster.Now.TotalMilliseconds, null));
     }
 
-    private void Hear(Envelope envelope, TimeSpan sent)
+    public void Hear(Envelope envelope, TimeSpan sent)
     {
-        var now = _cluster.Now.TotalMilliseconds;
+        var now = cluster.Now.TotalMilliseconds;
         if (!_byMessage.TryGetValue(envelope.Message, out var places))
             return;
         foreach (var place in places)

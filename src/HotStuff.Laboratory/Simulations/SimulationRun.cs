@@ -1,0 +1,138 @@
+using HotStuff.Consensus;
+using HotStuff.Simulation;
+
+namespace HotStuff.Laboratory;
+
+/// <summary>One run of <c>hotstuff simulate</c>, over the seeds or Twins scenarios from first to last, both included.</summary>
+internal sealed class SimulationRun(
+    WorldSpec spec, long first, long last, RunDisplay display, string? reportFile, CancellationToken cancellationToken)
+{
+    /// <summary>The number of replicas for which there is an exhaustive set of Twins scenarios.</summary>
+    public const int ExhaustiveReplicas = 4;
+
+    private const int SampledRounds = 6;
+
+    /// <summary>Shows a small fixed scenario, by default as a trace. A page uses the scenario's longer version.</summary>
+    public async Task ScenarioAsync(string scenario)
+    {
+        var shown = display.IsAsked ? display : display with { Trace = true };
+        if (shown.PageFile is not null)
+        {
+            ReplayRecorder? recorder = null;
+            var events = Demonstration.Run(scenario, spec.Protocol, cluster => recorder = new ReplayRecorder(cluster));
+            var title = scenario == "view-change" ? "a dead leader" : "commands without trouble";
+            await WritePageAsync(recorder!, title, $"--scenario {scenario}", events, violation: null);
+        }
+
+        if (shown.Trace || shown.MermaidFile is not null)
+            await shown.ShowAsync(Scenarios.Run(scenario, spec.Protocol), Scenarios.Replicas, cancellationToken);
+    }
+
+    /// <exception cref="ProblemException">An invariant broke.</exception>
+    public async Task SeedsAsync()
+    {
+        var range = new SeedRange(spec, first, last);
+        var result = await ProgressDisplay.ShowAsync(
+            range, Task.Run(() => range.Run(cancellationToken: cancellationToken), cancellationToken));
+        var violations = result.Violations.Select(found => new Violation(found.Key, found.Value.Invariant, found.Value.Step));
+        await ReportAsync(result.Seeds, result.Counters.Steps, result.Counters.Commits, violations, result.Duration);
+        if (display.IsAsked)
+            await ReplaySeedAsync();
+        SimulationSummary.Write(spec, result);
+        if (result.Violations.Count == 0)
+            return;
+
+        if (!display.Trace)
+            WriteShortest(result.Violations.Keys.Min());
+        throw new ProblemException($"{result.Violations.Count} of {result.Seeds} seeds break an invariant");
+    }
+
+    /// <exception cref="ProblemException">An invariant broke, or there is no such scenario.</exception>
+    public async Task TwinsAsync(bool areSeedsGiven)
+    {
+        var scenarios = TwinsScenarios(areSeedsGiven);
+        var range = new TwinsRange(scenarios, first, spec.Protocol);
+        var result = await ProgressDisplay.ShowAsync(range, Task.Run(() => range.Run(cancellationToken), cancellationToken), "scenarios");
+        var violations = result.Violations.Select(
+            found => new Violation(found.Key, found.Value.Violation!.Split(':')[0], found.Value.Steps));
+        await ReportAsync(result.Scenarios, result.Steps, result.Commits, violations, result.Duration);
+        if (display.IsAsked)
+            await ReplayTwinsAsync(scenarios[0]);
+        SimulationSummary.Write(spec.Protocol, spec.Replicas, result);
+        if (result.Violations.Count > 0)
+            throw new ProblemException($"{result.Violations.Count} of {result.Scenarios} scenarios break an invariant");
+    }
+
+    private TwinsScenario[] TwinsScenarios(bool areSeedsGiven)
+    {
+        var (count, size, most) = ((int)(last - first + 1), spec.Replicas, Committee.Of(spec.Protocol, spec.Replicas).MaxFaulty);
+        if (size > ExhaustiveReplicas)
+            return [.. Enumerable.Range(0, count).Select(i => TwinsGenerator.Sampled(size, most, SampledRounds, first + i).First())];
+
+        TwinsScenario[] all = [.. TwinsGenerator.Exhaustive()];
+        if (!areSeedsGiven)
+            return all;
+        return first >= 1 && last <= all.Length
+            ? all[((int)first - 1)..(int)last]
+            : throw ProblemException.Usage(
+                $"the exhaustive set has no scenario {(first < 1 ? first : last)}; allowed are 1 to {all.Length}");
+    }
+
+    private async Task ReplaySeedAsync()
+    {
+        var plan = Planner.Draw((ulong)first, spec);
+        if (World.Run(plan) is { Violation: not null } whole)
+            plan = Shrinking.Shrink(whole).Plan;
+        ReplayRecorder? recorder = null;
+        var result = World.Run(plan, cluster => recorder = new ReplayRecorder(cluster), out var trace);
+        if (display.Trace)
+            SimulationSummary.Write(plan);
+        var options = $"--replicas {spec.Replicas}{LeadersOption}{FaultsOption} --seed {first}";
+        await WritePageAsync(recorder!, $"seed {first}", options, trace, result.Violation?.Message);
+        await display.ShowAsync(trace, spec.Replicas, cancellationToken);
+    }
+
+    private async Task ReplayTwinsAsync(TwinsScenario scenario)
+    {
+        Tracer? tracer = null;
+        ReplayRecorder? recorder = null;
+        var result = TwinsRun.Run(
+            scenario, spec.Protocol, cluster => (tracer, recorder) = (new Tracer(cluster), new ReplayRecorder(cluster)));
+        if (display.Trace)
+            SimulationSummary.Write(scenario);
+        var options = $"--replicas {spec.Replicas} --twins --seed {first}";
+        await WritePageAsync(recorder!, $"twins, scenario {first}", options, tracer!.Events, result.Violation);
+        await display.ShowAsync(tracer.Events, scenario.Nodes, cancellationToken);
+    }
+
+    /// <summary>Prints a failing seed's minimized plan.</summary>
+    private void WriteShortest(long seed)
+    {
+        var shortest = Shrinking.Shrink(World.Run(Planner.Draw((ulong)seed, spec)));
+        Terminal.Line("The shortest schedule of the first one:");
+        SimulationSummary.Write(shortest.Plan);
+        Terminal.Line($"  {shortest.Violation}");
+        Terminal.Line($"Replay it: {Command}{LeadersOption} --replicas {spec.Replicas}{FaultsOption} --seed {seed} --trace");
+    }
+
+    private string Command => $"hotstuff simulate --protocol {spec.Protocol}";
+
+    private string LeadersOption => spec.Leaders is null ? "" : $" --leaders {spec.Leaders}";
+
+    private string FaultsOption =>
+        spec.Faults.Count == FaultKinds.Names.Count ? "" : $" --faults {string.Join(',', spec.Faults.DefaultIfEmpty("none"))}";
+
+    private Task WritePageAsync(ReplayRecorder recorder, string title, string options, IEnumerable<TraceEvent> events, string? violation) =>
+        display.WritePageAsync(
+            recorder.Finish($"HotStuff, {spec.Protocol}: {title}", $"{Command} {options} --page FILE", events, violation),
+            cancellationToken);
+
+    /// <summary>Writes the output of <c>--json</c>.</summary>
+    private Task ReportAsync(long seeds, long steps, long commits, IEnumerable<Violation> violations, TimeSpan time)
+    {
+        var report = new { spec.Protocol, seeds, steps, commits, violations, Seconds = Math.Round(time.TotalSeconds, 3) };
+        return JsonReport.WriteAsync(reportFile, report, cancellationToken);
+    }
+
+    private sealed record Violation(long Seed, string Invariant, long Step);
+}
