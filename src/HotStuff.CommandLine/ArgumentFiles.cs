@@ -46,16 +46,7 @@ internal sealed class ArgumentFiles
         return true;
     }
 
-    private static IEnumerable<string> Words(string text)
-    {
-        using var reader = new StringReader(text);
-        while (reader.ReadLine()?.Trim() is { } line)
-        {
-            if (line is [not '#', ..])
-            {
-                foreach (var word in CommandLineParser.SplitCommandLine(line))
-                    yield return word;
-            }
-        }
-    }
+    private static IEnumerable<string> Words(string text) => text.Split(['\r', '\n'], StringSplitOptions.TrimEntries)
+        .Where(line => line is [not '#', ..])
+        .SelectMany(CommandLineParser.SplitCommandLine);
 }

@@ -8,7 +8,7 @@ internal abstract class HostCommand : Command
     protected HostCommand(string name, string description)
         : base(name, description) => SetAction(RunAsync);
 
-    public abstract IReadOnlyList<string> Examples { get; }
+    public virtual IReadOnlyList<string> Examples => [];
 
     /// <summary>Adds options, in the order of the help.</summary>
     protected void Add(params IEnumerable<Option> options)

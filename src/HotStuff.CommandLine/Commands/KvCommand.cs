@@ -131,8 +131,6 @@ internal sealed class KvCommand : HostCommand
             Add(options);
         }
 
-        public override IReadOnlyList<string> Examples => [];
-
         protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
         {
             CommonOptions.RequireWritable(arguments, _parent._json);
@@ -336,7 +334,6 @@ internal sealed class ValueOutput(bool isHex) : IDisposable
 
     public void Line(ReadOnlySpan<byte> bytes) => _output.Write([.. bytes, .. Console.Out.Encoding.GetBytes(Environment.NewLine)]);
 
-    /// <inheritdoc/>
     public void Dispose() => _output.Dispose();
 
     private ReadOnlySpan<byte> Shown(ReadOnlySpan<byte> bytes, bool keepsLines) =>

@@ -82,19 +82,10 @@ internal sealed class SeedCommand : HostCommand
         }
     }
 
-    private Dictionary<string, string> KeysGiven(ParseResult arguments)
-    {
-        var keys = new Dictionary<string, string>(StringComparer.Ordinal);
-        Set("hotstuff.ops.host", arguments.GetValue(_host));
-        Set("hotstuff.ops.bind-host", arguments.GetValue(_bindHost));
-        Set("hotstuff.ops.port", arguments.GetValue(_port)?.ToString(System.Globalization.CultureInfo.InvariantCulture));
-        Set("hotstuff.ops.seeds", arguments.GetValue(_seeds));
-        return keys;
-
-        void Set(string key, string? value)
-        {
-            if (value is not null)
-                keys[key] = value;
-        }
-    }
+    private Dictionary<string, string> KeysGiven(ParseResult arguments) => ((Option[])[_host, _bindHost, _port, _seeds])
+        .Where(arguments.IsGiven)
+        .ToDictionary(
+            option => $"hotstuff.ops.{option.Name.TrimStart('-')}",
+            option => $"{arguments.GetResult(option)!.GetValueOrDefault<object>()}",
+            StringComparer.Ordinal);
 }

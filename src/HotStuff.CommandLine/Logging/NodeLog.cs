@@ -65,15 +65,15 @@ internal static class NodeLog
     /// <summary>Installs a file-only logger shared by several nodes.</summary>
     public static Logger ToFile(string file)
     {
-        var log = new LoggerConfiguration()
-            .MinimumLevel.Is(LogEventLevel.Information)
-            .WriteTo.Sink(new FileSink(new LogFile(file, new LogFileSettings())))
-            .CreateLogger();
+        var log = FileOnly(file).CreateLogger();
         Log.Logger = log;
         return log;
     }
 
     public static NodeSettings WithActors(NodeSettings settings) => settings with { Log = AkkaLog.To(new SerilogLoggers()) };
+
+    private static LoggerConfiguration FileOnly(string path) =>
+        new LoggerConfiguration().WriteTo.Sink(new FileSink(new LogFile(path, new LogFileSettings())));
 
     private static void WriteLine(string? path, Action<Logger> write)
     {
@@ -81,10 +81,7 @@ internal static class NodeLog
             return;
         try
         {
-            using var log = new LoggerConfiguration()
-                .Enrich.WithProperty("Replica", "node")
-                .WriteTo.Sink(new FileSink(new LogFile(path, new LogFileSettings())))
-                .CreateLogger();
+            using var log = FileOnly(path).Enrich.WithProperty("Replica", "node").CreateLogger();
             write(log);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -3,6 +3,7 @@ using System.Text;
 namespace HotStuff.CommandLine;
 
 /// <summary>A line editor for ANSI terminals, with history and Tab completion of the last word.</summary>
+/// <remarks>RadLine needs an old Spectre.Console. A read of PrettyPrompt cannot be cancelled, so it would ignore SIGTERM.</remarks>
 internal sealed class LineEditor(
     Func<CancellationToken, Task<ConsoleKeyInfo>> nextKey, TextWriter output, Func<int> width, Func<string, IReadOnlyList<string>> complete)
 {
@@ -57,83 +58,31 @@ internal sealed class LineEditor(
         return line;
     }
 
+    /// <summary>Has the usual bindings of readline.</summary>
     private void Apply(ConsoleKeyInfo key)
     {
-        switch (key.Modifiers.HasFlag(ConsoleModifiers.Control) ? WithControl(key.Key) : key.Key)
+        Action edit = (key.Key, Control: key.Modifiers.HasFlag(ConsoleModifiers.Control)) switch
         {
-            case ConsoleKey.LeftArrow:
-                _cursor = Math.Max(0, _cursor - 1);
-                break;
-            case ConsoleKey.RightArrow:
-                _cursor = Math.Min(_text.Length, _cursor + 1);
-                break;
-            case ConsoleKey.Home:
-                _cursor = 0;
-                break;
-            case ConsoleKey.End:
-                _cursor = _text.Length;
-                break;
-            case ConsoleKey.UpArrow:
-                Recall(_recalled - 1);
-                break;
-            case ConsoleKey.DownArrow:
-                Recall(_recalled + 1);
-                break;
-            case ConsoleKey.Backspace when _cursor > 0:
-                Remove(_cursor - 1, _cursor);
-                break;
-            case ConsoleKey.Delete when _cursor < _text.Length:
-                Remove(_cursor, _cursor + 1);
-                break;
-            case ConsoleKey.Tab:
-                Complete();
-                break;
-            case ConsoleKey.Escape:
-                Replace("");
-                break;
-            default:
-                ApplyRest(key);
-                break;
-        }
+            (ConsoleKey.LeftArrow, _) or (ConsoleKey.B, true) => () => _cursor = Math.Max(0, _cursor - 1),
+            (ConsoleKey.RightArrow, _) or (ConsoleKey.F, true) => () => _cursor = Math.Min(_text.Length, _cursor + 1),
+            (ConsoleKey.Home, _) or (ConsoleKey.A, true) => () => _cursor = 0,
+            (ConsoleKey.End, _) or (ConsoleKey.E, true) => () => _cursor = _text.Length,
+            (ConsoleKey.UpArrow, _) or (ConsoleKey.P, true) => () => Recall(_recalled - 1),
+            (ConsoleKey.DownArrow, _) or (ConsoleKey.N, true) => () => Recall(_recalled + 1),
+            (ConsoleKey.Backspace, _) or (ConsoleKey.H, true) => () => Remove(Math.Max(0, _cursor - 1), _cursor),
+            (ConsoleKey.Delete, _) or (ConsoleKey.D, true) => () => Remove(_cursor, Math.Min(_text.Length, _cursor + 1)),
+            (ConsoleKey.U, true) => () => Remove(0, _cursor),
+            (ConsoleKey.K, true) => () => Remove(_cursor, _text.Length),
+            (ConsoleKey.W, true) => () => Remove(StartOfWord(), _cursor),
+            (ConsoleKey.L, true) => () => output.Write("\x1b[2J\x1b[H"),
+            (ConsoleKey.Tab, _) => Complete,
+            (ConsoleKey.Escape, _) => () => Replace(""),
+            _ => () => Insert(char.IsControl(key.KeyChar) ? "" : $"{key.KeyChar}"),
+        };
+        edit();
     }
 
-    // The usual readline bindings.
-    private static ConsoleKey WithControl(ConsoleKey letter) => letter switch
-    {
-        ConsoleKey.A => ConsoleKey.Home,
-        ConsoleKey.E => ConsoleKey.End,
-        ConsoleKey.B => ConsoleKey.LeftArrow,
-        ConsoleKey.F => ConsoleKey.RightArrow,
-        ConsoleKey.P => ConsoleKey.UpArrow,
-        ConsoleKey.N => ConsoleKey.DownArrow,
-        ConsoleKey.D => ConsoleKey.Delete,
-        ConsoleKey.H => ConsoleKey.Backspace,
-        _ => letter,
-    };
-
-    private void ApplyRest(ConsoleKeyInfo key)
-    {
-        if (IsControl(key, ConsoleKey.U))
-            Remove(0, _cursor);
-        else if (IsControl(key, ConsoleKey.K))
-            Remove(_cursor, _text.Length);
-        else if (IsControl(key, ConsoleKey.W))
-            Remove(StartOfWord(), _cursor);
-        else if (IsControl(key, ConsoleKey.L))
-            output.Write("\x1b[2J\x1b[H");
-        else if (!char.IsControl(key.KeyChar))
-            Insert($"{key.KeyChar}");
-    }
-
-    private int StartOfWord()
-    {
-        var start = _cursor;
-        while (start > 0 && _text[start - 1] == ' ')
-            start--;
-        while (start > 0 && _text[start - 1] != ' ')
-            start--;
-        return start;
-    }
+    private int StartOfWord() => _text.ToString(0, _cursor).TrimEnd(' ').LastIndexOf(' ') + 1;
 
     private void Insert(string text)
     {

@@ -11,7 +11,6 @@ internal sealed class FoldedTable(params string[] columns) : Renderable
     /// <summary>Adds a row of markup; cells at its end may be left out.</summary>
     public void AddRow(params string[] cells) => _rows.Add(cells);
 
-    /// <inheritdoc/>
     protected override IEnumerable<Segment> Render(RenderOptions options, int maxWidth) =>
         Fold(options, maxWidth).SelectMany(part => ((IRenderable)part).Render(options, maxWidth));
 

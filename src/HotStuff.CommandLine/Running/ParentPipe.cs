@@ -7,21 +7,13 @@ internal static class ParentPipe
     public static void Watch(CancellationTokenSource stop)
     {
         // Needs its own thread, because even asynchronous reads of standard input block.
-        var thread = new Thread(() =>
-        {
-            Span<byte> buffer = stackalloc byte[64];
-            using var input = Console.OpenStandardInput();
-            while (input.Read(buffer) > 0)
-            {
-                // Only end of input matters.
-            }
+        new Thread(Drain) { IsBackground = true, Name = "parent pipe" }.Start();
 
-            stop.Cancel();
-        })
+        void Drain()
         {
-            IsBackground = true,
-            Name = "parent pipe",
-        };
-        thread.Start();
+            using var input = Console.OpenStandardInput();
+            input.CopyTo(Stream.Null, bufferSize: 64);
+            stop.Cancel();
+        }
     }
 }

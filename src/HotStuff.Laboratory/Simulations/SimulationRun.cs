@@ -1,5 +1,8 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using HotStuff.Consensus;
 using HotStuff.Simulation;
+using HotStuff.Web;
 
 namespace HotStuff.Laboratory;
 
@@ -12,11 +15,14 @@ internal sealed class SimulationRun(
 
     private const int SampledRounds = 6;
 
+    // The default encoder escapes characters that could close the enclosing script element.
+    private static readonly JsonSerializerOptions PageJson =
+        new(JsonSerializerDefaults.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
+
     /// <summary>Shows a small fixed scenario, by default as a trace. A page uses the scenario's longer version.</summary>
     public async Task ScenarioAsync(string scenario)
     {
-        var shown = display.IsAsked ? display : display with { Trace = true };
-        if (shown.PageFile is not null)
+        if (display.PageFile is not null)
         {
             ReplayRecorder? recorder = null;
             var events = Demonstration.Run(scenario, spec.Protocol, cluster => recorder = new ReplayRecorder(cluster));
@@ -24,8 +30,9 @@ internal sealed class SimulationRun(
             await WritePageAsync(recorder!, title, $"--scenario {scenario}", events, violation: null);
         }
 
-        if (shown.Trace || shown.MermaidFile is not null)
-            await shown.ShowAsync(Scenarios.Run(scenario, spec.Protocol), Scenarios.Replicas, cancellationToken);
+        var asText = display.Trace || !display.IsAsked;
+        if (asText || display.MermaidFile is not null)
+            await WriteDiagramsAsync(Scenarios.Run(scenario, spec.Protocol), Scenarios.Replicas, asText);
     }
 
     /// <exception cref="ProblemException">An invariant broke.</exception>
@@ -89,7 +96,7 @@ internal sealed class SimulationRun(
             SimulationSummary.Write(plan);
         var options = $"--replicas {spec.Replicas}{LeadersOption}{FaultsOption} --seed {first}";
         await WritePageAsync(recorder!, $"seed {first}", options, trace, result.Violation?.Message);
-        await display.ShowAsync(trace, spec.Replicas, cancellationToken);
+        await WriteDiagramsAsync(trace, spec.Replicas, display.Trace);
     }
 
     private async Task ReplayTwinsAsync(TwinsScenario scenario)
@@ -102,7 +109,7 @@ internal sealed class SimulationRun(
             SimulationSummary.Write(scenario);
         var options = $"--replicas {spec.Replicas} --twins --seed {first}";
         await WritePageAsync(recorder!, $"twins, scenario {first}", options, tracer!.Events, result.Violation);
-        await display.ShowAsync(tracer.Events, scenario.Nodes, cancellationToken);
+        await WriteDiagramsAsync(tracer.Events, scenario.Nodes, display.Trace);
     }
 
     /// <summary>Prints a failing seed's minimized plan.</summary>
@@ -122,10 +129,25 @@ internal sealed class SimulationRun(
     private string FaultsOption =>
         spec.Faults.Count == FaultKinds.Names.Count ? "" : $" --faults {string.Join(',', spec.Faults.DefaultIfEmpty("none"))}";
 
-    private Task WritePageAsync(ReplayRecorder recorder, string title, string options, IEnumerable<TraceEvent> events, string? violation) =>
-        display.WritePageAsync(
-            recorder.Finish($"HotStuff, {spec.Protocol}: {title}", $"{Command} {options} --page FILE", events, violation),
-            cancellationToken);
+    private async Task WritePageAsync(
+        ReplayRecorder recorder, string title, string options, IEnumerable<TraceEvent> events, string? violation)
+    {
+        if (display.PageFile is not { } file)
+            return;
+        var trace = recorder.Finish($"HotStuff, {spec.Protocol}: {title}", $"{Command} {options} --page FILE", events, violation);
+        await File.WriteAllTextAsync(file, ReplayPage.Create(JsonSerializer.Serialize(trace, PageJson)), cancellationToken);
+        Terminal.Line(
+            $"{file}: {trace.Duration:0} ms of virtual time with {trace.Cluster.Replicas.Count} replicas "
+            + $"and {trace.Messages.Count} messages; open it in a browser");
+    }
+
+    private async Task WriteDiagramsAsync(IReadOnlyList<TraceEvent> trace, int replicas, bool asText)
+    {
+        foreach (var line in asText ? SequenceText.Lines(trace, replicas) : [])
+            Terminal.Line(line);
+        if (display.MermaidFile is { } file)
+            await File.WriteAllLinesAsync(file, MermaidDiagram.Lines(trace, replicas), cancellationToken);
+    }
 
     /// <summary>Writes the output of <c>--json</c>.</summary>
     private Task ReportAsync(long seeds, long steps, long commits, IEnumerable<Violation> violations, TimeSpan time)
@@ -135,4 +157,10 @@ internal sealed class SimulationRun(
     }
 
     private sealed record Violation(long Seed, string Invariant, long Step);
+}
+
+/// <summary>The optional outputs of a simulated run: a printed sequence diagram, a Mermaid file and a replay page.</summary>
+internal sealed record RunDisplay(bool Trace, string? MermaidFile, string? PageFile)
+{
+    public bool IsAsked => Trace || MermaidFile is not null || PageFile is not null;
 }
