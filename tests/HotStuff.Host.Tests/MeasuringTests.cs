@@ -8,6 +8,8 @@ namespace HotStuff.Host.Tests;
 
 public sealed class MeasuringTests
 {
+    private static readonly Genesis Chain = KeyGenerator.Generate("test", 4).Genesis;
+
     [Fact]
     public void Percentiles_are_those_of_the_sorted_latencies_within_three_digits() =>
         Gen.Int[1, 1_000_000].Array[1, 500].Sample(microseconds =>
@@ -43,8 +45,12 @@ public sealed class MeasuringTests
     [InlineData(10, 8, 9, 0, 0)] // One of the two unanswered commands was executed: neither lost nor duplicated.
     public void Executions_are_compared_with_what_clients_know(long submitted, long committed, long executed, long lost, long duplicated)
     {
-        Assert.Equal(new Accounting(lost, duplicated), Accounting.Of(submitted, committed, executed, hasOthers: false));
-        Assert.Equal(new Accounting(lost, 0), Accounting.Of(submitted, committed, executed, hasOthers: true));
+        var statuses = new RunStatuses([Status(0)], [], [], [Status(0, executed: executed)]);
+        var alone = BenchReport.Of(Chain, statuses, submitted, committed, hasOthers: false);
+        var shared = BenchReport.Of(Chain, statuses, submitted, committed, hasOthers: true);
+
+        Assert.Equal((lost, duplicated), (alone.Lost, alone.Duplicated));
+        Assert.Equal((lost, 0), (shared.Lost, shared.Duplicated));
     }
 
     [Fact]
@@ -53,7 +59,7 @@ public sealed class MeasuringTests
         NodeStatus?[] before = [Status(0, uptime: 10, executed: 5), Status(1, uptime: 10, executed: 5), null];
         NodeStatus?[] after = [Status(0, uptime: 20, executed: 105), Status(1, uptime: 3, executed: 900), Status(2, uptime: 4, executed: 900)];
 
-        Assert.Equal(100, RunFigures.Between(before, after).Executed);
+        Assert.Equal(100, new RunStatuses(before, [], [], after).Executed);
     }
 
     [Fact]
@@ -130,21 +136,20 @@ public sealed class MeasuringTests
     public void Replicas_agree_when_all_that_answer_have_the_same_digest()
     {
         var same = Digest.Of([1]);
-        var genesis = KeyGenerator.Generate("test", 4).Genesis;
-        var observer = new ClusterObserver(genesis);
+        var observer = new ClusterObserver(Chain);
 
         Assert.True(observer.IsConsistent([Status(0, digest: same), null, Status(2, digest: same)]));
         Assert.False(observer.IsConsistent([Status(0, digest: same), Status(1, digest: Digest.Of([2]))]));
         Assert.False(observer.IsConsistent([Status(0, digest: same), Status(1, digest: null)]));
         Assert.False(observer.IsConsistent([null, null]));
         // What a Byzantine replica says of itself is worth nothing.
-        Assert.True(new ClusterObserver(genesis, new ReplicaId(1)).IsConsistent([Status(0, digest: same), Status(1, digest: Digest.Of([2]))]));
+        Assert.True(new ClusterObserver(Chain, new ReplicaId(1)).IsConsistent([Status(0, digest: same), Status(1, digest: Digest.Of([2]))]));
     }
 
     [Fact]
     public void While_others_use_the_chain_only_replicas_at_the_same_height_are_compared()
     {
-        var observer = new ClusterObserver(KeyGenerator.Generate("test", 4).Genesis) { HasOthers = true };
+        var observer = new ClusterObserver(Chain) { HasOthers = true };
         var (earlier, later) = (Status(0, digest: Digest.Of([1])), Status(1, digest: Digest.Of([2])) with { Executed = new Height(2) });
 
         Assert.True(observer.IsConsistent([earlier, later, null]));

@@ -37,31 +37,7 @@ public sealed class ReportTests
     [Fact]
     public void The_keys_of_a_demo_are_those_of_a_bench_and_two_more()
     {
-        var demo = new DemoReport
-        {
-            Protocol = "chained",
-            Signatures = "ed25519",
-            Replicas = 4,
-            Batch = 1,
-            Payload = 0,
-            Durability = "os",
-            DurationS = 1,
-            Submitted = 1,
-            Committed = 1,
-            Rejected = 0,
-            Lost = 0,
-            Duplicated = 0,
-            ThroughputRps = 1,
-            LatencyMs = LatencySummary.None,
-            Views = 1,
-            Timeouts = 0,
-            Blocks = 1,
-            MeanBatch = 1,
-            Consistent = true,
-            Nodes = [],
-            RecoveryMs = 1,
-            CatchUpMs = 2,
-        };
+        var demo = new DemoReport(Bench());
         var json = JsonDocument.Parse(JsonReport.ToText(demo)).RootElement;
 
         Assert.Equal([.. BenchKeys, "recovery_ms", "catch_up_ms"], Keys(json));

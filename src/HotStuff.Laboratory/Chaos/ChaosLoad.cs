@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Text;
 using HotStuff.Client;
 using HotStuff.Crypto;
@@ -9,7 +8,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Laboratory;
 
 /// <summary>Continuous client load. Few paced workers per key keep the history checkable. Each check interval uses new keys.</summary>
-internal sealed class ChaosLoad : IAsyncDisposable
+internal sealed class ChaosLoad(Sessions sessions, ulong seed) : IAsyncDisposable
 {
     // Longer than any round.
     private static readonly TimeSpan OverallTimeout = TimeSpan.FromSeconds(120);
@@ -20,24 +19,16 @@ internal sealed class ChaosLoad : IAsyncDisposable
     private const int SharedKeys = 4;
     private const int Counters = 2;
 
-    private readonly HotStuffClient[] _sessions;
-    private readonly ulong _seed;
     private readonly Lock _lock = new();
     private readonly List<(long Since, TaskCompletionSource<long> Answered)> _waiting = [];
     private CommandHistory _history = new();
     private CounterBook[] _books = [];
     private SharedKeyWorker[] _workers = [];
     private Task _work = Task.CompletedTask;
-    private int _chapter;
-    private volatile bool _resting;
+    private int _interval;
+    private volatile bool _isDraining;
     private long _answered;
     private long _unanswered;
-
-    private ChaosLoad(HotStuffClient[] sessions, ulong seed)
-    {
-        _sessions = sessions;
-        _seed = seed;
-    }
 
     public long Answered => Interlocked.Read(ref _answered);
 
@@ -47,40 +38,31 @@ internal sealed class ChaosLoad : IAsyncDisposable
     /// <summary>The operations since the last <see cref="Begin"/>.</summary>
     public IReadOnlyList<HistoryOperation> History => _history.Operations;
 
-    public static async Task<ChaosLoad> ConnectAsync(Genesis genesis, int sessions, ulong seed, CancellationToken cancellationToken)
-    {
-        var clients = new HotStuffClient[sessions];
-        for (var i = 0; i < sessions; i++)
-        {
-            clients[i] = await HotStuffClient.ConnectAsync(
-                new ClientOptions { Genesis = genesis, OverallTimeout = OverallTimeout, ResendAfter = ResendAfter }, cancellationToken);
-        }
-
-        return new ChaosLoad(clients, seed);
-    }
+    public static ClientOptions Options(Genesis genesis) =>
+        new() { Genesis = genesis, OverallTimeout = OverallTimeout, ResendAfter = ResendAfter };
 
     /// <summary>Starts the workers with new keys and a new history.</summary>
     public void Begin()
     {
-        _chapter++;
-        _resting = false;
+        _interval++;
+        _isDraining = false;
         _history = new CommandHistory();
-        _books = [.. Enumerable.Range(0, Counters).Select(i => new CounterBook($"chaos/{_chapter}/counter-{i}"))];
+        _books = [.. Enumerable.Range(0, Counters).Select(i => new CounterBook($"chaos/{_interval}/counter-{i}"))];
         _workers =
         [
             .. Enumerable.Range(0, SharedKeys * WorkersPerKey).Select(i =>
                 new SharedKeyWorker(
-                    Client(i), $"chaos/{_chapter}/shared-{i / WorkersPerKey}", _seed ^ (((ulong)_chapter << 32) + (ulong)i))),
+                    Client(i), $"chaos/{_interval}/shared-{i / WorkersPerKey}", seed ^ (((ulong)_interval << 32) + (ulong)i))),
         ];
-        var counting = Enumerable.Range(0, Counters * WorkersPerKey).Select(i =>
-            (Func<CancellationToken, Task>)(cancellation => _books[i / WorkersPerKey].StepAsync(Client(i), cancellation)));
-        _work = Task.WhenAll(_workers.Select(worker => (Func<CancellationToken, Task>)worker.StepAsync).Concat(counting).Select(WorkAsync));
+        var counting = Enumerable.Range(0, Counters * WorkersPerKey)
+            .Select(i => WorkAsync(cancellation => _books[i / WorkersPerKey].StepAsync(Client(i), cancellation)));
+        _work = Task.WhenAll(_workers.Select(worker => WorkAsync(worker.StepAsync)).Concat(counting));
     }
 
     /// <summary>Drains the workers and reads back the keys. Returns the first counter discrepancy, or null.</summary>
     public async Task<string?> EndAsync(CancellationToken cancellationToken)
     {
-        _resting = true;
+        _isDraining = true;
         await _work.WaitAsync(cancellationToken);
         foreach (var worker in _workers.Where((_, i) => i % WorkersPerKey == 0))
             await worker.ReadAsync(cancellationToken);
@@ -104,32 +86,30 @@ internal sealed class ChaosLoad : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _resting = true;
-        foreach (var session in _sessions)
-            await session.DisposeAsync();
+        _isDraining = true;
+        await sessions.DisposeAsync();
         await _work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    // Spreads a key's workers over the sessions.
-    private KeyValueClient Client(int worker) => new(_sessions[worker % _sessions.Length], _history);
+    private KeyValueClient Client(int worker) => sessions.ForWorker(worker, _history);
 
     private async Task WorkAsync(Func<CancellationToken, Task> step)
     {
-        while (!_resting)
+        while (!_isDraining)
         {
             var sent = Stopwatch.GetTimestamp();
             try
             {
                 await step(CancellationToken.None);
                 Interlocked.Increment(ref _answered);
-                Tell(sent);
+                ReportAnswer(sent);
             }
             catch (HotStuffClientException failure)
                 when (failure.Reason is ClientFailure.TimedOut or ClientFailure.Overloaded or ClientFailure.SessionExpired)
             {
                 Interlocked.Increment(ref _unanswered);
             }
-            catch (HotStuffClientException failure) when (failure.Reason == ClientFailure.Closed && _resting)
+            catch (HotStuffClientException failure) when (failure.Reason == ClientFailure.Closed && _isDraining)
             {
                 return;
             }
@@ -138,7 +118,7 @@ internal sealed class ChaosLoad : IAsyncDisposable
         }
     }
 
-    private void Tell(long sent)
+    private void ReportAnswer(long sent)
     {
         lock (_lock)
         {
@@ -163,7 +143,7 @@ internal sealed class CounterBook(string key)
     {
         try
         {
-            Acknowledge(NumberIn(await client.SubmitAsync(KeyValueCommand.Increment(_key, 1), cancellationToken)));
+            Acknowledge(await client.NumberAsync(KeyValueCommand.Increment(_key, 1), cancellationToken));
         }
         catch (HotStuffClientException)
         {
@@ -187,7 +167,7 @@ internal sealed class CounterBook(string key)
 
     /// <summary>Reads the counter through consensus and checks it. All workers must be idle.</summary>
     public async Task<string?> CheckAsync(KeyValueClient client, CancellationToken cancellationToken) =>
-        Compare(NumberIn(await client.SubmitAsync(KeyValueCommand.Get(_key), cancellationToken)));
+        Compare(await client.NumberAsync(KeyValueCommand.Get(_key), cancellationToken));
 
     /// <summary>Describes the discrepancy, or returns null.</summary>
     public string? Compare(long value)
@@ -208,7 +188,4 @@ internal sealed class CounterBook(string key)
                 : null;
         }
     }
-
-    private static long NumberIn(KeyValueResult result) =>
-        long.TryParse(result.Value.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) ? number : 0;
 }

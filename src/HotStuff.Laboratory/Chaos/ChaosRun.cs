@@ -8,36 +8,49 @@ namespace HotStuff.Laboratory;
 /// <summary>Injects rounds of faults into a running cluster, with periodic consistency checks.</summary>
 /// <remarks>The load must not have begun. A null network means the host's own.</remarks>
 internal sealed class ChaosRun(
-    LocalCluster cluster, ChaosLoad load, ulong seed, IReadOnlyCollection<string> kinds, VirtualSwitch? network, Action<string> tell)
+    LocalCluster cluster, ChaosLoad load, ChaosSchedule schedule, VirtualSwitch? network, CancellationToken cancellationToken)
 {
     private static readonly TimeSpan ProgressBound = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan SettleBound = TimeSpan.FromSeconds(60);
 
-    private readonly ClusterObserver _observer = new(cluster.Genesis, cluster.Traitor?.Replica, () => cluster.EpochFile);
-    private readonly Saboteur _saboteur = new(
-        cluster, new ClusterObserver(cluster.Genesis, cluster.Traitor?.Replica, () => cluster.EpochFile), network);
-    private readonly ChaosSchedule _schedule = new(seed, cluster.Genesis.Committee, kinds);
+    private readonly ClusterObserver _observer = new(cluster.Genesis, cluster.Traitor, () => cluster.EpochFile);
     private readonly SortedDictionary<string, int> _actions = new(StringComparer.Ordinal);
+
+    // Milliseconds from each completed round's start to the first response to a command sent in that round.
     private readonly List<double> _progress = [];
     private readonly long _start = Stopwatch.GetTimestamp();
     private int _checks;
+
+    // Starts refused because of a damaged disk.
     private int _refusals;
+
+    // Commands checked for linearizability.
     private long _judged;
+
+    private double Seconds => Math.Round(Stopwatch.GetElapsedTime(_start).TotalSeconds, 1);
+
+    public string Summary => string.Create(
+        CultureInfo.InvariantCulture,
+        $"{_progress.Count} rounds of seed {schedule.Seed} in {Seconds:0} s "
+        + $"({string.Join(", ", _actions.Select(action => $"{action.Value} {action.Key}"))}; "
+        + $"{_refusals} damaged disks refused): {load.Answered:N0} commands answered, {load.Unanswered} not; "
+        + $"{_judged:N0} judged in {_checks} {(_checks == 1 ? "check" : "checks")}; "
+        + $"answers came after {_progress.DefaultIfEmpty().Average():0} ms on average, {_progress.DefaultIfEmpty().Max():0} ms at most");
 
     /// <summary>Checks every <paramref name="checkEvery"/> rounds and after the last. Both counts must be positive.</summary>
     /// <exception cref="ProblemException">A round or check failed; the message names the round.</exception>
-    public async Task RunAsync(int rounds, int checkEvery, CancellationToken cancellationToken)
+    public async Task RunAsync(int rounds, int checkEvery)
     {
         load.Begin();
         for (var round = 1; round <= rounds; round++)
         {
-            var action = _schedule.Round(round);
+            var action = schedule.Round(round);
             try
             {
-                await RoundAsync(round, action, cancellationToken);
+                await RoundAsync(round, action);
                 if (round % checkEvery == 0 || round == rounds)
                 {
-                    await CheckAsync(cancellationToken);
+                    await CheckAsync();
                     if (round < rounds)
                         load.Begin();
                 }
@@ -49,47 +62,49 @@ internal sealed class ChaosRun(
         }
     }
 
-    public ChaosReport Report(ClusterSpec spec, string? failure) => new()
+    /// <summary>The output of <c>chaos --json</c>. Keys are the property names in snake case.</summary>
+    public object Report(ClusterSpec spec, string? failure) => new
     {
-        Protocol = spec.Protocol,
-        Signatures = spec.Signatures,
-        Replicas = spec.Replicas,
-        Durability = spec.Durability,
-        Seed = seed,
+        spec.Protocol,
+        spec.Signatures,
+        spec.Replicas,
+        spec.Durability,
+        schedule.Seed,
         Rounds = _progress.Count,
         Actions = _actions,
         Refusals = _refusals,
         Committed = load.Answered,
-        Unanswered = load.Unanswered,
+        load.Unanswered,
         Checks = _checks,
         Judged = _judged,
         ProgressMeanMs = Math.Round(_progress.DefaultIfEmpty().Average(), 1),
         ProgressMaxMs = Math.Round(_progress.DefaultIfEmpty().Max(), 1),
-        Seconds = Math.Round(Stopwatch.GetElapsedTime(_start).TotalSeconds, 1),
+        Seconds,
         Failure = failure,
     };
 
-    private async Task RoundAsync(int round, ChaosAction action, CancellationToken cancellationToken)
+    private async Task RoundAsync(int round, ChaosAction action)
     {
         var start = Stopwatch.GetTimestamp();
+        cluster.RequireRunning(cluster.Genesis.Committee.Members);
         var first = load.AnsweredAfterAsync(start);
-        var outcome = await _saboteur.DoAsync(action, cancellationToken);
+        var outcome = await new Saboteur(cluster, _observer, network, cancellationToken).DoAsync(action);
         var whole = Stopwatch.GetTimestamp();
-        await ProgressAsync(load.AnsweredAfterAsync(whole), cancellationToken);
+        await ProgressAsync(load.AnsweredAfterAsync(whole));
 
         // If the cluster stayed available, the first response came during the fault.
         var progress = Stopwatch.GetElapsedTime(start, await first).TotalMilliseconds;
         _progress.Add(progress);
         _actions[action.Kind] = _actions.GetValueOrDefault(action.Kind) + 1;
         _refusals += outcome.Refused ? 1 : 0;
-        tell(string.Create(
+        Terminal.Line(string.Create(
             CultureInfo.InvariantCulture,
             $"round {round,4}  {action,-48} answers after {progress,7:N0} ms, "
             + $"whole after {Stopwatch.GetElapsedTime(start, whole).TotalMilliseconds,7:N0} ms"
             + $"{(outcome.Words is null ? "" : $"  ({outcome.Words})")}"));
     }
 
-    private async Task ProgressAsync(Task answered, CancellationToken cancellationToken)
+    private async Task ProgressAsync(Task answered)
     {
         var bound = Task.Delay(ProgressBound, cancellationToken);
         var ended = await Task.WhenAny(answered, load.WhenBroken, bound);
@@ -100,15 +115,15 @@ internal sealed class ChaosRun(
     }
 
     /// <summary>Drains the load, then checks states, counters and linearizability.</summary>
-    private async Task CheckAsync(CancellationToken cancellationToken)
+    private async Task CheckAsync()
     {
         var start = Stopwatch.GetTimestamp();
         var counters = await load.EndAsync(cancellationToken);
-        _saboteur.RequireAllRun();
+        cluster.RequireRunning(cluster.Genesis.Committee.Members);
         var answers = await _observer.SettleAsync(SettleBound, cancellationToken);
         var verdict = HistoryVerdict.Of(load.History);
         foreach (var line in verdict.Lines())
-            tell(line);
+            Terminal.Line(line);
         _checks++;
         _judged += verdict.Operations;
         if (answers.Index().FirstOrDefault(answer => answer.Item is null, (-1, null)) is { Index: >= 0 } silent)
@@ -119,7 +134,7 @@ internal sealed class ChaosRun(
             throw new ProblemException($"check: {counters}");
         if (!verdict.IsLinearizable)
             throw new ProblemException("check: the history is not linearizable");
-        tell(string.Create(
+        Terminal.Line(string.Create(
             CultureInfo.InvariantCulture,
             $"check       one state {answers[0]!.StateDigest!.Value.ToString()[..8]} "
             + $"at height {answers.Max(answer => answer!.Executed.Number)}, nothing lost, nothing twice, "
@@ -128,49 +143,4 @@ internal sealed class ChaosRun(
 
     private static string Describe(NodeStatus? status) =>
         $"{status!.Replica} {status.StateDigest?.ToString()[..8]} at {status.Executed.Number}";
-}
-
-/// <summary>The output of <c>chaos --json</c>. Keys are the property names in snake case.</summary>
-internal sealed record ChaosReport
-{
-    public required string Protocol { get; init; }
-
-    public required string Signatures { get; init; }
-
-    public required int Replicas { get; init; }
-
-    public required string Durability { get; init; }
-
-    public required ulong Seed { get; init; }
-
-    /// <summary>Completed rounds.</summary>
-    public required int Rounds { get; init; }
-
-    /// <summary>Action counts by kind.</summary>
-    public required IReadOnlyDictionary<string, int> Actions { get; init; }
-
-    /// <summary>Starts refused because of a damaged disk.</summary>
-    public required int Refusals { get; init; }
-
-    /// <summary>Acknowledged commands.</summary>
-    public required long Committed { get; init; }
-
-    /// <summary>Commands with an unknown outcome.</summary>
-    public required long Unanswered { get; init; }
-
-    /// <summary>Consistency checks performed.</summary>
-    public required int Checks { get; init; }
-
-    /// <summary>Commands checked for linearizability.</summary>
-    public required long Judged { get; init; }
-
-    /// <summary>Mean time from a round's start to the first response to a command sent in that round.</summary>
-    public required double ProgressMeanMs { get; init; }
-
-    public required double ProgressMaxMs { get; init; }
-
-    public required double Seconds { get; init; }
-
-    /// <summary>The failure in one line, or null.</summary>
-    public string? Failure { get; init; }
 }

@@ -40,6 +40,8 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
     private const int ReconfigureShare = 15;
     private const int PowerShare = 4;
 
+    public ulong Seed => seed;
+
     public static IReadOnlyList<string> Kinds { get; } = [.. Weights.Select(entry => entry.Kind), Reconfigure, Power];
 
     /// <summary>Kinds that need the virtual network.</summary>

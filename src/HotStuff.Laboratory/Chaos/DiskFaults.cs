@@ -11,20 +11,18 @@ internal static class DiskFaults
     private const int MostFlips = 8;
 
     /// <summary>Damages a data directory and describes the damage; null if there is no suitable file.</summary>
-    public static string? Do(string directory, DiskDamage damage, Dice dice)
+    public static string? Do(string directory, DiskDamage damage, Dice dice) => damage switch
     {
-        switch (damage)
-        {
-            case DiskDamage.FlipLogTail:
-                return Newest(directory, "*.log") is { } log ? Flip(log, dice, Tail) : null;
-            case DiskDamage.CutLogTail:
-                return Newest(directory, "*.log") is { } cut ? Cut(cut, dice) : null;
-            case DiskDamage.FlipSnapshot:
-                return Newest(Path.Combine(directory, "snapshots"), "*") is { } snapshot ? Flip(snapshot, dice, int.MaxValue) : null;
-            default:
-                Directory.Delete(directory, recursive: true);
-                return "emptied";
-        }
+        DiskDamage.FlipLogTail => Newest(directory, "*.log") is { } log ? Flip(log, dice, Tail) : null,
+        DiskDamage.CutLogTail => Newest(directory, "*.log") is { } log ? Cut(log, dice) : null,
+        DiskDamage.FlipSnapshot => Newest(Path.Combine(directory, "snapshots"), "*") is { } file ? Flip(file, dice, int.MaxValue) : null,
+        _ => Empty(directory),
+    };
+
+    public static string Empty(string directory)
+    {
+        Directory.Delete(directory, recursive: true);
+        return "emptied";
     }
 
     /// <summary>The highest-numbered non-empty file.</summary>

@@ -1,31 +1,17 @@
-using System.ComponentModel;
-using System.Diagnostics;
-
 namespace HotStuff.Laboratory;
 
 /// <summary>Helpers for the file systems that chaos runs mount.</summary>
 internal static class FileSystems
 {
     /// <summary>Tries the mount in a private namespace, which disappears with the probing process.</summary>
-    public static bool MayMount(params string[] arguments)
+    public static async Task<bool> MayMountAsync(params string[] arguments)
     {
         if (!OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess)
             return false;
         var directory = Directory.CreateTempSubdirectory("hotstuff-");
-        try
-        {
-            using var process = Start(["unshare", "--mount", "mount", .. arguments, directory.FullName]);
-            process.WaitForExit();
-            return process.ExitCode == 0;
-        }
-        catch (Win32Exception)
-        {
-            return false;
-        }
-        finally
-        {
-            directory.Delete();
-        }
+        var problem = await Executable.RunAsync(["unshare", "--mount", "mount", .. arguments, directory.FullName]);
+        directory.Delete();
+        return problem is null;
     }
 
     public static void Copy(string from, string to)
@@ -37,21 +23,159 @@ internal static class FileSystems
             file.CopyTo(target);
         }
     }
+}
 
-    /// <summary>Runs a program. Returns its standard error on failure, otherwise null.</summary>
-    public static async Task<string?> RunAsync(params string[] words)
+/// <summary>Moves a directory to a small tmpfs, and back on disposal.</summary>
+internal sealed class SmallDisk(string directory) : IAsyncDisposable
+{
+    private const long Mebibyte = 1024 * 1024;
+    private const long Room = 24 * Mebibyte;
+
+    private readonly string _filler = Path.Combine(directory, "filler");
+
+    public static string Needs => "a full disk needs Linux, root and the right to mount a tmpfs";
+
+    public static Task<bool> IsPossibleAsync() => FileSystems.MayMountAsync("-t", "tmpfs", "hotstuff-chaos");
+
+    public static async Task<SmallDisk> MountAsync(string directory, CancellationToken cancellationToken)
     {
-        using var process = Start(words);
-        var error = await process.StandardError.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        return process.ExitCode == 0 ? null : error.Trim();
+        var outside = Outside(directory);
+        Directory.Move(directory, outside);
+        Directory.CreateDirectory(directory);
+        var size = new DirectoryInfo(outside).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length) + Room;
+        if (await Executable.RunAsync("mount", "-t", "tmpfs", "-o", $"size={size / Mebibyte}m", "hotstuff-chaos", directory)
+            is { } problem)
+            throw new ProblemException($"no tmpfs could be mounted on {directory}: {problem}");
+        FileSystems.Copy(outside, directory);
+        cancellationToken.ThrowIfCancellationRequested();
+        return new SmallDisk(directory);
     }
 
-    private static Process Start(string[] words) =>
-        Process.Start(new ProcessStartInfo(words[0], words[1..])
+    /// <summary>Fills the disk to the last byte.</summary>
+    public void Fill()
+    {
+        using var file = new FileStream(_filler, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0);
+        for (var piece = new byte[Mebibyte]; piece.Length > 0;)
         {
-            UseShellExecute = false,
-            RedirectStandardError = true,
-            RedirectStandardOutput = true,
-        })!;
+            try
+            {
+                file.Write(piece);
+            }
+            catch (IOException)
+            {
+                piece = piece[..(piece.Length / 2)];
+            }
+        }
+    }
+
+    public void Free() => File.Delete(_filler);
+
+    public async ValueTask DisposeAsync()
+    {
+        var outside = Outside(directory);
+        Free();
+        Directory.Delete(outside, recursive: true);
+        FileSystems.Copy(directory, outside);
+        if (await Executable.RunAsync("umount", directory) is { } problem)
+            throw new ProblemException($"{directory} could not be unmounted: {problem}");
+        Directory.Delete(directory);
+        Directory.Move(outside, directory);
+    }
+
+    private static string Outside(string directory) => directory + ".outside";
+}
+
+/// <summary>Temporarily moves directories to a journaled ext4 image. The image file holds only flushed or written-back data.</summary>
+internal sealed class PoweredDisk(IReadOnlyList<string> directories) : IAsyncDisposable
+{
+    private const long Mebibyte = 1024 * 1024;
+    private const long Room = 1024 * Mebibyte;
+
+    private readonly string _image = Path.GetDirectoryName(directories[0]) + ".disk";
+    private readonly string _mounted = Path.GetDirectoryName(directories[0]) + ".disk.mounted";
+    private bool _hasLostPower;
+
+    public static string Needs => "a loss of power needs Linux, root, mkfs.ext4 and the right to mount a file";
+
+    public static async Task<bool> IsPossibleAsync()
+    {
+        var image = Path.GetTempFileName();
+        try
+        {
+            return OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess
+                && await MakeAsync(image, 8 * Mebibyte) is null && await FileSystems.MayMountAsync("-o", "loop", image);
+        }
+        finally
+        {
+            File.Delete(image);
+        }
+    }
+
+    /// <summary>Moves the directories onto the disk. They must not be in use.</summary>
+    public static async Task<PoweredDisk> MountAsync(IReadOnlyList<string> directories)
+    {
+        var disk = new PoweredDisk(directories);
+        Require(await MakeAsync(disk._image, Room));
+        Directory.CreateDirectory(disk._mounted);
+        await disk.MountAsync(disk._image);
+        for (var i = 0; i < directories.Count; i++)
+        {
+            FileSystems.Copy(directories[i], Directory.CreateDirectory(disk.PlaceOf(i)).FullName);
+            Require(await Executable.RunAsync("mount", "--bind", disk.PlaceOf(i), directories[i]));
+        }
+
+        // The existing files must survive the power loss.
+        Require(await Executable.RunAsync("sync", "-f", disk._mounted));
+        return disk;
+    }
+
+    /// <summary>Captures the image as the surviving state. All writers must be stopped.</summary>
+    public void LosePower()
+    {
+        File.Copy(_image, LeftImage);
+        _hasLostPower = true;
+    }
+
+    /// <summary>Moves the surviving files back. The directories must not be in use.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var directory in directories)
+            Require(await Executable.RunAsync("umount", directory));
+        if (_hasLostPower)
+        {
+            Require(await Executable.RunAsync("umount", _mounted));
+            await MountAsync(LeftImage);
+        }
+
+        for (var i = 0; i < directories.Count; i++)
+        {
+            Directory.Delete(directories[i], recursive: true);
+            FileSystems.Copy(PlaceOf(i), directories[i]);
+        }
+
+        Require(await Executable.RunAsync("umount", _mounted));
+        Directory.Delete(_mounted);
+        File.Delete(_image);
+        File.Delete(LeftImage);
+    }
+
+    private string LeftImage => _image + ".left";
+
+    private static void Require(string? problem)
+    {
+        if (problem is not null)
+            throw new ProblemException($"no disk could be made that loses its power: {problem}");
+    }
+
+    private static async Task<string?> MakeAsync(string image, long size)
+    {
+        await using (var file = File.Create(image))
+            file.SetLength(size);
+        return await Executable.RunAsync("mkfs.ext4", "-q", "-F", image);
+    }
+
+    private string PlaceOf(int directory) => Path.Combine(_mounted, $"{directory}");
+
+    // By default, ext4 commits unflushed writes every five seconds.
+    private async Task MountAsync(string image) => Require(await Executable.RunAsync("mount", "-o", "loop,commit=300", image, _mounted));
 }

@@ -61,15 +61,9 @@ internal sealed class BenchCommand : HostCommand
     public BenchCommand()
         : base("bench", "Starts a cluster, or joins one, loads it, measures it and compares all replicas.")
     {
-        foreach (var option in (Option[])[
-            _genesis, .. _credentials.All, _outstanding, _rate, _arrivals, _maxOutstanding, _clients, _clientProcesses, _payload,
-            _duration, _warmup])
-            Options.Add(option);
-        foreach (var option in (Option[])[_killLeaderAt, _crashed, _delay, _tls, _inProcess, _operators, _signers, _misbehave, _check])
-            Options.Add(option);
-        _cluster.AddTo(this);
-        foreach (var option in Files)
-            Options.Add(option);
+        Add([_genesis, .. _credentials.All, _outstanding, _rate, _arrivals, _maxOutstanding, _clients, _clientProcesses, _payload]);
+        Add(_duration, _warmup, _killLeaderAt, _crashed, _delay, _tls, _inProcess, _operators, _signers, _misbehave, _check);
+        Add([.. _cluster.All, .. Files]);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -127,15 +121,13 @@ internal sealed class BenchCommand : HostCommand
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         var spec = Read(arguments);
-        foreach (var file in Files)
-            CommonOptions.RequireWritable(arguments, file);
+        CommonOptions.RequireWritable(arguments, Files);
 
         var (report, load) = await new BenchRun(spec, Terminal.Line, ProgressDisplay.ShowAsync).RunAsync(cancellationToken);
         ReportTable.Write(report);
-        if (arguments.GetValue(_json) is { } json)
-            await JsonReport.WriteAsync(json, report, cancellationToken);
+        await JsonReport.WriteAsync(arguments.GetValue(_json), report, cancellationToken);
         if (arguments.GetValue(_csv) is { } csv)
-            await File.WriteAllTextAsync(csv, Timelines.ToCsv(report.Timeline), cancellationToken);
+            await File.WriteAllTextAsync(csv, TimelineRow.ToCsv(report.Timeline), cancellationToken);
         if (arguments.GetValue(_histogram) is { } histogram)
         {
             await using var writer = new StreamWriter(histogram);
@@ -153,13 +145,11 @@ internal sealed class BenchCommand : HostCommand
         var batchBytes = limits.SegmentOverhead + ((long)limits.MaxBlockCommands * (load.Payload + Varint.SizeOf(load.Payload)));
         return spec with
         {
-            Ops = arguments.GetValue(_operators),
-            Http = arguments.GetValue(_operators),
-            Commands = arguments.GetValue(_operators),
+            Operators = arguments.GetValue(_operators),
             Limits = limits with
             {
                 MaxBlockBytes = (int)Math.Clamp(batchBytes, limits.MaxBlockBytes, MaxBlockBytes),
-                ClientWindow = Math.Max(limits.ClientWindow, load.MostOfOneClient),
+                ClientWindow = Math.Max(limits.ClientWindow, load.MostOf(0)),
             },
             DelayMs = arguments.GetValue(_delay),
             Signers = arguments.GetValue(_signers),

@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
-using HotStuff.Consensus;
 using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
@@ -37,13 +35,8 @@ internal sealed class ChaosCommand : HostCommand
         : base(
             "chaos",
             "Kills, freezes and damages replicas under load, round after round by a seed, "
-            + "and checks that nothing is lost, nothing runs twice and all agree.")
-    {
-        foreach (var option in (Option[])[_rounds, _seed, _faults, _network, _checkEvery, _clients, _misbehave, _directory])
-            Options.Add(option);
-        _cluster.AddTo(this);
-        Options.Add(_json);
-    }
+            + "and checks that nothing is lost, nothing runs twice and all agree.") =>
+        Add([_rounds, _seed, _faults, _network, _checkEvery, _clients, _misbehave, _directory, .. _cluster.All, _json]);
 
     public override IReadOnlyList<string> Examples =>
     [
@@ -59,39 +52,39 @@ internal sealed class ChaosCommand : HostCommand
     {
         // The management cluster would double the startup cost, and no round tests it.
         var spec = _cluster.Read(arguments);
-        spec = spec with { Ops = false, Http = false, Commands = false, TimeoutMs = spec.TimeoutMs ?? TimeoutMs };
+        spec = spec with { Operators = false, TimeoutMs = spec.TimeoutMs ?? TimeoutMs };
         Check(arguments, spec);
         CommonOptions.RequireWritable(arguments, _json);
 
         await using var lab = arguments.GetValue(_network) ? await NetworkLab.CreateAsync(spec.Replicas) : null;
-        await using var cluster = LocalCluster.Create(
-            lab is null ? spec : spec with { Hosts = lab.AddressOf },
-            arguments.GetValue(_misbehave) is { } behaviour ? (new ReplicaId(spec.Replicas - 1), behaviour) : null,
-            path: arguments.GetValue(_directory), launcher: lab is null ? null : NetworkLab.LauncherOf);
-        cluster.KeepFiles = arguments.GetValue(_directory) is not null;
+        await using var cluster = new LocalCluster(lab is null ? spec : spec with { Hosts = lab.AddressOf }, arguments.GetValue(_directory))
+        {
+            Misbehaviour = arguments.GetValue(_misbehave),
+            Launcher = lab is null ? null : NetworkLab.LauncherOf,
+            KeepFiles = arguments.GetValue(_directory) is not null,
+        };
         await cluster.StartAsync(ReadyBound, cancellationToken);
         Terminal.Line(
             $"{spec.Replicas} replicas run ({spec.Protocol}, {spec.Signatures}, {spec.Durability}, "
-            + $"{string.Join(", ", cluster.Genesis.Committee.Members.Select(id => $"{id} pid {cluster.ProcessId(id)}"))}); "
-            + $"files in {cluster.Directory.Root}");
+            + $"{cluster.ProcessIds}); files in {cluster.Directory.Root}");
 
         var seed = (ulong)arguments.GetValue(_seed);
-        await using var load = await ChaosLoad.ConnectAsync(cluster.Genesis, arguments.GetValue(_clients), seed, cancellationToken);
-        var run = new ChaosRun(cluster, load, seed, Faults(arguments, spec), lab?.Switch, Terminal.Line);
+        await using var load = new ChaosLoad(
+            await Sessions.ConnectAsync(arguments.GetValue(_clients), _ => ChaosLoad.Options(cluster.Genesis), cancellationToken), seed);
+        var schedule = new ChaosSchedule(seed, cluster.Genesis.Committee, Faults(arguments, spec));
+        var run = new ChaosRun(cluster, load, schedule, lab?.Switch, cancellationToken);
         string? failure = null;
         try
         {
-            await run.RunAsync(arguments.GetValue(_rounds), arguments.GetValue(_checkEvery), cancellationToken);
+            await run.RunAsync(arguments.GetValue(_rounds), arguments.GetValue(_checkEvery));
         }
         catch (ProblemException problem)
         {
             failure = problem.Message;
         }
 
-        var report = run.Report(spec, failure);
-        Terminal.Line(Summary(report));
-        if (arguments.GetValue(_json) is { } file)
-            await JsonReport.WriteAsync(file, report, cancellationToken);
+        Terminal.Line(run.Summary);
+        await JsonReport.WriteAsync(arguments.GetValue(_json), run.Report(spec, failure), cancellationToken);
         if (failure is null)
             return ExitCode.Ok;
 
@@ -103,14 +96,6 @@ internal sealed class ChaosCommand : HostCommand
         throw new ProblemException(
             $"{failure} (logs, data and history.txt are in {cluster.Directory.Root}; replay: {Replay(arguments, spec)})");
     }
-
-    private static string Summary(ChaosReport report) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"{report.Rounds} rounds of seed {report.Seed} in {report.Seconds:0} s "
-        + $"({string.Join(", ", report.Actions.Select(action => $"{action.Value} {action.Key}"))}; "
-        + $"{report.Refusals} damaged disks refused): {report.Committed:N0} commands answered, {report.Unanswered} not; "
-        + $"{report.Judged:N0} judged in {report.Checks} {(report.Checks == 1 ? "check" : "checks")}; "
-        + $"answers came after {report.ProgressMeanMs:0} ms on average, {report.ProgressMaxMs:0} ms at most");
 
     private string[] Asked(ParseResult arguments) =>
         arguments.IsGiven(_faults) ? arguments.GetRequiredValue(_faults) : [.. ChaosSchedule.Kinds];

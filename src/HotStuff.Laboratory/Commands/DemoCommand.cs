@@ -9,15 +9,8 @@ namespace HotStuff.Laboratory;
 /// <summary><c>hotstuff demo</c>: an end-to-end run with a leader crash.</summary>
 internal sealed class DemoCommand : HostCommand
 {
-    // Slow enough to watch, and short enough to wait for.
-    private const int SlowestPerSecond = 800;
-    private static readonly TimeSpan LongestPace = TimeSpan.FromSeconds(6);
-
-    // Enough concurrency to make progress while a dead replica slows the views.
-    private const int MostClerks = 1000;
-    private const int RequestsPerClerk = 20;
-
     private static readonly TimeSpan ReadyBound = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan SettleBound = TimeSpan.FromSeconds(30);
 
     private readonly ClusterOptions _cluster = new();
@@ -38,14 +31,7 @@ internal sealed class DemoCommand : HostCommand
     public DemoCommand()
         : base("demo", "Starts replicas as processes, sends commands, kills the leader, restarts it, and compares all replicas at the end.")
     {
-        Options.Add(_requests);
-        Options.Add(_kill);
-        Options.Add(_misbehave);
-        Options.Add(_clients);
-        Options.Add(_check);
-        Options.Add(_record);
-        _cluster.AddTo(this);
-        Options.Add(_json);
+        Add([_requests, _kill, _misbehave, _clients, _check, _record, .. _cluster.All, _json]);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -68,45 +54,42 @@ internal sealed class DemoCommand : HostCommand
             throw ProblemException.Usage($"--record replays steps through a proven model, which {spec.Protocol} does not have");
 
         var record = arguments.GetValue(_record) is { } folder ? StepFolder.Create(folder) : null;
-        await using var cluster = LocalCluster.Create(
-            spec, traitor: behaviour is null ? null : (new ReplicaId(spec.Replicas - 1), behaviour), steps: record);
+        await using var cluster = new LocalCluster(spec) { Misbehaviour = behaviour, Steps = record };
         Terminal.Line($"keys for {spec.Replicas} replicas made in {cluster.Directory.Root}");
         await cluster.StartAsync(ReadyBound, cancellationToken);
-        Terminal.Line(
-            $"processes run: {string.Join(", ", cluster.Genesis.Committee.Members.Select(id => $"{id} pid {cluster.ProcessId(id)}"))}");
-
+        Terminal.Line($"processes run: {cluster.ProcessIds}");
         Terminal.Line($"watch it: {Pages.AddressOf(cluster.Genesis.Validators[0].Address)}");
 
         if (cluster.Traitor is { } byzantine)
-            Terminal.Line($"{byzantine.Replica} is Byzantine: {byzantine.Behaviour}");
+            Terminal.Line($"{byzantine} is Byzantine: {behaviour}");
 
         var requests = arguments.GetValue(_requests);
-        var pace = TimeSpan.FromSeconds(Math.Min(LongestPace.TotalSeconds, (double)requests / SlowestPerSecond));
-        var clerks = Math.Clamp(requests / RequestsPerClerk, 1, MostClerks);
         var history = arguments.GetValue(_check) ? new CommandHistory() : null;
-        await using var workload = await DemoWorkload.ConnectAsync(
-            cluster.Genesis, arguments.GetValue(_clients), clerks, requests, pace, history, cancellationToken);
-        var observer = new ClusterObserver(cluster.Genesis, cluster.Traitor?.Replica);
+        var options = new ClientOptions { Genesis = cluster.Genesis, OverallTimeout = AnswerBound };
+        await using var sessions = await Sessions.ConnectAsync(arguments.GetValue(_clients), _ => options, cancellationToken);
+        var workload = new DemoWorkload(sessions, requests, history);
+        var observer = new ClusterObserver(cluster.Genesis, cluster.Traitor);
         var display = new DemoDisplay(cluster.Genesis, workload);
 
         var before = await observer.SettleAsync(SettleBound, cancellationToken);
         var start = TimeProvider.System.GetTimestamp();
-        var running = new DemoRun(cluster, workload, observer, display.Tell).RunAsync(requests, victim, cancellationToken);
+        var running = new DemoRun(cluster, workload, observer, display.Log).RunAsync(requests, victim, cancellationToken);
         await display.ShowAsync(running, cancellationToken);
         var interruptions = await running;
         var elapsed = TimeProvider.System.GetElapsedTime(start);
         var after = await observer.SettleAsync(SettleBound, cancellationToken);
         await workload.VerifyAsync(cancellationToken);
 
-        var consistent = observer.IsConsistent(after)
-            && after.Index().All(answer => answer.Item is not null || answer.Index == cluster.Traitor?.Replica.Index);
-        var report = Report(spec, workload, interruptions, elapsed, before, after, consistent, byzantine: behaviour is not null) with
+        var statuses = new RunStatuses(interruptions.Surviving(before), [], [], after);
+        var report = Report(cluster, workload, statuses, interruptions, elapsed) with
         {
+            Durability = spec.Durability,
+            Consistent = observer.IsConsistent(after)
+                && after.Index().All(answer => answer.Item is not null || answer.Index == cluster.Traitor?.Index),
             Verdict = history is null ? null : HistoryVerdict.Of(history.Operations),
         };
         ReportTable.Write(report);
-        if (arguments.GetValue(_json) is { } file)
-            await JsonReport.WriteAsync(file, report, cancellationToken);
+        await JsonReport.WriteAsync(arguments.GetValue(_json), report, cancellationToken);
         if (report.Failure() is { } failure)
             throw new ProblemException(failure);
 
@@ -115,48 +98,25 @@ internal sealed class DemoCommand : HostCommand
         if (record is not null)
         {
             await cluster.StopAsync();
-            record.Replay(without: cluster.Traitor?.Replica);
+            record.Replay(without: cluster.Traitor);
         }
 
         return ExitCode.Ok;
     }
 
     private static DemoReport Report(
-        ClusterSpec spec,
-        DemoWorkload workload,
-        DemoInterruptions interruptions,
-        TimeSpan elapsed,
-        IReadOnlyList<NodeStatus?> before,
-        IReadOnlyList<NodeStatus?> after,
-        bool consistent,
-        bool byzantine)
+        LocalCluster cluster, DemoWorkload workload, RunStatuses statuses, DemoInterruptions interruptions, TimeSpan elapsed)
     {
-        before = interruptions.Surviving(before);
-        var figures = RunFigures.Between(before, after);
-        var accounting = Accounting.Of(workload.Submitted, workload.Committed, figures.Executed, hasOthers: byzantine);
-        return new DemoReport
+        var counted = BenchReport.Of(cluster.Genesis, statuses, workload.Submitted, workload.Committed, cluster.Traitor is not null);
+        return new DemoReport(counted)
         {
-            Protocol = spec.Protocol,
-            Signatures = spec.Signatures,
-            Replicas = spec.Replicas,
-            Batch = spec.Limits.MaxBlockCommands,
-            Payload = 0,
-            Durability = spec.Durability,
             DurationS = Math.Round(elapsed.TotalSeconds, 3),
-            Submitted = workload.Submitted,
-            Committed = workload.Committed,
-            Rejected = 0,
             // Two independent sources: the replicas' counters and the clients' checks.
-            Lost = Math.Max(accounting.Lost, workload.Lost),
-            Duplicated = Math.Max(accounting.Duplicated, workload.Duplicated),
+            Lost = Math.Max(counted.Lost, workload.Lost),
+            Duplicated = Math.Max(counted.Duplicated, workload.Duplicated),
             ThroughputRps = Math.Round(workload.Committed / elapsed.TotalSeconds, 1),
             LatencyMs = workload.Latencies,
-            Views = figures.Views,
-            Timeouts = figures.Timeouts,
-            Blocks = figures.Blocks,
-            MeanBatch = figures.Blocks == 0 ? 0 : Math.Round((double)workload.Committed / figures.Blocks, 1),
-            Consistent = consistent,
-            Nodes = NodeFigures.Of(new RunStatuses(before, [], [], after)),
+            Nodes = NodeFigures.Of(statuses),
             RecoveryMs = Milliseconds(interruptions.Recovery),
             CatchUpMs = Milliseconds(interruptions.CatchUp),
         };
@@ -166,7 +126,7 @@ internal sealed class DemoCommand : HostCommand
 
     /// <summary>Defaults to the leader, or to none if the Byzantine replica already exhausts f.</summary>
     private string Victim(ParseResult arguments, ClusterSpec spec, bool misbehaves) =>
-        misbehaves && spec.Replicas < ReplicasForTwoFaults(spec) && arguments.GetResult(_kill) is null or { Implicit: true }
+        misbehaves && spec.Replicas < ReplicasForTwoFaults(spec) && !arguments.IsGiven(_kill)
             ? "none"
             : arguments.GetRequiredValue(_kill);
 

@@ -29,8 +29,7 @@ internal sealed class ExperimentCommand : HostCommand
             + "Goes on where it was interrupted.")
     {
         Arguments.Add(_file);
-        foreach (var option in (Option[])[_out, _repeats, _only, _seed, _dryRun, _basePort])
-            Options.Add(option);
+        Add(_out, _repeats, _only, _seed, _dryRun, _basePort);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -44,8 +43,8 @@ internal sealed class ExperimentCommand : HostCommand
     {
         var file = arguments.GetRequiredValue(_file);
         var definition = ExperimentFile.Load(file);
-        var plan = ExperimentPlan.Of(
-            definition, arguments.GetValue(_repeats) ?? definition.Repeats, arguments.GetValue(_seed), arguments.GetValue(_only));
+        var plan = definition.Plan(
+            arguments.GetValue(_repeats) ?? definition.Repeats, arguments.GetValue(_seed), arguments.GetValue(_only));
         if (plan.Count == 0)
             throw ProblemException.Usage(
                 $"--only is '{arguments.GetValue(_only)}'; "
@@ -70,15 +69,13 @@ internal sealed class ExperimentCommand : HostCommand
 
         var directory = arguments.GetValue(_out) ?? Path.Combine("results", definition.Name);
         CommonOptions.MakeDirectory(_out.Name, directory);
-        var experiment = new ExperimentRun(definition, directory, combination => specs[combination.Name], BenchAsync, Terminal.Line);
+        var experiment = new ExperimentRun(definition, directory, combination =>
+            new BenchRun(specs[combination.Name], log: _ => { }, show: (work, _, _) => work).RunAsync(cancellationToken));
         return await experiment.RunAsync(plan, cancellationToken) is > 0 and var failed
             ? throw new ProblemException(
                 $"{failed} of {plan.Count} runs failed; results.csv in {directory} says why, and removing a file in raw/ runs it again")
             : ExitCode.Ok;
     }
-
-    private static Task<BenchOutcome> BenchAsync(BenchSpec spec, CancellationToken cancellationToken) =>
-        new BenchRun(spec, tell: _ => { }, show: (work, _, _) => work).RunAsync(cancellationToken);
 
     private BenchSpec Read(Combination combination, string file, int? basePort)
     {

@@ -17,11 +17,8 @@ internal sealed class LoadCommand : HostCommand
         Hidden = true;
         _genesis.Required = true;
         _spec.Required = true;
-        Options.Add(_genesis);
-        Options.Add(_spec);
+        Add(_genesis, _spec);
     }
-
-    public override IReadOnlyList<string> Examples => [];
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
@@ -29,7 +26,7 @@ internal sealed class LoadCommand : HostCommand
         var load = LoadLine.TryRead<LoadSpec>(spec) ?? throw ProblemException.Usage($"--spec is '{spec}'; allowed is what bench writes");
         await using var run = await LoadRun.ConnectAsync(
             Genesis.Load(arguments.GetRequiredValue(_genesis)!), load, history: null, cancellationToken);
-        Say(new LoadLine(Ready: true));
+        Send(new LoadLine(Ready: true));
 
         var told = await Console.In.ReadLineAsync(cancellationToken) ?? throw new ProblemException("the parent has gone");
         if (LoadLine.TryRead<LoadWindow?>(told) is not { } window)
@@ -40,10 +37,10 @@ internal sealed class LoadCommand : HostCommand
         ParentPipe.Watch(stop);
         var running = run.RunAsync(window, stop.Token);
         while (await Task.WhenAny(running, Task.Delay(ReportInterval, CancellationToken.None)) != running)
-            Say(new LoadLine(Committed: run.Committed));
-        Say(new LoadLine(Result: await running));
+            Send(new LoadLine(Committed: run.Committed));
+        Send(new LoadLine(Result: await running));
         return ExitCode.Ok;
     }
 
-    private static void Say(LoadLine line) => Console.Out.WriteLine(LoadLine.Write(line));
+    private static void Send(LoadLine line) => Console.Out.WriteLine(LoadLine.Write(line));
 }

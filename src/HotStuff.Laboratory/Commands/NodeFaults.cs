@@ -15,10 +15,8 @@ internal sealed class NodeFaults : INodeExtension
 
     private readonly Option<DeathPoint?> _dieAt = DieAtOption();
 
-    /// <inheritdoc/>
     public IReadOnlyList<Option> Options => [_misbehave, _dieAt];
 
-    /// <inheritdoc/>
     public ReplicaSetup Change(ReplicaSetup setup, ParseResult arguments, ILogger log)
     {
         var misbehaviour = arguments.GetValue(_misbehave);
@@ -26,7 +24,7 @@ internal sealed class NodeFaults : INodeExtension
             log.Warning("this replica is Byzantine on purpose: {Behaviour:l}", misbehaviour);
         return setup with
         {
-            Misbehave = Misbehaviour.Named(misbehaviour, setup.Settings, setup.Identity),
+            Misbehave = misbehaviour is null ? null : replica => Filter(misbehaviour, setup.Settings, setup.Identity, replica),
             Wrap = arguments.GetValue(_dieAt) is { } death ? store => new MortalStore(store, death, OwnProcess.Kill) : null,
         };
     }
@@ -44,14 +42,6 @@ internal sealed class NodeFaults : INodeExtension
             return null;
         },
     };
-}
-
-/// <summary>Makes the replica of this process Byzantine, for demonstrations.</summary>
-internal static class Misbehaviour
-{
-    /// <summary>Creates the effect filter for one of <see cref="Behaviours.WithoutDelays"/>; null for an honest replica.</summary>
-    public static Func<Replica, EffectFilter>? Named(string? name, NodeSettings settings, ReplicaIdentity identity) =>
-        name is null ? null : replica => Filter(name, settings, identity, replica);
 
     private static EffectFilter Filter(string name, NodeSettings settings, ReplicaIdentity identity, Replica replica)
     {

@@ -14,6 +14,20 @@ internal sealed record ExperimentDefinition(
         (IReadOnlyList<Combination>)[new Combination([], Options)],
         (combinations, axis) =>
             [.. combinations.SelectMany(combination => axis.Values.Select(value => combination.With(axis.Name, value)))]);
+
+    /// <summary>
+    /// Shuffles the runs, so that drift of the machine does not bias one end of an axis. <paramref name="only"/> optionally filters
+    /// combinations by a substring of their name.
+    /// </summary>
+    public IReadOnlyList<PlannedRun> Plan(int repeats, int seed, string? only)
+    {
+        var runs = Enumerable.Range(1, repeats)
+            .SelectMany(repeat => Combinations().Select(combination => new PlannedRun(combination, repeat)))
+            .Where(run => only is null || run.Combination.Name.Contains(only, StringComparison.Ordinal))
+            .ToArray();
+        new Random(seed).Shuffle(runs);
+        return runs;
+    }
 }
 
 /// <summary>A <c>bench</c> option, named without dashes. A null value means a flag.</summary>
@@ -77,22 +91,4 @@ internal sealed record PlannedRun(Combination Combination, int Repeat)
     public string FileName =>
         $"{string.Concat(Combination.Name.Select(c => char.IsAsciiLetterOrDigit(c) || c is '=' or ',' or '.' or '-' or '_' ? c : '_'))}"
         + $".{Repeat}.json";
-}
-
-/// <summary>Selects and orders an experiment's runs.</summary>
-internal static class ExperimentPlan
-{
-    /// <summary>
-    /// Shuffles the runs, so that drift of the machine does not bias one end of an axis. <paramref name="only"/> optionally filters
-    /// combinations by a substring of their name.
-    /// </summary>
-    public static IReadOnlyList<PlannedRun> Of(ExperimentDefinition definition, int repeats, int seed, string? only)
-    {
-        var runs = Enumerable.Range(1, repeats)
-            .SelectMany(repeat => definition.Combinations().Select(combination => new PlannedRun(combination, repeat)))
-            .Where(run => only is null || run.Combination.Name.Contains(only, StringComparison.Ordinal))
-            .ToArray();
-        new Random(seed).Shuffle(runs);
-        return runs;
-    }
 }

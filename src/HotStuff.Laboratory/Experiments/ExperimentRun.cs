@@ -3,15 +3,11 @@ using System.Runtime.InteropServices;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Runs a <see cref="BenchSpec"/>.</summary>
-internal delegate Task<BenchOutcome> Bench(BenchSpec spec, CancellationToken cancellationToken);
-
 /// <summary>
 /// Runs a resumable experiment. Each run writes a file in <c>raw/</c>, and is skipped if that exists. <c>results.csv</c>,
 /// <c>summary.csv</c> and the charts derive from these files.
 /// </summary>
-internal sealed class ExperimentRun(
-    ExperimentDefinition definition, string directory, Func<Combination, BenchSpec> read, Bench bench, Action<string> tell)
+internal sealed class ExperimentRun(ExperimentDefinition definition, string directory, Func<Combination, Task<BenchOutcome>> bench)
 {
     private string RawDirectory => Path.Combine(directory, "raw");
 
@@ -28,7 +24,7 @@ internal sealed class ExperimentRun(
             if (!isDone)
                 run.Save(path);
             failed += run.Failure is null ? 0 : 1;
-            tell(
+            Terminal.Line(
                 $"[{i + 1}/{plan.Count}] {plan[i].Combination.Name} ({plan[i].Repeat}){(isDone ? ", done earlier" : "")}: {Describe(run)}");
         }
 
@@ -46,7 +42,7 @@ internal sealed class ExperimentRun(
         foreach (var chart in definition.Charts)
         {
             var file = Path.Combine(directory, $"{chart.File}.png");
-            tell(Chart.Write(definition, chart, good, file) ? $"{file} drawn" : $"{file} not drawn: no run has what it shows");
+            Terminal.Line($"{file} {(Chart.Write(definition, chart, good, file) ? "drawn" : "not drawn: no run has what it shows")}");
         }
     }
 
@@ -64,7 +60,7 @@ internal sealed class ExperimentRun(
         };
         try
         {
-            var (report, load) = await bench(read(planned.Combination), cancellationToken);
+            var (report, load) = await bench(planned.Combination);
             return run with
             {
                 Failure = report.Failure(),

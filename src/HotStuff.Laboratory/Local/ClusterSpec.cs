@@ -7,8 +7,6 @@ namespace HotStuff.Laboratory;
 /// <summary>The parameters of a new local cluster.</summary>
 internal sealed record ClusterSpec
 {
-    public string Chain { get; init; } = "local";
-
     public required int Replicas { get; init; }
 
     public required string Signatures { get; init; }
@@ -39,13 +37,8 @@ internal sealed record ClusterSpec
     /// <summary>Whether replicas never restart. They have nothing to recover then, and need not wait long for absent peers.</summary>
     public bool StartsOnce { get; init; }
 
-    /// <summary>Whether the management cluster runs.</summary>
-    public bool Ops { get; init; } = true;
-
-    public bool Http { get; init; } = true;
-
-    /// <summary>Whether the replicas listen for operator commands.</summary>
-    public bool Commands { get; init; } = true;
+    /// <summary>Whether replicas have the management cluster, the page and the port for operator commands.</summary>
+    public bool Operators { get; init; } = true;
 
     /// <summary>Whether each replica has its keys in a signer process.</summary>
     public bool Signers { get; init; }
@@ -69,18 +62,27 @@ internal sealed record ClusterSpec
             ],
         .. Tls ? (string[])["  tls = required"] : [],
         .. StartsOnce ? (string[])["  recovery-timeout = 100 ms"] : [],
-        .. Ops ? (string[])[] : ["  ops.enabled = off"],
-        .. Http ? (string[])[] : ["  http.enabled = off"],
-        .. Commands ? (string[])[] : ["  commands.enabled = off"],
+        .. Operators ? (string[])[] : ["  ops.enabled = off", "  http.enabled = off", "  commands.enabled = off"],
         "}",
         "",
     ]);
+
+    /// <summary>Checks the ports, and makes keys and files in <paramref name="path"/> or else in a new temporary directory.</summary>
+    public ClusterDirectory CreateDirectory(string? path = null)
+    {
+        // Only loopback ports can be probed.
+        for (var i = 0; i < Replicas && Hosts is null; i++)
+            PortProbe.RequireFree(Ports.Of(i), new ReplicaId(i).ToString());
+        var directory = new ClusterDirectory(path ?? Directory.CreateTempSubdirectory("hotstuff-").FullName);
+        CreateFiles(directory);
+        return directory;
+    }
 
     /// <summary>Makes keys, genesis file and configuration in <paramref name="directory"/>.</summary>
     public Genesis CreateFiles(ClusterDirectory directory)
     {
         var (genesis, keys) = KeyGenerator.Generate(
-            Chain, Replicas, index => Hosts is null ? Ports.Local(index) : new ReplicaAddress(Hosts(index), Ports.Of(index)), Limits,
+            "local", Replicas, index => Hosts is null ? Ports.Local(index) : new ReplicaAddress(Hosts(index), Ports.Of(index)), Limits,
             protocol: Protocol, leaders: Leaders, signatures: Signatures);
         Directory.CreateDirectory(directory.Root);
         Directory.CreateDirectory(Path.Combine(directory.Root, "log"));

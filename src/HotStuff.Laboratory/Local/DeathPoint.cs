@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using HotStuff.Consensus;
 using HotStuff.Storage;
 
@@ -32,14 +33,7 @@ internal sealed record DeathPoint(PersistencePoint Point, int Number)
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{NameOf(Point)}:{Number}");
 
-    private static string NameOf(PersistencePoint point) => point switch
-    {
-        PersistencePoint.BeforePersist => "before-persist",
-        PersistencePoint.AfterPersist => "after-persist",
-        PersistencePoint.BeforeCommit => "before-commit",
-        PersistencePoint.AfterCommit => "after-commit",
-        _ => "before-put",
-    };
+    private static string NameOf(PersistencePoint point) => JsonNamingPolicy.KebabCaseLower.ConvertName(point.ToString());
 }
 
 /// <summary>

@@ -17,7 +17,4 @@ internal interface IReplicaCluster : IAsyncDisposable
 
     /// <summary>The exit reason of a replica that stopped by itself, otherwise null.</summary>
     string? Problem(ReplicaId id);
-
-    /// <summary>SIGKILL.</summary>
-    Task KillAsync(ReplicaId id);
 }

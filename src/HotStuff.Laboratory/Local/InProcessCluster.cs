@@ -1,3 +1,4 @@
+using System.Collections;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -14,27 +15,17 @@ internal sealed class InProcessCluster : IReplicaCluster
     private readonly List<ReplicaSigner> _signers = [];
     private readonly Logger _log;
 
-    private InProcessCluster(ClusterDirectory directory, Genesis genesis, Logger log)
+    public InProcessCluster(ClusterSpec spec)
     {
-        Directory = directory;
-        Genesis = genesis;
-        _log = log;
+        Directory = spec.CreateDirectory();
+        Genesis = Directory.LoadGenesis();
+        // Akka logs through the process-wide logger.
+        _log = NodeLog.ToFile(Path.Combine(Directory.Root, "log", "replicas.log"));
     }
 
     public ClusterDirectory Directory { get; }
 
     public Genesis Genesis { get; }
-
-    /// <summary>Makes keys and files in a new temporary directory; nothing runs yet.</summary>
-    public static InProcessCluster Create(ClusterSpec spec)
-    {
-        for (var i = 0; i < spec.Replicas; i++)
-            PortProbe.RequireFree(spec.Ports.Of(i), new ReplicaId(i).ToString());
-        var directory = new ClusterDirectory(System.IO.Directory.CreateTempSubdirectory("hotstuff-").FullName);
-        // Akka logs through the process-wide logger.
-        return new InProcessCluster(
-            directory, spec.CreateFiles(directory), NodeLog.ToFile(Path.Combine(directory.Root, "log", "replicas.log")));
-    }
 
     public async Task StartAsync(IReadOnlyList<ReplicaId> members, TimeSpan bound, CancellationToken cancellationToken)
     {
@@ -49,10 +40,6 @@ internal sealed class InProcessCluster : IReplicaCluster
         ? $"replica {id} stopped: {node.WhenStopped.Result.Failure ?? "it was asked to"}"
         : null;
 
-    /// <inheritdoc/>
-    /// <exception cref="NotSupportedException">Always: a part of a process cannot be killed.</exception>
-    public Task KillAsync(ReplicaId id) => throw new NotSupportedException("a replica inside this process cannot be killed");
-
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_nodes.Values.Select(node => node.StopAsync()));
@@ -65,15 +52,7 @@ internal sealed class InProcessCluster : IReplicaCluster
 
     private Task<ReplicaNode> StartAsync(ReplicaId id, CancellationToken cancellationToken)
     {
-        var settings = NodeSettings.From(NodeConfiguration.Load(
-            Directory.ConfigFile,
-            new Dictionary<string, string>(StringComparer.Ordinal),
-            new Dictionary<string, string>(StringComparer.Ordinal)
-            {
-                ["hotstuff.genesis-file"] = Directory.GenesisFile,
-                ["hotstuff.key-file"] = Directory.KeyFile(id),
-                ["hotstuff.data-directory"] = Directory.DataDirectory(id),
-            }));
+        var settings = Directory.NodeSettings(id, environment: new Hashtable());
         var signer = ReplicaKeyFile.Load(settings.KeyFile, Genesis);
         _signers.Add(signer);
         return ReplicaNode.StartAsync(NodeLog.WithActors(settings), Genesis, signer, new KeyValueStore(), cancellation: cancellationToken);

@@ -7,31 +7,24 @@ namespace HotStuff.Laboratory;
 /// Replicas as child processes that outlive neither this object nor this process. They are addressed by <em>seat</em>, their id in the
 /// genesis file. A replacement inherits the seat (<see cref="ReplaceAsync"/>).
 /// </summary>
-internal sealed class LocalCluster : IReplicaCluster
+internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IReplicaCluster
 {
     private static readonly TimeSpan StopBound = TimeSpan.FromSeconds(10);
 
-    private readonly ReplicaProcess?[] _replicas;
-    private readonly ReplicaProcess?[] _signers;
-    private readonly ReplicaId[] _holders;
-    private readonly ClusterSpec _spec;
+    private readonly ReplicaProcess?[] _replicas = new ReplicaProcess?[spec.Replicas];
+    private readonly ReplicaProcess?[] _signers = new ReplicaProcess?[spec.Replicas];
+    private readonly ReplicaId[] _holders = [.. Enumerable.Range(0, spec.Replicas).Select(index => new ReplicaId(index))];
 
-    private LocalCluster(ClusterDirectory directory, Genesis genesis, ClusterSpec spec)
-    {
-        _spec = spec;
-        _holders = [.. genesis.Committee.Members];
-        Directory = directory;
-        Genesis = genesis;
-        _replicas = new ReplicaProcess?[genesis.Committee.Size];
-        _signers = new ReplicaProcess?[genesis.Committee.Size];
-    }
+    public ClusterDirectory Directory { get; } = spec.CreateDirectory(path);
 
-    public ClusterDirectory Directory { get; }
+    public Genesis Genesis => field ??= Directory.LoadGenesis();
 
-    public Genesis Genesis { get; }
+    /// <summary>The last replica's Byzantine behaviour; null if honest.</summary>
+    public string? Misbehaviour { get; init; }
 
-    /// <summary>The Byzantine replica, if any.</summary>
-    public (ReplicaId Replica, string Behaviour)? Traitor { get; init; }
+    public ReplicaId? Traitor => Misbehaviour is null ? null : new ReplicaId(spec.Replicas - 1);
+
+    public string ProcessIds => string.Join(", ", Genesis.Committee.Members.Select(id => $"{id} pid {ProcessId(id)}"));
 
     /// <summary>An optional command prefix for each replica.</summary>
     public Func<ReplicaId, IReadOnlyList<string>>? Launcher { get; init; }
@@ -44,21 +37,6 @@ internal sealed class LocalCluster : IReplicaCluster
 
     /// <summary>Whether the directory stays when the cluster is disposed.</summary>
     public bool KeepFiles { get; set; }
-
-    /// <summary>Makes keys and files, in <paramref name="path"/> or else in a new temporary directory; nothing runs yet.</summary>
-    public static LocalCluster Create(
-        ClusterSpec spec,
-        (ReplicaId Replica, string Behaviour)? traitor = null,
-        string? path = null,
-        Func<ReplicaId, IReadOnlyList<string>>? launcher = null,
-        StepFolder? steps = null)
-    {
-        // Only loopback ports can be probed.
-        for (var i = 0; i < spec.Replicas && spec.Hosts is null; i++)
-            PortProbe.RequireFree(spec.Ports.Of(i), new ReplicaId(i).ToString());
-        var directory = new ClusterDirectory(path ?? System.IO.Directory.CreateTempSubdirectory("hotstuff-").FullName);
-        return new LocalCluster(directory, spec.CreateFiles(directory), spec) { Traitor = traitor, Launcher = launcher, Steps = steps };
-    }
 
     /// <summary>Starts all replicas and waits until each answers clients.</summary>
     public Task StartAsync(TimeSpan bound, CancellationToken cancellationToken) =>
@@ -75,23 +53,21 @@ internal sealed class LocalCluster : IReplicaCluster
     /// <summary>Starts a stopped replica with extra <c>node</c> arguments, without waiting.</summary>
     public void Start(ReplicaId id, params IEnumerable<string> further)
     {
-        if (_spec.Signers && _signers[id.Index] is null)
-            StartSigner(id);
-        string[] misbehaviour = Traitor is { } traitor && traitor.Replica == id ? ["--misbehave", traitor.Behaviour] : [];
+        // The node waits for its signer.
+        if (spec.Signers)
+            _signers[id.Index] ??= ReplicaProcess.Start(id, _replicas.Length, Directory.SignerArguments(id));
+        string[] misbehaviour = Traitor == id ? ["--misbehave", Misbehaviour!] : [];
         string[] record = Steps is { } folder ? ["--record", folder.FileOf(HolderOf(id))] : [];
         _replicas[id.Index] = ReplicaProcess.Start(
             HolderOf(id),
             _replicas.Length,
-            [.. Directory.NodeArguments(HolderOf(id), _spec.Signers), .. record, .. misbehaviour, .. further],
+            [.. Directory.NodeArguments(HolderOf(id), spec.Signers), .. record, .. misbehaviour, .. further],
             Launcher?.Invoke(id));
     }
 
-    /// <summary>Returns immediately, because the node waits for its signer.</summary>
-    public void StartSigner(ReplicaId id) => _signers[id.Index] = ReplicaProcess.Start(id, _replicas.Length, Directory.SignerArguments(id));
-
     public ReplicaId HolderOf(ReplicaId seat) => _holders[seat.Index];
 
-    public ReplicaAddress AddressOf(ReplicaId joining) => _spec.Ports.Local(joining.Index);
+    public ReplicaAddress AddressOf(ReplicaId joining) => spec.Ports.Local(joining.Index);
 
     /// <summary>Starts a replica that has no seat yet.</summary>
     public ReplicaProcess Join(ReplicaId joining) => ReplicaProcess.Start(joining, _replicas.Length, Directory.NodeArguments(joining));
@@ -129,6 +105,13 @@ internal sealed class LocalCluster : IReplicaCluster
     public string? Problem(ReplicaId id) => _replicas[id.Index] is { HasExited: true } process
         ? $"replica {HolderOf(id)} stopped: {process.ExitReason}"
         : null;
+
+    /// <exception cref="ProblemException">One of the replicas stopped by itself.</exception>
+    public void RequireRunning(IEnumerable<ReplicaId> replicas)
+    {
+        if (replicas.Select(Problem).FirstOrDefault(line => line is not null) is { } problem)
+            throw new ProblemException(problem);
+    }
 
     /// <summary>Sends SIGTERM, then SIGKILL after a timeout.</summary>
     public async Task StopAsync()

@@ -8,8 +8,6 @@ namespace HotStuff.Laboratory;
 /// <summary>The live pages of the replicas on this machine.</summary>
 internal static class Pages
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
-
     /// <summary>Whether the settings serve pages on loopback at the genesis file's ports.</summary>
     public static bool AreServed(ClusterDirectory directory) =>
         SettingsOf(directory) is { Enabled: true, Port: 0, Host: "127.0.0.1" or "localhost" or "0.0.0.0" or "::1" or "::" };
@@ -31,16 +29,14 @@ internal static class Pages
         TimeSpan bound,
         CancellationToken cancellationToken)
     {
-        var start = TimeProvider.System.GetTimestamp();
+        var polling = new Polling(bound, cancellationToken);
         foreach (var validator in replicas)
         {
             while (!await ListensAsync(AddressOf(validator.Address, directory), cancellationToken))
             {
                 if (problem(validator.Replica) is { } hopeless)
                     throw new ProblemException(hopeless);
-                if (TimeProvider.System.GetElapsedTime(start) > bound)
-                    throw new ProblemException($"no page after {bound.TotalSeconds:0} s: {validator.Replica}");
-                await Task.Delay(Interval, cancellationToken);
+                await polling.PauseAsync("no page", $": {validator.Replica}");
             }
         }
     }

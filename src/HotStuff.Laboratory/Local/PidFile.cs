@@ -51,24 +51,13 @@ internal static class PidFile
         || IsReplica(process, Path.ChangeExtension(Path.GetFullPath(path), "key"));
 
     private static bool IsReplica(Process process, string keyFile) =>
-        ProcessFiles.Arguments(process.Id)?.Contains(keyFile, StringComparer.Ordinal) == true;
+        ReadProc(process.Id, "cmdline")?.Split('\0').Contains(keyFile, StringComparer.Ordinal) == true;
 
-    // A zombie keeps its pid.
-    private static bool IsDead(int id) => ProcessFiles.Status(id) is ["Z" or "X", ..];
-}
+    // A zombie keeps its pid. The state follows the parenthesized name, which may itself contain parentheses (proc_pid_stat(5)).
+    private static bool IsDead(int id) => ReadProc(id, "stat")?.Split(')')[^1] is [' ', 'Z' or 'X', ..];
 
-/// <summary>Reads Linux's <c>/proc</c>. Returns null on other systems and for exited processes.</summary>
-internal static class ProcessFiles
-{
-    /// <summary>The fields of <c>stat</c> behind the name, the state first (proc_pid_stat(5)).</summary>
-    public static string[]? Status(int id) => Read(id, "stat") is { } status
-        // The parenthesized name may itself contain parentheses.
-        ? status[(status.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-        : null;
-
-    public static string[]? Arguments(int id) => Read(id, "cmdline")?.Split('\0');
-
-    private static string? Read(int id, string file)
+    /// <summary>Reads a file of Linux's <c>/proc</c>. Returns null on other systems and for exited processes.</summary>
+    private static string? ReadProc(int id, string file)
     {
         try
         {

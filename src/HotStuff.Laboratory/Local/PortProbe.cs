@@ -19,8 +19,6 @@ internal static class PortProbe
         .Select(one => $"port {one.Port} ({one.Use} of {replica}) is in use; stop what uses it")
         .FirstOrDefault();
 
-    public static bool IsFree(int port) => IsFree(port, "127.0.0.1");
-
     /// <summary>Probes loopback in the host's address family, since IPv6 has separate ports.</summary>
     public static bool IsFree(int port, string host)
     {

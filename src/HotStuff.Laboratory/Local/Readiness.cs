@@ -8,7 +8,6 @@ namespace HotStuff.Laboratory;
 /// <summary>Waits for replicas to serve clients and connect to each other.</summary>
 internal static class Readiness
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(1);
 
     /// <summary>The startup timeout. Each replica needs seconds of CPU time, and all compete for few processors.</summary>
@@ -24,7 +23,7 @@ internal static class Readiness
         CancellationToken cancellationToken,
         int mayMiss = 0)
     {
-        var start = TimeProvider.System.GetTimestamp();
+        var polling = new Polling(bound, cancellationToken);
         while (true)
         {
             var answers = await HotStuffClient.AskStatusAsync(genesis, includeDigest: false, AnswerBound, cancellation: cancellationToken);
@@ -34,9 +33,7 @@ internal static class Readiness
                 throw new ProblemException(hopeless[0]);
             if (hopeless.Count == unready.Length)
                 return;
-            if (TimeProvider.System.GetElapsedTime(start) > bound)
-                throw new ProblemException($"not ready after {bound.TotalSeconds:0} s: {string.Join(", ", unready)}");
-            await Task.Delay(Interval, cancellationToken);
+            await polling.PauseAsync("not ready", $": {string.Join(", ", unready)}");
         }
     }
 
@@ -45,13 +42,9 @@ internal static class Readiness
         CommandSettings settings, ReplicaPorts ports, TimeSpan bound, CancellationToken cancellationToken)
     {
         var port = settings.Port == 0 ? ports.Command : settings.Port;
-        var start = TimeProvider.System.GetTimestamp();
+        var polling = new Polling(bound, cancellationToken);
         while (settings.Enabled && PortProbe.IsFree(port, settings.Host))
-        {
-            if (TimeProvider.System.GetElapsedTime(start) > bound)
-                throw new ProblemException($"no operator commands on port {port} after {bound.TotalSeconds:0} s");
-            await Task.Delay(Interval, cancellationToken);
-        }
+            await polling.PauseAsync($"no operator commands on port {port}");
     }
 
     /// <summary>Whether a replica responds, is not stopping, and forms a quorum with its authenticated peers.</summary>

@@ -4,13 +4,9 @@ using HotStuff.Simulation;
 namespace HotStuff.Laboratory;
 
 /// <summary>A directory with the steps that replicas recorded.</summary>
-internal sealed class StepFolder
+internal sealed class StepFolder(string root)
 {
-    private readonly string _path;
-
-    private StepFolder(string path) => _path = path;
-
-    public string FileOf(ReplicaId id) => Path.Combine(_path, $"replica-{id.Index}.steps");
+    public string FileOf(ReplicaId id) => Path.Combine(root, $"replica-{id.Index}.steps");
 
     /// <summary>Makes a directory, which must not have steps of another run.</summary>
     public static StepFolder Create(string path)
@@ -29,11 +25,7 @@ internal sealed class StepFolder
     }
 
     /// <summary>Replays all replicas except an optional Byzantine one.</summary>
-    public void Replay(ReplicaId? without)
-    {
-        var left = without is { } replica ? FileOf(replica) : null;
-        Replay([.. FilesIn(_path).Where(file => file != left)]);
-    }
+    public void Replay(ReplicaId? without) => Replay([.. FilesIn(root).Where(file => without is not { } id || file != FileOf(id))]);
 
     /// <summary>Replays files or directories and prints the result.</summary>
     /// <exception cref="ProblemException">The model rejects a step, or a file is invalid.</exception>

@@ -1,4 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization;
+using HotStuff.Crypto;
 
 namespace HotStuff.Laboratory;
 
@@ -15,9 +17,9 @@ internal record BenchReport
     public required int Batch { get; init; }
 
     /// <summary>Bytes per command; 0 for empty commands and for the key-value workload.</summary>
-    public required int Payload { get; init; }
+    public int Payload { get; init; }
 
-    public required string Durability { get; init; }
+    public string Durability { get; init; } = "unknown";
 
     /// <summary>Offered commands per second; null in closed loop.</summary>
     public double? OfferedRps { get; init; }
@@ -26,7 +28,7 @@ internal record BenchReport
     public int? Outstanding { get; init; }
 
     /// <summary>The measured time, without warm-up.</summary>
-    public required double DurationS { get; init; }
+    public double DurationS { get; init; }
 
     /// <summary>Commands submitted in the whole run, warm-up included; the same holds for the counts below.</summary>
     public required long Submitted { get; init; }
@@ -35,7 +37,7 @@ internal record BenchReport
     public required long Committed { get; init; }
 
     /// <summary>Commands that the replicas refused.</summary>
-    public required long Rejected { get; init; }
+    public long Rejected { get; init; }
 
     /// <summary>Commands that were acknowledged and are not executed.</summary>
     public required long Lost { get; init; }
@@ -44,9 +46,9 @@ internal record BenchReport
     public required long Duplicated { get; init; }
 
     /// <summary>Commands acknowledged per second of the measured time.</summary>
-    public required double ThroughputRps { get; init; }
+    public double ThroughputRps { get; init; }
 
-    public required LatencySummary LatencyMs { get; init; }
+    public LatencySummary LatencyMs { get; init; } = LatencySummary.None;
 
     /// <summary>Views that passed in the whole run.</summary>
     public required long Views { get; init; }
@@ -61,7 +63,7 @@ internal record BenchReport
     public required double MeanBatch { get; init; }
 
     /// <summary>Whether all reachable replicas have the same state.</summary>
-    public required bool Consistent { get; init; }
+    public bool Consistent { get; init; }
 
     /// <summary>Null unless the history was checked.</summary>
     public bool? Linearizable => Verdict?.IsLinearizable;
@@ -117,7 +119,7 @@ internal record BenchReport
     /// <summary>The clients' lag behind their schedule, included in the latency; null in closed loop.</summary>
     public LatencySummary? SendDelayMs { get; init; }
 
-    public required IReadOnlyList<NodeReport> Nodes { get; init; }
+    public IReadOnlyList<NodeReport> Nodes { get; init; } = [];
 
     /// <summary>Resource usage of the client processes during measurement.</summary>
     public IReadOnlyList<ProcessUse> ClientUse { get; init; } = [];
@@ -131,6 +133,28 @@ internal record BenchReport
     /// <summary>Further failures, one line each.</summary>
     [JsonIgnore]
     public IReadOnlyList<string> Problems { get; init; } = [];
+
+    /// <summary>Compares the clients' counts with the replicas' counters before and after a run.</summary>
+    /// <remarks>Replicas count only a total, so duplicates are reported as 0 if other clients or a Byzantine replica may send.</remarks>
+    public static BenchReport Of(Genesis genesis, RunStatuses statuses, long submitted, long committed, bool hasOthers)
+    {
+        var (executed, blocks) = (statuses.Executed, statuses.Growth(status => status.Executed.Number));
+        return new BenchReport
+        {
+            Protocol = genesis.Protocol,
+            Signatures = genesis.Signatures,
+            Replicas = genesis.Validators.Length,
+            Batch = genesis.Limits.MaxBlockCommands,
+            Submitted = submitted,
+            Committed = committed,
+            Lost = Math.Max(0, committed - executed),
+            Duplicated = hasOthers ? 0 : Math.Max(0, executed - submitted),
+            Views = statuses.Growth(status => status.View.Number),
+            Timeouts = statuses.Timeouts,
+            Blocks = blocks,
+            MeanBatch = blocks == 0 ? 0 : Math.Round((double)committed / blocks, 1),
+        };
+    }
 
     /// <summary>The failed checks in one line, or null.</summary>
     public string? Failure()
@@ -157,13 +181,19 @@ internal record BenchReport
 /// <summary>The output of <c>demo --json</c>: a <see cref="BenchReport"/> with recovery times.</summary>
 internal sealed record DemoReport : BenchReport
 {
+    [SetsRequiredMembers]
+    public DemoReport(BenchReport common)
+        : base(common)
+    {
+    }
+
     /// <summary>Latency of a command submitted right after the kill; null without a kill.</summary>
     [JsonPropertyOrder(1)]
-    public required double? RecoveryMs { get; init; }
+    public double? RecoveryMs { get; init; }
 
     /// <summary>Time from the restart until the replica caught up; null without a kill.</summary>
     [JsonPropertyOrder(1)]
-    public required double? CatchUpMs { get; init; }
+    public double? CatchUpMs { get; init; }
 }
 
 /// <summary>One replica in a report.</summary>

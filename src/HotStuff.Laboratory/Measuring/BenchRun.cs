@@ -13,7 +13,7 @@ internal sealed record BenchOutcome(BenchReport Report, LoadResult Load);
 internal delegate Task ShowProgress(Task work, TimeSpan expected, Func<string> detail);
 
 /// <summary>One benchmark: starts or joins a cluster, measures it under load, and compares the replicas' states.</summary>
-internal sealed class BenchRun(BenchSpec spec, Action<string> tell, ShowProgress show)
+internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress show)
 {
     private static readonly TimeSpan StatusBound = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LeaderInterval = TimeSpan.FromMilliseconds(10);
@@ -32,7 +32,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> tell, ShowProgress
         {
             var start = Stopwatch.GetTimestamp();
             await cluster.StartAsync(members, Readiness.BoundFor(members.Length), cancellationToken);
-            tell(
+            log(
                 $"{members.Length} replicas run after {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s; "
                 + $"files in {cluster.Directory.Root}");
         }
@@ -43,6 +43,41 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> tell, ShowProgress
             : await LoadProcesses.StartAsync(
                 spec.GenesisFile ?? cluster!.Directory.GenesisFile, spec.Load, spec.ClientProcesses, cancellationToken);
         return await MeasureAsync(cluster, genesis, members, load, history, cancellationToken);
+    }
+
+    private async Task<BenchOutcome> MeasureAsync(
+        IReplicaCluster? cluster, Genesis genesis, ReplicaId[] members, ILoad load, CommandHistory? history, CancellationToken cancellation)
+    {
+        var observer = new ClusterObserver(genesis, spec.Traitor) { HasOthers = cluster is null };
+        await using var watcher = await HotStuffClient.ConnectAsync(
+            new ClientOptions { Genesis = genesis, ConnectTimeout = SettleBound }, cancellation);
+        var before = await observer.SettleAsync(SettleBound, cancellation, cluster is null ? [] : members);
+
+        var window = LoadWindow.Begin(LoadWindow.After(Stopwatch.GetTimestamp(), load.Notice), spec.Warmup, spec.Duration);
+        var running = load.RunAsync(window, cancellation);
+        var atFrom = StatusAtAsync(watcher, window.From, cancellation);
+        var atTo = StatusAtAsync(watcher, window.To, cancellation);
+        var killing = spec.KillLeaderAt is { } at
+            ? KillLeaderAsync((LocalCluster)cluster!, observer, window, at, cancellation)
+            : Task.CompletedTask;
+        var all = Task.WhenAll(running, atFrom, atTo, killing);
+        await show(all, spec.Warmup + spec.Duration, new RateMeter(() => load.Committed).Describe);
+        await all;
+
+        var result = await running;
+        var survivors = members.Where(id => cluster?.IsRunning(id) ?? false).ToArray();
+        var after = await observer.SettleAsync(SettleBound, cancellation, survivors);
+        var statuses = new RunStatuses(before, await atFrom, await atTo, after) { Measured = spec.Duration };
+        var report = Report(genesis, result, statuses, observer.IsConsistent(after)) with
+        {
+            Verdict = history is null ? null : HistoryVerdict.Of(history.Operations),
+            Problems =
+            [
+                .. members.Select(id => cluster?.Problem(id)).OfType<string>(),
+                .. survivors.Where(id => after[id.Index] is null).Select(id => $"replica {id} runs but does not answer"),
+            ],
+        };
+        return new BenchOutcome(report, result);
     }
 
     private Genesis LoadGenesis(string file)
@@ -57,47 +92,8 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> tell, ShowProgress
 
     private IReplicaCluster? CreateCluster() =>
         spec.GenesisFile is not null ? null
-        : spec.InProcess ? InProcessCluster.Create(spec.Cluster)
-        : LocalCluster.Create(spec.Cluster, spec.Traitor is { } traitor ? (traitor, spec.Misbehaviour!) : null);
-
-    private async Task<BenchOutcome> MeasureAsync(
-        IReplicaCluster? cluster,
-        Genesis genesis,
-        IReadOnlyList<ReplicaId> members,
-        ILoad load,
-        CommandHistory? history,
-        CancellationToken cancellationToken)
-    {
-        var observer = new ClusterObserver(genesis, spec.Traitor) { HasOthers = cluster is null };
-        await using var watcher = await HotStuffClient.ConnectAsync(
-            new ClientOptions { Genesis = genesis, ConnectTimeout = SettleBound }, cancellationToken);
-        var before = await observer.SettleAsync(SettleBound, cancellationToken, cluster is null ? [] : members);
-
-        var window = LoadWindow.Begin(
-            Stopwatch.GetTimestamp() + (long)(load.Notice.TotalSeconds * Stopwatch.Frequency), spec.Warmup, spec.Duration);
-        var running = load.RunAsync(window, cancellationToken);
-        var atFrom = StatusAtAsync(watcher, window.From, cancellationToken);
-        var atTo = StatusAtAsync(watcher, window.To, cancellationToken);
-        var killing = spec.KillLeaderAt is { } at ? KillLeaderAsync(cluster!, observer, window, at, cancellationToken) : Task.CompletedTask;
-        var all = Task.WhenAll(running, atFrom, atTo, killing);
-        await show(all, spec.Warmup + spec.Duration, new RateMeter(() => load.Committed).Describe);
-        await all;
-
-        var result = await running;
-        var survivors = members.Where(id => cluster?.IsRunning(id) ?? false).ToArray();
-        var after = await observer.SettleAsync(SettleBound, cancellationToken, survivors);
-        var statuses = new RunStatuses(before, await atFrom, await atTo, after) { Measured = spec.Duration };
-        var report = Report(genesis, result, statuses, observer.IsConsistent(after)) with
-        {
-            Verdict = history is null ? null : HistoryVerdict.Of(history.Operations),
-            Problems =
-            [
-                .. members.Select(id => cluster?.Problem(id)).OfType<string>(),
-                .. survivors.Where(id => after[id.Index] is null).Select(id => $"replica {id} runs but does not answer"),
-            ],
-        };
-        return new BenchOutcome(report, result);
-    }
+        : spec.InProcess ? new InProcessCluster(spec.Cluster)
+        : new LocalCluster(spec.Cluster) { Misbehaviour = spec.Misbehaviour };
 
     private static async Task<IReadOnlyList<NodeStatus?>> StatusAtAsync(
         HotStuffClient watcher, long timestamp, CancellationToken cancellationToken)
@@ -107,9 +103,9 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> tell, ShowProgress
     }
 
     private async Task KillLeaderAsync(
-        IReplicaCluster cluster, ClusterObserver observer, LoadWindow window, TimeSpan at, CancellationToken cancellationToken)
+        LocalCluster cluster, ClusterObserver observer, LoadWindow window, TimeSpan at, CancellationToken cancellationToken)
     {
-        await LoadWindow.WaitForAsync(window.From + (long)(at.TotalSeconds * Stopwatch.Frequency), cancellationToken);
+        await LoadWindow.WaitForAsync(LoadWindow.After(window.From, at), cancellationToken);
         for (var attempt = 0; attempt < LeaderAttempts; attempt++)
         {
             var (leader, view) = await observer.LeaderAsync(cancellationToken);
@@ -118,7 +114,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> tell, ShowProgress
             {
                 _killedAt = Math.Round(Stopwatch.GetElapsedTime(window.From).TotalSeconds, 3);
                 await cluster.KillAsync(leader);
-                tell($"leader {leader} killed in view {view.Number}");
+                log($"leader {leader} killed in view {view.Number}");
                 return;
             }
 
@@ -130,33 +126,19 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> tell, ShowProgress
 
     private BenchReport Report(Genesis genesis, LoadResult result, RunStatuses statuses, bool consistent)
     {
-        var figures = RunFigures.Between(statuses.Before, statuses.After);
-        var accounting = Accounting.Of(
-            result.Submitted, result.Committed, figures.Executed, hasOthers: spec.GenesisFile is not null || spec.Traitor is not null);
+        var hasOthers = spec.GenesisFile is not null || spec.Traitor is not null;
         var (load, isOpen) = (spec.Load, spec.Load.Rate is not null);
         var throughput = Math.Round(result.Measured / spec.Duration.TotalSeconds, 1);
-        return new BenchReport
+        return BenchReport.Of(genesis, statuses, result.Submitted, result.Committed, hasOthers) with
         {
-            Protocol = genesis.Protocol,
-            Signatures = genesis.Signatures,
-            Replicas = genesis.Validators.Length,
-            Batch = genesis.Limits.MaxBlockCommands,
             Payload = spec.Check ? 0 : load.Payload,
             Durability = spec.GenesisFile is null ? spec.Cluster.Durability : "unknown",
             OfferedRps = load.Rate,
             Outstanding = load.Outstanding,
             DurationS = Math.Round(spec.Duration.TotalSeconds, 3),
-            Submitted = result.Submitted,
-            Committed = result.Committed,
             Rejected = result.Rejected,
-            Lost = accounting.Lost,
-            Duplicated = accounting.Duplicated,
             ThroughputRps = throughput,
             LatencyMs = result.Latencies.Summarize(),
-            Views = figures.Views,
-            Timeouts = figures.Timeouts,
-            Blocks = figures.Blocks,
-            MeanBatch = figures.Blocks == 0 ? 0 : Math.Round((double)result.Committed / figures.Blocks, 1),
             Consistent = consistent,
             Leaders = genesis.Leaders,
             TimeoutMs = spec.GenesisFile is null ? spec.Cluster.TimeoutMs : null,

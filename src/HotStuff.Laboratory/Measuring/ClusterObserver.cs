@@ -13,31 +13,25 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null
     /// <summary>
     /// The height spread of an idle cluster. Only the next leader has the last QC, so it is one block ahead until it proposes.
     /// </summary>
-    public const int RestingSpread = 1;
+    public const int IdleSpread = 1;
 
     private const int MaxAsked = 3;
 
     // Many replicas share a few processors.
-    private TimeSpan AnswerBound => TimeSpan.FromSeconds(2 + (Genesis.Validators.Length / 8));
+    private TimeSpan AnswerBound => TimeSpan.FromSeconds(2 + (genesis.Validators.Length / 8));
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
-
-    public Genesis Genesis { get; } = genesis;
 
     /// <summary>Whether other clients use the chain, so that it may never become idle.</summary>
     public bool HasOthers { get; init; }
 
-    /// <summary>One entry for each replica; null for one that does not answer.</summary>
-    public async Task<IReadOnlyList<NodeStatus?>> AskAsync(bool includeDigest, CancellationToken cancellationToken) =>
-        (await AskChainAsync(includeDigest, cancellationToken)).Replicas;
-
     public Task<ChainStatus> AskChainAsync(bool includeDigest, CancellationToken cancellationToken) =>
         HotStuffClient.AskStatusAsync(Options, includeDigest, AnswerBound, cancellation: cancellationToken);
 
-    public ClientOptions Options => new() { Genesis = Genesis, EpochFile = epochFile?.Invoke() };
+    public ClientOptions Options => new() { Genesis = genesis, EpochFile = epochFile?.Invoke() };
 
     public async Task<IReadOnlyList<NodeStatus>> AskReachableAsync(CancellationToken cancellationToken) =>
-        [.. (await AskAsync(includeDigest: false, cancellationToken)).OfType<NodeStatus>()];
+        [.. (await AskChainAsync(includeDigest: false, cancellationToken)).Replicas.OfType<NodeStatus>()];
 
     /// <summary>The leader of the latest view that any replica is in.</summary>
     public async Task<(ReplicaId Leader, View View)> LeaderAsync(CancellationToken cancellationToken)
@@ -62,7 +56,7 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null
         var start = TimeProvider.System.GetTimestamp();
         while (true)
         {
-            var answers = await AskAsync(includeDigest: true, cancellationToken);
+            var answers = (await AskChainAsync(includeDigest: true, cancellationToken)).Replicas;
             if ((IsSettled(answers) && (members ?? []).All(id => answers.Any(answer => answer?.Replica == id)))
                 || TimeProvider.System.GetElapsedTime(start) > bound)
                 return answers;
@@ -75,13 +69,13 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null
     {
         // The first poll fixes the target height. One block of lag is allowed: if the load ends, only the next leader commits the last.
         var before = await AskReachableAsync(cancellationToken);
-        if (before.Count < Genesis.Committee.Quorum)
+        if (before.Count < genesis.Committee.Quorum)
             return [];
         var furthest = before.Max(status => status.Executed.Number);
         return
         [
             .. (await AskReachableAsync(cancellationToken))
-                .Where(status => Readiness.IsReady(status, Genesis.Committee) && status.Executed.Number + RestingSpread >= furthest)
+                .Where(status => Readiness.IsReady(status, genesis.Committee) && status.Executed.Number + IdleSpread >= furthest)
                 .Select(status => status.Replica),
         ];
     }
@@ -102,7 +96,7 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null
         var reachable = Reachable(answers);
         return AreSame(reachable)
             && (HasOthers || reachable.All(status => status.PendingCommands == 0))
-            && reachable.Max(status => status.Executed.Number) - reachable.Min(status => status.Executed.Number) <= RestingSpread;
+            && reachable.Max(status => status.Executed.Number) - reachable.Min(status => status.Executed.Number) <= IdleSpread;
     }
 
     private NodeStatus[] Reachable(IReadOnlyList<NodeStatus?> answers) =>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
 using HotStuff.Client;
 using HotStuff.Consensus;
@@ -17,10 +16,9 @@ internal sealed record DemoInterruptions(TimeSpan? Recovery, TimeSpan? CatchUp, 
 }
 
 /// <summary>Kills a replica after one third of the commands, and restarts it after two thirds.</summary>
-internal sealed class DemoRun(LocalCluster cluster, DemoWorkload workload, ClusterObserver observer, Action<string> tell)
+internal sealed class DemoRun(LocalCluster cluster, DemoWorkload workload, ClusterObserver observer, Action<string> log)
 {
     private static readonly TimeSpan CatchUpBound = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
     /// <summary><paramref name="victim"/> is "leader", "random" or "none".</summary>
     public async Task<DemoInterruptions> RunAsync(int requests, string victim, CancellationToken cancellationToken)
@@ -36,7 +34,7 @@ internal sealed class DemoRun(LocalCluster cluster, DemoWorkload workload, Clust
         }
 
         await work;
-        tell($"all {workload.Committed:N0} commands answered");
+        log($"all {workload.Committed:N0} commands answered");
         return interruptions;
     }
 
@@ -46,30 +44,27 @@ internal sealed class DemoRun(LocalCluster cluster, DemoWorkload workload, Clust
         var killed = victim == "leader" ? leader : new ReplicaId(RandomNumberGenerator.GetInt32(cluster.Genesis.Committee.Size));
         var processId = cluster.ProcessId(killed);
         await cluster.KillAsync(killed);
-        tell($"{(killed == leader ? "leader" : "replica")} {killed} (pid {processId}) killed with SIGKILL in view {view.Number}");
+        log($"{(killed == leader ? "leader" : "replica")} {killed} (pid {processId}) killed with SIGKILL in view {view.Number}");
 
         var recovery = await workload.ProbeAsync(cancellationToken);
         var (_, now) = await observer.LeaderAsync(cancellationToken);
-        tell($"a command sent at that moment is answered after {recovery.TotalMilliseconds:N0} ms, in view {now.Number}");
+        log($"a command sent at that moment is answered after {recovery.TotalMilliseconds:N0} ms, in view {now.Number}");
         return (killed, recovery);
     }
 
     private async Task<TimeSpan> RestartAsync(ReplicaId killed, CancellationToken cancellationToken)
     {
-        var start = Stopwatch.GetTimestamp();
+        var polling = new Polling(CatchUpBound, cancellationToken);
         cluster.Start(killed);
-        tell($"{killed} started again, pid {cluster.ProcessId(killed)}");
+        log($"{killed} started again, pid {cluster.ProcessId(killed)}");
         while (!(await observer.UpToDateAsync(cancellationToken)).Contains(killed))
         {
-            if (cluster.Problem(killed) is { } problem)
-                throw new ProblemException(problem);
-            if (Stopwatch.GetElapsedTime(start) > CatchUpBound)
-                throw new ProblemException($"{killed} has not caught up after {CatchUpBound.TotalSeconds:0} s");
-            await Task.Delay(Interval, cancellationToken);
+            cluster.RequireRunning([killed]);
+            await polling.PauseAsync($"{killed} has not caught up");
         }
 
-        var elapsed = Stopwatch.GetElapsedTime(start);
-        tell($"{killed} has caught up after {elapsed.TotalMilliseconds:N0} ms");
+        var elapsed = polling.Elapsed;
+        log($"{killed} has caught up after {elapsed.TotalMilliseconds:N0} ms");
         return elapsed;
     }
 }

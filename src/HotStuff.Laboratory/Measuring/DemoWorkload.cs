@@ -1,26 +1,31 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
-using HotStuff.Client;
-using HotStuff.Crypto;
 using HotStuff.Simulation;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Laboratory;
 
 /// <summary>The demo's load: many workers on few sessions, paced for watching.</summary>
-internal sealed class DemoWorkload : IAsyncDisposable
+/// <remarks>With a history, operations are recorded and workers share keys.</remarks>
+internal sealed class DemoWorkload(Sessions sessions, int requests, CommandHistory? history)
 {
-    private static readonly TimeSpan OverallTimeout = TimeSpan.FromSeconds(60);
+    // Slow enough to watch, and short enough to wait for.
+    private const int SlowestPerSecond = 800;
+    private const double LongestSeconds = 6;
 
-    // They use different sessions where possible.
+    // Enough concurrency to make progress while a dead replica slows the views.
+    private const int MostClerks = 1000;
+    private const int RequestsPerClerk = 20;
     private const int ClerksPerSharedKey = 4;
 
-    private readonly HotStuffClient[] _clients;
-    private readonly CommandHistory? _history;
-    private readonly DemoClerk[] _clerks;
-    private readonly int _requests;
-    private readonly long _interval;
+    private readonly long _interval = (long)(Math.Min(LongestSeconds / requests, 1.0 / SlowestPerSecond) * Stopwatch.Frequency);
+    private readonly DemoClerk[] _clerks =
+    [
+        .. Enumerable.Range(0, Math.Clamp(requests / RequestsPerClerk, 1, MostClerks))
+            .Select(number => NewClerk(sessions.ForWorker(number, history), number, sharesKey: history is not null)),
+    ];
+
     private readonly Lock _paceLock = new();
     private readonly Lock _latencyLock = new();
     private readonly LatencyRecorder _all = new();
@@ -29,15 +34,6 @@ internal sealed class DemoWorkload : IAsyncDisposable
     private int _tickets;
     private int _submitted;
     private int _committed;
-
-    private DemoWorkload(HotStuffClient[] clients, int requests, TimeSpan pace, int clerks, CommandHistory? history)
-    {
-        _clients = clients;
-        _history = history;
-        _requests = requests;
-        _interval = (long)(pace.TotalSeconds / requests * Stopwatch.Frequency);
-        _clerks = [.. Enumerable.Range(0, clerks).Select(NewClerk)];
-    }
 
     public int Submitted => Volatile.Read(ref _submitted);
 
@@ -49,20 +45,6 @@ internal sealed class DemoWorkload : IAsyncDisposable
 
     /// <summary>Latencies of all commands; to be read when the work is done.</summary>
     public LatencySummary Latencies => _all.Summarize();
-
-    /// <summary>
-    /// Connects the sessions. <paramref name="clerks"/> is the concurrency and <paramref name="pace"/> the minimum total duration. With a
-    /// history, operations are recorded and workers share keys.
-    /// </summary>
-    public static async Task<DemoWorkload> ConnectAsync(
-        Genesis genesis, int clients, int clerks, int requests, TimeSpan pace, CommandHistory? history, CancellationToken cancellationToken)
-    {
-        var sessions = new HotStuffClient[clients];
-        for (var i = 0; i < clients; i++)
-            sessions[i] = await HotStuffClient.ConnectAsync(
-                new ClientOptions { Genesis = genesis, OverallTimeout = OverallTimeout }, cancellationToken);
-        return new DemoWorkload(sessions, requests, pace, clerks, history);
-    }
 
     public Task RunAsync(CancellationToken cancellationToken) =>
         Task.WhenAll(_clerks.Select(clerk => WorkAsync(clerk, cancellationToken)));
@@ -77,7 +59,7 @@ internal sealed class DemoWorkload : IAsyncDisposable
     public async Task<TimeSpan> ProbeAsync(CancellationToken cancellationToken)
     {
         Interlocked.Increment(ref _tickets);
-        return await StepAsync(new DemoClerk(new KeyValueClient(_clients[0], _history), _clerks.Length), cancellationToken);
+        return await StepAsync(new DemoClerk(sessions.ForWorker(0, history), _clerks.Length), cancellationToken);
     }
 
     /// <summary>Checks the stored values against the acknowledged writes.</summary>
@@ -95,24 +77,12 @@ internal sealed class DemoWorkload : IAsyncDisposable
         }
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var client in _clients)
-            await client.DisposeAsync();
-    }
-
-    private DemoClerk NewClerk(int number)
-    {
-        var client = new KeyValueClient(_clients[number % _clients.Length], _history);
-        return new DemoClerk(
-            client,
-            number,
-            _history is null ? null : new SharedKeyWorker(client, $"demo/shared/{number / ClerksPerSharedKey}", (ulong)number));
-    }
+    private static DemoClerk NewClerk(KeyValueClient client, int number, bool sharesKey) =>
+        new(client, number, sharesKey ? new SharedKeyWorker(client, $"demo/shared/{number / ClerksPerSharedKey}", (ulong)number) : null);
 
     private async Task WorkAsync(DemoClerk clerk, CancellationToken cancellationToken)
     {
-        while (Interlocked.Increment(ref _tickets) is var ticket && ticket <= _requests)
+        while (Interlocked.Increment(ref _tickets) is var ticket && ticket <= requests)
         {
             await Task.Delay(UntilNextTurn(), cancellationToken);
             await StepAsync(clerk, cancellationToken);
@@ -182,19 +152,19 @@ internal sealed class DemoClerk(KeyValueClient client, int number, SharedKeyWork
     /// <summary>Reads all keys through consensus and checks their values.</summary>
     public async Task VerifyAsync(CancellationToken cancellationToken)
     {
-        CompareCounter(await ReadAsync(_counterKey, cancellationToken));
-        Lost += await ReadAsync(_tokenKey, cancellationToken) == _token ? 0 : 1;
-        Lost += await ReadAsync(_noteKey, cancellationToken) == _note ? 0 : 1;
+        CompareCounter(await client.NumberAsync(KeyValueCommand.Get(_counterKey), cancellationToken));
+        Lost += await client.NumberAsync(KeyValueCommand.Get(_tokenKey), cancellationToken) == _token ? 0 : 1;
+        Lost += await client.NumberAsync(KeyValueCommand.Get(_noteKey), cancellationToken) == _note ? 0 : 1;
         if (shared is not null)
             await shared.ReadAsync(cancellationToken);
     }
 
     private async Task IncrementAsync(CancellationToken cancellationToken)
     {
-        var result = await client.SubmitAsync(KeyValueCommand.Increment(_counterKey, 1), cancellationToken);
+        var sum = await client.NumberAsync(KeyValueCommand.Increment(_counterKey, 1), cancellationToken);
         // The sum says at once whether an earlier increment was lost or ran twice.
         _counter++;
-        CompareCounter(NumberIn(result));
+        CompareCounter(sum);
     }
 
     private async Task SwapAsync(CancellationToken cancellationToken)
@@ -206,7 +176,7 @@ internal sealed class DemoClerk(KeyValueClient client, int number, SharedKeyWork
                 : KeyValueCommand.CompareAndSwap(_tokenKey, Digits(_token), Digits(next)),
             cancellationToken);
         // A duplicated swap finds its own token. After a lost swap, the next one finds a stale token.
-        if (result.Status != KeyValueStatus.Ok && NumberIn(result) == next)
+        if (result.Status != KeyValueStatus.Ok && KeyValueClient.NumberIn(result) == next)
             Duplicated++;
         else if (result.Status != KeyValueStatus.Ok)
             Lost++;
@@ -221,9 +191,6 @@ internal sealed class DemoClerk(KeyValueClient client, int number, SharedKeyWork
         _note = note;
     }
 
-    private async Task<long> ReadAsync(byte[] key, CancellationToken cancellationToken) =>
-        NumberIn(await client.SubmitAsync(KeyValueCommand.Get(key), cancellationToken));
-
     private void CompareCounter(long actual)
     {
         Lost += Math.Max(0, _counter - actual);
@@ -233,7 +200,4 @@ internal sealed class DemoClerk(KeyValueClient client, int number, SharedKeyWork
     }
 
     private static byte[] Digits(long number) => Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture));
-
-    private static long NumberIn(KeyValueResult result) =>
-        long.TryParse(result.Value.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) ? number : 0;
 }

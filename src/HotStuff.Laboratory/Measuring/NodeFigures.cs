@@ -12,8 +12,26 @@ internal sealed record RunStatuses(
 {
     public TimeSpan Measured { get; init; }
 
+    /// <summary>The highest count of view timeouts of any replica.</summary>
+    public long Timeouts =>
+        After.OfType<NodeStatus>().Select(after => after.Timeouts - (BaselineOf(after)?.Timeouts ?? 0)).DefaultIfEmpty().Max();
+
+    /// <summary>
+    /// Commands executed. Counters reset at a restart, so only replicas that ran throughout qualify. The maximum is used because a replica
+    /// that installs a snapshot skips commands.
+    /// </summary>
+    public long Executed => After.OfType<NodeStatus>().Max(after => after.CommandsExecuted - BaselineOf(after)?.CommandsExecuted) ?? 0;
+
+    /// <summary>The growth of a figure's highest value among all replicas.</summary>
+    public long Growth(Func<NodeStatus, long> figure) => After.OfType<NodeStatus>().Select(figure).DefaultIfEmpty().Max()
+        - Before.OfType<NodeStatus>().Select(figure).DefaultIfEmpty().Max();
+
     /// <summary>Rules out a restart: uptime must grow by the measured duration, less 10 % for late responses.</summary>
     public bool IsOneProcess(NodeStatus from, NodeStatus to) => to.Uptime >= from.Uptime && to.Uptime - from.Uptime >= Measured * 0.9;
+
+    // Null if the replica started in between.
+    private NodeStatus? BaselineOf(NodeStatus after) =>
+        Before.FirstOrDefault(before => before?.Replica == after.Replica && before.Uptime <= after.Uptime);
 }
 
 /// <summary>The figures of each replica.</summary>

@@ -19,9 +19,9 @@ internal sealed class DemoDisplay(Genesis genesis, DemoWorkload workload)
     private readonly Lock _lock = new();
 
     /// <summary>Logs a timestamped event.</summary>
-    public void Tell(string what)
+    public void Log(string text)
     {
-        var line = $"{Stopwatch.GetElapsedTime(_start).TotalSeconds,5:0.0} s  {what}";
+        var line = $"{Stopwatch.GetElapsedTime(_start).TotalSeconds,5:0.0} s  {text}";
         lock (_lock)
             _story.Add(line);
         if (!Terminal.IsLive)

@@ -18,12 +18,13 @@ internal static class ProgressDisplay
     }
 
     /// <summary><paramref name="share"/> reports progress from 0 to 1.</summary>
-    public static async Task ShowAsync(Task work, Func<double> share, Func<string> detail)
+    private static async Task ShowAsync(Task work, Func<double> share, Func<string> detail)
     {
+        var start = Stopwatch.GetTimestamp();
         if (Terminal.IsLive)
             await ShowBarAsync(work, share, detail);
-        else
-            await ShowLinesAsync(work, detail);
+        while (await Task.WhenAny(work, Task.Delay(LineInterval, CancellationToken.None)) != work)
+            Terminal.Line($"{Stopwatch.GetElapsedTime(start).TotalSeconds,5:0.0} s  {detail()}");
         await work;
     }
 
@@ -41,13 +42,6 @@ internal static class ProgressDisplay
                 bar.Description = Markup.Escape(detail());
             }
         }));
-
-    private static async Task ShowLinesAsync(Task work, Func<string> detail)
-    {
-        var start = Stopwatch.GetTimestamp();
-        while (await Task.WhenAny(work, Task.Delay(LineInterval, CancellationToken.None)) != work)
-            Terminal.Line($"{Stopwatch.GetElapsedTime(start).TotalSeconds,5:0.0} s  {detail()}");
-    }
 
     /// <summary>Shows the progress of a range of simulations.</summary>
     public static async Task<T> ShowAsync<T>(ISimulatedRange range, Task<T> work, string unit = "seeds")

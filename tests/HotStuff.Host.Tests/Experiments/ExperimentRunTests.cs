@@ -6,8 +6,6 @@ namespace HotStuff.Host.Tests.Experiments;
 public sealed class ExperimentRunTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
-    private readonly List<string> _told = [];
-    private readonly List<string> _benched = [];
 
     // Drawing takes longer than all the rest.
     private ExperimentDefinition _definition = TestExperiments.Definition with { Charts = [] };
@@ -91,32 +89,10 @@ public sealed class ExperimentRunTests : IDisposable
     }
 
     private Task<int> RunAsync(int repeats = 2, Func<string, BenchOutcome>? bench = null, int seed = 1, string? only = null) =>
-        Run(bench).RunAsync(ExperimentPlan.Of(_definition, repeats, seed, only), CancellationToken.None);
+        Run(bench).RunAsync(_definition.Plan(repeats, seed, only), CancellationToken.None);
 
-    private ExperimentRun Run(Func<string, BenchOutcome>? bench = null)
-    {
-        var current = "";
-        return new ExperimentRun(
-            _definition,
-            _directory.Path,
-            combination =>
-            {
-                current = combination.Name;
-                return new BenchSpec
-                {
-                    Cluster = new ClusterSpec { Replicas = 4, Signatures = "", Protocol = "", Leaders = "", Durability = "" },
-                    Load = new LoadSpec { Clients = 1 },
-                    Warmup = TimeSpan.Zero,
-                    Duration = TimeSpan.Zero,
-                };
-            },
-            (_, _) =>
-            {
-                _benched.Add(current);
-                return Task.FromResult(bench is null ? TestExperiments.Outcome(current.Contains("low", StringComparison.Ordinal) ? 10 : 100) : bench(current));
-            },
-            _told.Add);
-    }
+    private ExperimentRun Run(Func<string, BenchOutcome>? bench = null) => new(_definition, _directory.Path, combination => Task.FromResult(
+        bench?.Invoke(combination.Name) ?? TestExperiments.Outcome(combination.Name.Contains("low", StringComparison.Ordinal) ? 10 : 100)));
 
     // A PNG's first chunk, behind the signature, its length and its name, begins with width and height.
     private static (int Width, int Height) SizeOf(string file)

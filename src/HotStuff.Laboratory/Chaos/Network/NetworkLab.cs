@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net.NetworkInformation;
@@ -10,20 +9,16 @@ namespace HotStuff.Laboratory;
 /// One network namespace per replica, joined by a <see cref="VirtualSwitch"/> with this process on the last port. Disposal removes them.
 /// Names carry the process id, so that the next run can remove a killed run's leftovers.
 /// </summary>
-internal sealed class NetworkLab : IAsyncDisposable
+internal sealed class NetworkLab(int replicas) : IAsyncDisposable
 {
     private const string Prefix = "hotstuff-";
     private const string NamespaceDirectory = "/run/netns";
     private const int Subnets = 250;
 
-    private readonly int _replicas;
     private readonly int _subnet = FreeSubnet();
     private readonly List<TunDevice> _devices = [];
-    private VirtualSwitch? _switch;
 
-    private NetworkLab(int replicas) => _replicas = replicas;
-
-    public VirtualSwitch Switch => _switch!;
+    public VirtualSwitch? Switch { get; private set; }
 
     /// <exception cref="ProblemException">A prerequisite or permission is missing.</exception>
     public static async Task<NetworkLab> CreateAsync(int replicas)
@@ -71,10 +66,10 @@ internal sealed class NetworkLab : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         // Deleting a namespace deletes its interface, which unblocks the reader thread.
-        _switch?.End();
-        for (var i = 0; i < _replicas; i++)
+        Switch?.End();
+        for (var i = 0; i < replicas; i++)
             await TryIpAsync("netns", "del", NamespaceOf(i));
-        if (_devices.Count > _replicas)
+        if (_devices.Count > replicas)
             await TryIpAsync("link", "del", _devices[^1].Name);
         foreach (var device in _devices)
             device.Dispose();
@@ -83,7 +78,7 @@ internal sealed class NetworkLab : IAsyncDisposable
     private async Task MakeAsync()
     {
         await RemoveLeftoversAsync();
-        for (var i = 0; i < _replicas; i++)
+        for (var i = 0; i < replicas; i++)
         {
             await IpAsync("netns", "add", NamespaceOf(i));
             var device = NewDevice(i);
@@ -92,9 +87,9 @@ internal sealed class NetworkLab : IAsyncDisposable
             await IpAsync("-n", NamespaceOf(i), "link", "set", "lo", "up");
         }
 
-        await BringUpAsync(NewDevice(_replicas), Address(_replicas + 1));
-        _switch = new VirtualSwitch(_devices);
-        _switch.Start();
+        await BringUpAsync(NewDevice(replicas), Address(replicas + 1));
+        Switch = new VirtualSwitch(_devices);
+        Switch.Start();
     }
 
     private TunDevice NewDevice(int port)
@@ -145,20 +140,5 @@ internal sealed class NetworkLab : IAsyncDisposable
             throw new ProblemException($"ip {string.Join(' ', arguments)}: {problem}");
     }
 
-    /// <summary>Returns the error message, or null on success.</summary>
-    private static async Task<string?> TryIpAsync(params string[] arguments)
-    {
-        try
-        {
-            using var process = Process.Start(
-                new ProcessStartInfo("ip", arguments) { UseShellExecute = false, RedirectStandardError = true })!;
-            var error = await process.StandardError.ReadToEndAsync();
-            await process.WaitForExitAsync();
-            return process.ExitCode == 0 ? null : error.Trim();
-        }
-        catch (Win32Exception e)
-        {
-            return e.Message;
-        }
-    }
+    private static Task<string?> TryIpAsync(params string[] arguments) => Executable.RunAsync(["ip", .. arguments]);
 }

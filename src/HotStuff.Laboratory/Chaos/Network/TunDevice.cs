@@ -8,7 +8,7 @@ namespace HotStuff.Laboratory;
 /// A Linux TUN interface (Documentation/networking/tuntap.rst). It starts in this process's network namespace and stays attached when
 /// moved. It lasts until it or its namespace is deleted, or this process ends.
 /// </summary>
-internal sealed unsafe partial class TunDevice : IDisposable
+internal sealed unsafe partial class TunDevice(string name, SafeFileHandle handle) : IDisposable
 {
     public const string Path = "/dev/net/tun";
 
@@ -21,15 +21,7 @@ internal sealed unsafe partial class TunDevice : IDisposable
     private const int NameSize = 16;
     private const int RequestSize = 40;
 
-    private readonly SafeFileHandle _handle;
-
-    private TunDevice(string name, SafeFileHandle handle)
-    {
-        Name = name;
-        _handle = handle;
-    }
-
-    public string Name { get; }
+    public string Name => name;
 
     /// <summary>Creates an interface that is down and has no address. The name has at most 15 ASCII characters.</summary>
     /// <exception cref="IOException">The kernel refused.</exception>
@@ -58,7 +50,7 @@ internal sealed unsafe partial class TunDevice : IDisposable
         {
             nint length;
             do
-                length = Read(_handle, pointer, packet.Length);
+                length = Read(handle, pointer, packet.Length);
             while (length < 0 && Marshal.GetLastPInvokeError() == Interrupted);
             return (int)Math.Max(0, length);
         }
@@ -68,10 +60,10 @@ internal sealed unsafe partial class TunDevice : IDisposable
     public void Write(ReadOnlySpan<byte> packet)
     {
         fixed (byte* pointer = packet)
-            _ = Write(_handle, pointer, packet.Length);
+            _ = Write(handle, pointer, packet.Length);
     }
 
-    public void Dispose() => _handle.Dispose();
+    public void Dispose() => handle.Dispose();
 
     [LibraryImport("libc", EntryPoint = "read", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics;
+using HotStuff.Consensus;
 
 namespace HotStuff.Laboratory;
 
@@ -7,20 +9,16 @@ namespace HotStuff.Laboratory;
 /// <param name="ports">The address of port i ends in i + 1.</param>
 internal sealed class VirtualSwitch(IReadOnlyList<TunDevice> ports)
 {
+    private const int NoPort = -1;
     private const int Version4 = 4;
     private const int HeaderSize = 20;
     private const int LastByteOfDestination = 19;
 
-    private readonly PriorityQueue<(byte[] Packet, int To), long> _late = new();
-    private volatile NetworkConditions _conditions = NetworkConditions.Fine;
-    private bool _ended;
+    // The delay changes only between rounds, so packets are due in the order of their arrival.
+    private readonly BlockingCollection<(byte[] Packet, int To, long Due)> _delayed = [];
 
     /// <summary>Changes do not affect packets in flight.</summary>
-    public NetworkConditions Conditions
-    {
-        get => _conditions;
-        set => _conditions = value;
-    }
+    public volatile NetworkConditions Conditions = NetworkConditions.Fine;
 
     /// <summary>Forwards each port's packets until its interface is gone.</summary>
     public void Start()
@@ -36,14 +34,7 @@ internal sealed class VirtualSwitch(IReadOnlyList<TunDevice> ports)
     }
 
     /// <summary>Stops the thread that delivers delayed packets.</summary>
-    public void End()
-    {
-        lock (_late)
-        {
-            _ended = true;
-            Monitor.Pulse(_late);
-        }
-    }
+    public void End() => _delayed.Add(([], NoPort, 0));
 
     private void Carry(int from)
     {
@@ -51,7 +42,7 @@ internal sealed class VirtualSwitch(IReadOnlyList<TunDevice> ports)
         while (ports[from].Read(buffer) is > 0 and var length)
         {
             var to = buffer[LastByteOfDestination] - 1;
-            var conditions = _conditions;
+            var conditions = Conditions;
             if (length < HeaderSize || buffer[0] >> 4 != Version4 || to < 0 || to >= ports.Count || !conditions.Reaches(from, to)
                 || (conditions.Loss > 0 && Random.Shared.NextDouble() < conditions.Loss))
             {
@@ -61,46 +52,17 @@ internal sealed class VirtualSwitch(IReadOnlyList<TunDevice> ports)
             if (conditions.Delay == TimeSpan.Zero)
                 ports[to].Write(buffer.AsSpan(0, length));
             else
-                Delay(buffer[..length], to, conditions.Delay);
-        }
-    }
-
-    private void Delay(byte[] packet, int to, TimeSpan delay)
-    {
-        var due = Stopwatch.GetTimestamp() + (long)(delay.TotalSeconds * Stopwatch.Frequency);
-        lock (_late)
-        {
-            _late.Enqueue((packet, to), due);
-            Monitor.Pulse(_late);
+                _delayed.Add((buffer[..length], to, LoadWindow.After(Stopwatch.GetTimestamp(), conditions.Delay)));
         }
     }
 
     private void DeliverLate()
     {
-        while (NextDue() is { } late)
-            ports[late.To].Write(late.Packet);
-    }
-
-    /// <summary>Blocks until a packet is due; null after shutdown.</summary>
-    private (byte[] Packet, int To)? NextDue()
-    {
-        lock (_late)
+        while (_delayed.Take() is (var packet, not NoPort and var to, var due))
         {
-            while (!_ended)
-            {
-                if (!_late.TryPeek(out _, out var due))
-                {
-                    Monitor.Wait(_late);
-                    continue;
-                }
-
-                var left = due - Stopwatch.GetTimestamp();
-                if (left <= 0)
-                    return _late.Dequeue();
-                Monitor.Wait(_late, TimeSpan.FromMilliseconds(Math.Ceiling(left * 1000.0 / Stopwatch.Frequency)));
-            }
-
-            return null;
+            if (Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), due) is { Ticks: > 0 } left)
+                Thread.Sleep((int)Math.Ceiling(left.TotalMilliseconds));
+            ports[to].Write(packet);
         }
     }
 }
@@ -111,11 +73,11 @@ internal sealed record NetworkConditions(ImmutableHashSet<int> Side, ImmutableHa
 {
     public static NetworkConditions Fine { get; } = new([], [], TimeSpan.Zero, 0);
 
-    /// <summary>Separates one side from the remaining <paramref name="ports"/>.</summary>
-    public static NetworkConditions Cut(IEnumerable<int> side, IEnumerable<int> ports)
+    /// <summary>Separates some replicas from the rest of the first <paramref name="ports"/> ports.</summary>
+    public static NetworkConditions Cut(IEnumerable<ReplicaId> side, int ports)
     {
-        ImmutableHashSet<int> one = [.. side];
-        return Fine with { Side = one, Others = [.. ports.Where(port => !one.Contains(port))] };
+        ImmutableHashSet<int> one = [.. side.Select(replica => replica.Index)];
+        return Fine with { Side = one, Others = [.. Enumerable.Range(0, ports).Except(one)] };
     }
 
     public bool Reaches(int from, int to) => !(Side.Contains(from) && Others.Contains(to)) && !(Others.Contains(from) && Side.Contains(to));

@@ -101,6 +101,10 @@ internal sealed record TimelineRow(double Second, long Committed, double P50, do
     public static TimelineRow Of(double second, LoadSlot slot) => new(
         second, slot.Committed,
         slot.Latencies?.Percentile(50) ?? 0, slot.Latencies?.Percentile(99) ?? 0, slot.Latencies?.Percentile(100) ?? 0);
+
+    public static string ToCsv(IEnumerable<TimelineRow> rows) => string.Concat(
+        rows.Select(row => string.Create(CultureInfo.InvariantCulture, $"{row.Second},{row.Committed},{row.P50},{row.P99},{row.Max}\n"))
+            .Prepend("second,committed,p50_ms,p99_ms,max_ms\n"));
 }
 
 /// <summary>A client process's CPU seconds, lifetime peak memory in MiB, and garbage collections.</summary>
@@ -125,12 +129,4 @@ internal sealed record ProcessUse(double CpuUserS, double CpuSystemS, double Rss
         RssPeakMb,
         Math.Round(GcPauseMs - earlier.GcPauseMs, 3),
         GcCount - earlier.GcCount);
-}
-
-/// <summary>A run's timeline as CSV.</summary>
-internal static class Timelines
-{
-    public static string ToCsv(IEnumerable<TimelineRow> rows) => string.Concat(
-        rows.Select(row => string.Create(CultureInfo.InvariantCulture, $"{row.Second},{row.Committed},{row.P50},{row.P99},{row.Max}\n"))
-            .Prepend("second,committed,p50_ms,p99_ms,max_ms\n"));
 }

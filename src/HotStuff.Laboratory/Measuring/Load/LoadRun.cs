@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Security.Cryptography;
 using HotStuff.Client;
 using HotStuff.Crypto;
@@ -6,7 +7,7 @@ using HotStuff.Simulation;
 namespace HotStuff.Laboratory;
 
 /// <summary>A load over several client sessions, all in this process.</summary>
-internal sealed class LoadRun : ILoad
+internal sealed class LoadRun(Sessions sessions, LoadSpec load, CommandHistory? history) : ILoad
 {
     // Longer than any view change that the pacemaker's back-off allows for one crashed leader.
     private static readonly TimeSpan OverallTimeout = TimeSpan.FromSeconds(60);
@@ -17,10 +18,9 @@ internal sealed class LoadRun : ILoad
     // Enough for contention. The linearizability check is exponential in this number.
     private const int WorkersPerKey = 4;
 
-    private readonly List<ILoadClient> _clients;
+    // A history must start with unset keys, so the prefix must differ from earlier runs.
+    private readonly string _keys = $"bench/{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
     private volatile LoadTally? _tally;
-
-    private LoadRun(List<ILoadClient> clients) => _clients = clients;
 
     public long Committed => _tally?.Committed ?? 0;
 
@@ -30,65 +30,67 @@ internal sealed class LoadRun : ILoad
     public static async Task<LoadRun> ConnectAsync(
         Genesis genesis, LoadSpec load, CommandHistory? history, CancellationToken cancellationToken)
     {
-        var run = new LoadRun([]);
-        // A history must start with unset keys, so the prefix must differ from earlier runs.
-        var keys = $"bench/{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
-        try
-        {
-            foreach (var index in load.Indexes)
-                run._clients.Add(await ConnectAsync(genesis, load, history, keys, index, cancellationToken));
-            return run;
-        }
-        catch
-        {
-            await run.DisposeAsync();
-            throw;
-        }
+        var options = new ClientOptions { Genesis = genesis, OverallTimeout = OverallTimeout, ConnectTimeout = ConnectTimeout };
+        var sessions = await Sessions.ConnectAsync(
+            load.Indexes.Count(),
+            i => options with { MaxOutstanding = load.MostOf(load.First + i), Credentials = load.Credentials?.Load() },
+            cancellationToken);
+        return new LoadRun(sessions, load, history);
     }
 
     public async Task<LoadResult> RunAsync(LoadWindow window, CancellationToken cancellationToken)
     {
         var tally = _tally = new LoadTally(window);
         var metering = MeterAsync(window, cancellationToken);
-        await Task.WhenAll(_clients.Select(client => client.RunAsync(tally, cancellationToken)));
-        return tally.Result(_clients.Select(client => client.Statistics), await metering);
+        await Task.WhenAll(history is null
+            ? sessions.Zip(load.Indexes, (client, index) => LoopAsync(client, index, tally, cancellationToken))
+            : Enumerable.Range(0, load.Outstanding!.Value).Select(number => WorkAsync(number, tally, cancellationToken)));
+        return tally.Result(sessions.Select(client => client.Statistics), await metering);
     }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync() => sessions.DisposeAsync();
+
+    private Task LoopAsync(HotStuffClient client, int index, LoadTally tally, CancellationToken cancellationToken)
     {
-        foreach (var client in _clients)
-            await client.DisposeAsync();
+        if (load.Rate is null)
+            return new ClosedLoopClient(client, load.MostOf(index), load.Command, tally).RunAsync(cancellationToken);
+        var loop = new OpenLoopClient(
+            (commands, sink) => client.SubmitManyAsync(commands, sink, cancellation: CancellationToken.None),
+            ArrivalSchedule.Of(load, index, tally.Window.Start, Stopwatch.Frequency),
+            load.Command,
+            load.MaxOutstanding,
+            tally,
+            TimeProvider.System);
+        return Task.Run(() => loop.RunAsync(cancellationToken), cancellationToken);
     }
 
-    private static async Task<ILoadClient> ConnectAsync(
-        Genesis genesis, LoadSpec load, CommandHistory? history, string keys, int index, CancellationToken cancellationToken)
+    /// <summary>Runs one sequential key-value worker. Such workers produce a checkable history.</summary>
+    private async Task WorkAsync(int number, LoadTally tally, CancellationToken cancellationToken)
     {
-        var most = load.Rate is null ? load.ShareOf(index) : load.MaxOutstanding;
-        var options = new ClientOptions
+        var worker = new SharedKeyWorker(sessions.ForWorker(number, history), $"{_keys}/{number / WorkersPerKey}", (ulong)number);
+        await LoadWindow.WaitForAsync(tally.Window.Start, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        while (Stopwatch.GetTimestamp() < tally.Window.To)
+            await CountAsync(worker.StepAsync, tally, cancellationToken);
+        await CountAsync(worker.ReadAsync, tally, cancellationToken);
+    }
+
+    private static async Task CountAsync(Func<CancellationToken, Task> step, LoadTally tally, CancellationToken cancellationToken)
+    {
+        tally.Submit(1);
+        var sent = Stopwatch.GetTimestamp();
+        try
         {
-            Genesis = genesis,
-            MaxOutstanding = most,
-            OverallTimeout = OverallTimeout,
-            ConnectTimeout = ConnectTimeout,
-            Credentials = load.Credentials?.Load(),
-        };
-        var client = await HotStuffClient.ConnectAsync(options, cancellationToken);
-        return history is not null ? SharedKeys(client, history, keys, index, most, load.Clients)
-            : load.Rate is null ? new ClosedLoopClient(client, most, load.Command)
-            : new OpenLoopLoad(client, load, index);
-    }
-
-    /// <summary>Interleaves worker numbers, so that a key's workers use different sessions.</summary>
-    private static SharedKeyLoad SharedKeys(
-        HotStuffClient client, CommandHistory history, string keys, int session, int workers, int sessions)
-    {
-        var recording = new KeyValueClient(client, history);
-        return new SharedKeyLoad(
-            client,
-            [
-                .. Enumerable.Range(0, workers).Select(worker => (worker * sessions) + session)
-                    .Select(number => new SharedKeyWorker(recording, $"{keys}/{number / WorkersPerKey}", (ulong)number)),
-            ]);
+            await step(cancellationToken);
+            tally.Acknowledge(sent, Stopwatch.GetTimestamp(), 1);
+        }
+        catch (HotStuffClientException failure) when (failure.Reason.IsRefusal())
+        {
+            tally.Reject();
+        }
+        catch (HotStuffClientException failure) when (failure.Reason == ClientFailure.TimedOut)
+        {
+            // The command counts as unanswered.
+        }
     }
 
     private static async Task<ProcessUse> MeterAsync(LoadWindow window, CancellationToken cancellationToken)

@@ -51,13 +51,8 @@ internal sealed record LoadSpec
     [JsonIgnore]
     public ReadOnlyMemory<byte> Command => Payload == 0 ? default(ReadOnlyMemory<byte>) : KeyValueCommand.Noop(new byte[Payload - 1]);
 
-    /// <summary>Maximum commands in flight for any one client.</summary>
-    [JsonIgnore]
-    public int MostOfOneClient => Outstanding is null ? MaxOutstanding : ShareOf(0);
-
-    /// <summary>A closed-loop client's commands in flight.</summary>
-    public int ShareOf(int client) =>
-        (Outstanding.GetValueOrDefault() / Clients) + (client < Outstanding.GetValueOrDefault() % Clients ? 1 : 0);
+    /// <summary>A client's maximum of commands in flight. Client 0 has the highest.</summary>
+    public int MostOf(int client) => Outstanding is { } all ? (all / Clients) + (client < all % Clients ? 1 : 0) : MaxOutstanding;
 
     public LoadSpec PartOf(int process, int processes)
     {

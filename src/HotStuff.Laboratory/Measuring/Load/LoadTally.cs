@@ -134,9 +134,22 @@ internal sealed class LoadTally(LoadWindow window)
         Math.Max(1, (int)Math.Ceiling((window.Duration.TotalSeconds / SlotSecondsOf(window)) - 1e-6));
 }
 
-/// <summary>Identifies failures in which a command was explicitly refused.</summary>
-internal static class Refusals
+/// <summary>Failures of submissions.</summary>
+internal static class Failures
 {
     public static bool IsRefusal(this ClientFailure failure) =>
         failure is ClientFailure.Rejected or ClientFailure.CommandTooLarge or ClientFailure.Overloaded;
+
+    /// <summary>Ends a loop if its session fails.</summary>
+    public static async Task FailWithAsync(this TaskCompletionSource loop, ValueTask submission)
+    {
+        try
+        {
+            await submission;
+        }
+        catch (HotStuffClientException failure)
+        {
+            loop.TrySetException(failure);
+        }
+    }
 }

@@ -12,11 +12,8 @@ internal readonly record struct LoadWindow(long Start, long From, long To)
     [JsonIgnore]
     public TimeSpan Duration => Stopwatch.GetElapsedTime(From, To);
 
-    public static LoadWindow Begin(long start, TimeSpan warmup, TimeSpan duration)
-    {
-        var from = start + Ticks(warmup);
-        return new LoadWindow(start, from, from + Ticks(duration));
-    }
+    public static LoadWindow Begin(long start, TimeSpan warmup, TimeSpan duration) =>
+        new(start, After(start, warmup), After(After(start, warmup), duration));
 
     public bool Measures(long timestamp) => timestamp >= From && timestamp < To;
 
@@ -25,5 +22,5 @@ internal readonly record struct LoadWindow(long Start, long From, long To)
             ? Task.Delay(left, cancellationToken)
             : Task.CompletedTask;
 
-    private static long Ticks(TimeSpan time) => (long)(time.TotalSeconds * Stopwatch.Frequency);
+    public static long After(long timestamp, TimeSpan time) => timestamp + (long)(time.TotalSeconds * Stopwatch.Frequency);
 }

@@ -59,19 +59,7 @@ internal sealed class OpenLoopClient(
         tally.Delay(due, now);
         tally.Submit(due.Length);
         Interlocked.Add(ref _underWay, due.Length);
-        _ = ObserveAsync(submit(_commands[..due.Length], new Batch(this, due)));
-    }
-
-    private async Task ObserveAsync(ValueTask submission)
-    {
-        try
-        {
-            await submission;
-        }
-        catch (HotStuffClientException failure)
-        {
-            _drained.TrySetException(failure);
-        }
+        _ = _drained.FailWithAsync(submit(_commands[..due.Length], new Batch(this, due)));
     }
 
     private void Finish(int commands)
@@ -83,10 +71,7 @@ internal sealed class OpenLoopClient(
     /// <summary>Commands submitted together, with their due times.</summary>
     private sealed class Batch(OpenLoopClient client, long[] due) : IResultSink
     {
-        public void OnResults(ReadOnlySpan<CommandOutcome> outcomes)
-        {
-            client.Count(outcomes, due);
-        }
+        public void OnResults(ReadOnlySpan<CommandOutcome> outcomes) => client.Count(outcomes, due);
     }
 
     private void Count(ReadOnlySpan<CommandOutcome> outcomes, long[] due)
