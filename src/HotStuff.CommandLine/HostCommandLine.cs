@@ -1,7 +1,10 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
+using System.CommandLine.Parsing;
+using System.Runtime.InteropServices;
 using System.Text.Unicode;
+using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
@@ -111,4 +114,93 @@ internal sealed class HelpWithExamples(HelpAction help) : SynchronousCommandLine
 
         return result;
     }
+}
+
+/// <summary>
+/// Turns the first SIGINT, SIGTERM or SIGHUP into a cancellation, so that commands can clean up. A further SIGINT or SIGTERM ends the
+/// process immediately; its children notice the closed parent pipe.
+/// </summary>
+internal sealed class Interruption : IDisposable
+{
+    private readonly CancellationTokenSource _source = new();
+    private readonly PosixSignalRegistration[] _registrations;
+
+    public Interruption() => _registrations =
+    [
+        PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal),
+        PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal),
+        PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnSignal),
+    ];
+
+    public CancellationToken Token => _source.Token;
+
+    public void Dispose()
+    {
+        foreach (var registration in _registrations)
+            registration.Dispose();
+        _source.Dispose();
+    }
+
+    private void OnSignal(PosixSignalContext context)
+    {
+        if (_source.IsCancellationRequested)
+        {
+            // SIGHUP arrives twice: from the kernel and from the shell.
+            context.Cancel = context.Signal == PosixSignal.SIGHUP;
+            return;
+        }
+
+        context.Cancel = true;
+        // Leaves the signal thread, because cancellation callbacks could wait for another signal.
+        ThreadPool.QueueUserWorkItem(static source => source.Cancel(), _source, preferLocal: false);
+    }
+}
+
+/// <summary>Expands response files: <c>@FILE</c> stands for the file's arguments, <c>@@TEXT</c> for the literal <c>@TEXT</c>.</summary>
+internal sealed class ArgumentFiles
+{
+    private string? _literal;
+
+    /// <summary>Expands an argument, given without its leading @.</summary>
+    public bool TryReplace(string word, out IReadOnlyList<string>? replacement, out string? error)
+    {
+        (replacement, error) = (null, null);
+        if (word == _literal)
+        {
+            // The parser immediately tries to expand the literal that replaced @@ below.
+            _literal = null;
+            return false;
+        }
+
+        if (word.StartsWith('@'))
+        {
+            _literal = word[1..];
+            replacement = [word];
+            return true;
+        }
+
+        try
+        {
+            replacement = [.. Words(TextEncoding.Read(File.ReadAllBytes(word)))];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            error = $"'@{word}' takes arguments from the file {word}, which cannot be read; for the text itself write '@@{word}'";
+            return false;
+        }
+        catch (FormatException e)
+        {
+            error = $"{word}: {e.Message}";
+            return false;
+        }
+
+        // An interactive user may not have meant a file.
+        if (!Console.IsErrorRedirected)
+            Console.Error.WriteLine($"hotstuff: '@{word}' took arguments from the file {word}; for the text itself write '@@{word}'");
+        return true;
+    }
+
+    private static IEnumerable<string> Words(string text) => text.Split(['\r', '\n'], StringSplitOptions.TrimEntries)
+        .Where(line => line is [not '#', ..])
+        .SelectMany(CommandLineParser.SplitCommandLine);
 }

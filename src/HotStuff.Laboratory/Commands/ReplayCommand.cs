@@ -1,4 +1,6 @@
 using System.CommandLine;
+using HotStuff.Consensus;
+using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
 
@@ -22,5 +24,61 @@ internal sealed class ReplayCommand : HostCommand
     {
         StepFolder.Replay(arguments.GetRequiredValue(_files));
         return Task.FromResult(ExitCode.Ok);
+    }
+}
+
+/// <summary>A directory with the steps that replicas recorded.</summary>
+internal sealed class StepFolder(string root)
+{
+    public string FileOf(ReplicaId id) => Path.Combine(root, $"replica-{id.Index}.steps");
+
+    /// <summary>Makes a directory, which must not have steps of another run.</summary>
+    public static StepFolder Create(string path)
+    {
+        try
+        {
+            var folder = Directory.CreateDirectory(path).FullName;
+            if (Directory.EnumerateFiles(folder, "*.steps").Any())
+                throw ProblemException.Usage($"--record is '{path}', where steps of another run are; name a new directory");
+            return new StepFolder(folder);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            throw ProblemException.Usage($"--record is '{path}'; it cannot be made: {exception.Message}");
+        }
+    }
+
+    /// <summary>Replays all replicas except an optional Byzantine one.</summary>
+    public void Replay(ReplicaId? without) => Replay([.. FilesIn(root).Where(file => without is not { } id || file != FileOf(id))]);
+
+    /// <summary>Replays files or directories and prints the result.</summary>
+    /// <exception cref="ProblemException">The model rejects a step, or a file is invalid.</exception>
+    public static void Replay(IReadOnlyList<string> paths)
+    {
+        RecordedRun run;
+        try
+        {
+            run = RecordedRun.Replay([.. paths.SelectMany(path => Directory.Exists(path) ? FilesIn(path) : [path])]);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            throw new ProblemException(exception.Message);
+        }
+
+        if (run.Refusal is { } refusal)
+            throw new ProblemException($"{refusal}. The proven model does not have this step: the replica may do what safety forbids");
+        var replicas = run.Replicas == 1 ? "1 replica" : $"{run.Replicas} replicas";
+        Terminal.Line($"All {run.Steps:N0} recorded steps of {replicas} are steps of the proven model.");
+        if (run.Unknown > 0)
+        {
+            Terminal.Line($"{run.Unknown:N0} steps were left out: "
+                + "more replicas had lost votes than the model allows, or operators had chosen a block.");
+        }
+    }
+
+    private static IEnumerable<string> FilesIn(string folder)
+    {
+        var files = Directory.GetFiles(folder, "*.steps");
+        return files.Length > 0 ? files.Order(StringComparer.Ordinal) : throw new InvalidDataException($"{folder} has no recorded steps");
     }
 }

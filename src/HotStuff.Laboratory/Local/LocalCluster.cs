@@ -131,3 +131,19 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
             System.IO.Directory.Delete(Directory.Root, recursive: true);
     }
 }
+
+/// <summary>Replicas on this machine that do not outlive this process.</summary>
+internal interface IReplicaCluster : IAsyncDisposable
+{
+    ClusterDirectory Directory { get; }
+
+    Genesis Genesis { get; }
+
+    /// <summary>Starts some of the replicas, a quorum at least, and waits until each of them answers clients.</summary>
+    Task StartAsync(IReadOnlyList<ReplicaId> members, TimeSpan bound, CancellationToken cancellationToken);
+
+    bool IsRunning(ReplicaId id);
+
+    /// <summary>The exit reason of a replica that stopped by itself, otherwise null.</summary>
+    string? Problem(ReplicaId id);
+}
