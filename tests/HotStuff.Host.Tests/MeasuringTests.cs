@@ -100,6 +100,17 @@ public sealed class MeasuringTests
     }
 
     [Fact]
+    public void A_replica_that_stalled_in_the_measured_time_has_the_bytes_per_command_of_the_whole_run()
+    {
+        var (before, after) = (Used(10, 0, 0, 0, 0, 0, 0), Used(15, 500, 1, 1, 500, 1000, 0));
+        var (from, to) = (Used(11, 20, 1, 1, 4, 90, 0), Used(13, 20, 1, 1, 4, 95, 0));
+
+        var node = NodeFigures.Of(new RunStatuses([before], [from], [to], [after]) { Measured = TimeSpan.FromSeconds(2) })[0];
+
+        Assert.Equal((2, 0), (node.WireBytesPerCommand!.PeersSent, node.ViewsPerS));
+    }
+
+    [Fact]
     public void A_process_that_was_killed_is_not_subtracted_from_the_one_that_took_its_place()
     {
         var (before, after) = (Used(10, 0, 9, 9, 0, 0, 0), Used(20, 1000, 1, 1, 500, 0, 0));

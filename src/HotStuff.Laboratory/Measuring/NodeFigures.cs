@@ -59,19 +59,24 @@ internal static class NodeFigures
         };
         // Falls back to the whole run if a replica was too busy to respond at the window's bounds.
         var (from, to) = (statuses.From.ElementAtOrDefault(index) ?? before, statuses.To.ElementAtOrDefault(index) ?? after);
-        if (IsMeasurable(from, to))
-            return Measured(report, from!, to, sharesProcess);
-        return IsMeasurable(before, after) ? Measured(report, before!, after, sharesProcess) : report;
+        if (!IsMeasurable(from, to))
+            (from, to) = (before, after);
+        if (!IsMeasurable(from, to))
+            return report;
+        report = WithRates(report, from!, to, sharesProcess);
+        // A replica that stalled in the window executed its commands before or after it.
+        return to.CommandsExecuted == from!.CommandsExecuted && before is not null
+            ? WithCommandCosts(report, before, after, sharesProcess)
+            : WithCommandCosts(report, from, to, sharesProcess);
 
         bool IsMeasurable(NodeStatus? first, NodeStatus last) =>
             first is not null && last.Uptime != first.Uptime && statuses.IsOneProcess(first, last);
     }
 
-    private static NodeReport Measured(NodeReport report, NodeStatus from, NodeStatus to, bool sharesProcess)
+    private static NodeReport WithRates(NodeReport report, NodeStatus from, NodeStatus to, bool sharesProcess)
     {
         var (earlier, later) = (from.Resources, to.Resources);
         var seconds = (to.Uptime - from.Uptime).TotalSeconds;
-        var commands = to.CommandsExecuted - from.CommandsExecuted;
         var user = later.CpuUserSeconds - earlier.CpuUserSeconds;
         return report with
         {
@@ -79,14 +84,22 @@ internal static class NodeFigures
             CpuSystemS = sharesProcess ? null : Math.Round(to.CpuSeconds - from.CpuSeconds - user, 2),
             GcPauseMs = Math.Round((later.GcPause - earlier.GcPause).TotalMilliseconds, 2),
             GcCount = later.GcCount - earlier.GcCount,
+            FlushesPerS = Math.Round((later.Flushes - earlier.Flushes) / seconds, 1),
+            ViewsPerS = Math.Round((to.View.Number - from.View.Number) / seconds, 1),
+        };
+    }
+
+    private static NodeReport WithCommandCosts(NodeReport report, NodeStatus from, NodeStatus to, bool sharesProcess)
+    {
+        var (earlier, later, commands) = (from.Resources, to.Resources, to.CommandsExecuted - from.CommandsExecuted);
+        return report with
+        {
             AllocatedBytesPerCommand = sharesProcess ? null : PerCommand(later.AllocatedBytes - earlier.AllocatedBytes),
             WireBytesPerCommand = new WireBytes(
                 PerCommand(later.PeerBytesSent - earlier.PeerBytesSent),
                 PerCommand(later.PeerBytesReceived - earlier.PeerBytesReceived),
                 PerCommand(later.ClientBytesSent - earlier.ClientBytesSent),
                 PerCommand(later.ClientBytesReceived - earlier.ClientBytesReceived)),
-            FlushesPerS = Math.Round((later.Flushes - earlier.Flushes) / seconds, 1),
-            ViewsPerS = Math.Round((to.View.Number - from.View.Number) / seconds, 1),
         };
 
         double? PerCommand(long bytes) => commands <= 0 ? null : Math.Round((double)bytes / commands, 1);
