@@ -41,7 +41,8 @@ public sealed partial class ProductionPageTests
 
         var basePort = FreePorts.BasePort();
         // What runs in the background would outlive a shell that a failure ends.
-        const string Begin = "set -e; trap 'kill $(jobs -p) 2> /dev/null || true' EXIT";
+        // The loop around status prints errors by design, so a failure names its own command.
+        const string Begin = "set -e; trap 'kill $(jobs -p) 2> /dev/null || true' EXIT; trap 'echo failed: $BASH_COMMAND' ERR";
         return string.Join('\n', [Begin, .. blocks[..^1], .. checks, blocks[^1], "wait"])
             .Replace("hotstuff provision", $"hotstuff provision --base-port {basePort}", StringComparison.Ordinal)
             .Replace("a.example:9110", $"127.0.0.1:{PortPlan.From(basePort).Of(0).Command}", StringComparison.Ordinal);
