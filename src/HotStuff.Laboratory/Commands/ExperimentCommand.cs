@@ -20,6 +20,8 @@ internal sealed class ExperimentCommand : HostCommand
     private readonly Option<bool> _dryRun = NewOption.Flag("--dry-run", "Says what would be run, and runs nothing");
     private readonly Option<int?> _basePort = NewOption.OptionalInteger(
         "--base-port", "Moves all ports of all runs: the first of 500", 1024, PortPlan.MaxBasePort);
+    private readonly Option<string?> _markdown = NewOption.OptionalText(
+        "--markdown", "Writes command, machine and medians to the experiment's section of a Markdown file", "FILE");
     private readonly BenchCommand _bench = new();
 
     public ExperimentCommand()
@@ -29,7 +31,7 @@ internal sealed class ExperimentCommand : HostCommand
             + "Goes on where it was interrupted.")
     {
         Arguments.Add(_file);
-        Add(_out, _repeats, _only, _seed, _dryRun, _basePort);
+        Add(_out, _repeats, _only, _seed, _dryRun, _basePort, _markdown);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -69,25 +71,28 @@ internal sealed class ExperimentCommand : HostCommand
 
         var directory = arguments.GetValue(_out) ?? Path.Combine("results", definition.Name);
         CommonOptions.MakeDirectory(_out.Name, directory);
+        CommonOptions.RequireWritable(arguments, _markdown);
         var experiment = new ExperimentRun(definition, directory, combination =>
             new BenchRun(specs[combination.Name], log: _ => { }, show: (work, _, _) => work).RunAsync(cancellationToken));
-        return await experiment.RunAsync(plan, cancellationToken) is > 0 and var failed
-            ? throw new ProblemException(
-                $"{failed} of {plan.Count} runs failed; results.csv in {directory} says why, and removing a file in raw/ runs it again")
-            : ExitCode.Ok;
+        if (await experiment.RunAsync(plan, cancellationToken) is > 0 and var failed)
+            throw new ProblemException(
+                $"{failed} of {plan.Count} runs failed; results.csv in {directory} says why, and removing a file in raw/ runs it again");
+        if (arguments.GetValue(_markdown) is { } page)
+            experiment.WriteSection(plan, page, $"hotstuff {string.Join(' ', arguments.Tokens.Select(token => token.Value))}");
+        return ExitCode.Ok;
     }
 
     private BenchSpec Read(Combination combination, string file, int? basePort)
     {
         var port = basePort is { } given ? (string[])["--base-port", $"{given}"] : [];
         var parsed = _bench.Parse([.. combination.Arguments, .. port]);
-        if (parsed.Errors.Count > 0)
-            throw ProblemException.Usage($"{file}: {combination.Name}: {parsed.Errors[0].Message}");
-        if (_bench.Files.FirstOrDefault(parsed.IsGiven) is { } output)
-            throw ProblemException.Usage($"{file}: {combination.Name}: {output.Name} is for bench alone; an experiment writes all results");
         try
         {
-            return _bench.Read(parsed);
+            if (parsed.Errors.Count > 0)
+                throw new ProblemException(parsed.Errors[0].Message);
+            return _bench.Files.FirstOrDefault(parsed.IsGiven) is { } output
+                ? throw new ProblemException($"{output.Name} is for bench alone; an experiment writes all results")
+                : _bench.Read(parsed);
         }
         catch (ProblemException problem)
         {

@@ -9,6 +9,9 @@ internal sealed record ExperimentDefinition(
     int Repeats,
     IReadOnlyList<ChartDefinition> Charts)
 {
+    /// <summary>The metrics in the table of <c>--markdown</c>.</summary>
+    public required IReadOnlyList<Metric> Figures { get; init; }
+
     /// <summary>The Cartesian product of the axes; the last varies fastest.</summary>
     public IReadOnlyList<Combination> Combinations() => Axes.Aggregate(
         (IReadOnlyList<Combination>)[new Combination([], Options)],

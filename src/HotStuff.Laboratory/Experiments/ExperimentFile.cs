@@ -53,7 +53,11 @@ internal static class ExperimentFile
         if (axes.FirstOrDefault(axis => axis.Values.DistinctBy(value => value.Label).Count() < axis.Values.Count) is { } ambiguous)
             throw ProblemException.Usage($"{path}: axis {ambiguous.Name} has two values of the same label");
         var definition = new ExperimentDefinition(
-            document.Name, document.Description, OptionsOf(document.Options, path), axes, document.Repeats, document.Charts);
+            document.Name, document.Description, OptionsOf(document.Options, path), axes, document.Repeats, document.Charts)
+        {
+            Figures = Array.ConvertAll(document.Figures, name => Metric.Find(name)
+                ?? throw ProblemException.Usage($"{path}: figures has '{name}'; allowed are {Metric.Names}")),
+        };
         foreach (var chart in definition.Charts)
             Check(chart, definition, path);
         return definition;
@@ -72,9 +76,9 @@ internal static class ExperimentFile
         if (chart.Series.Concat(chart.Where.Keys).FirstOrDefault(name => !axes.Contains(name, StringComparer.Ordinal)) is { } unknown)
             throw Refused("series", unknown, axes.Length == 0 ? "nothing, as there are no axes" : string.Join(", ", axes));
         if (chart.Y is { } y && Metric.Find(y) is null)
-            throw Refused("y", y, string.Join(", ", Metric.All.Select(metric => metric.Name)));
+            throw Refused("y", y, Metric.Names);
         if (chart.X is { } x && Metric.Find(x) is null && !numbers.Contains(x, StringComparer.Ordinal))
-            throw Refused("x", x, $"an axis or an option of one, or one of {string.Join(", ", Metric.All.Select(metric => metric.Name))}");
+            throw Refused("x", x, $"an axis or an option of one, or one of {Metric.Names}");
         if (chart.Kind is "lines" or "bars" or "scaling" && (chart.X is null || (chart.Y is null && chart.Kind != "scaling")))
             throw ProblemException.Usage($"{path}: chart {chart.File} of kind {chart.Kind} needs x and y");
 
@@ -125,6 +129,8 @@ internal static class ExperimentFile
         public Dictionary<string, JsonElement[]> Axes { get; init; } = [];
 
         public int Repeats { get; init; } = 1;
+
+        public string[] Figures { get; init; } = ["throughput_rps", "p50_ms", "p99_ms"];
 
         public ChartDefinition[] Charts { get; init; } = [];
     }

@@ -32,6 +32,20 @@ internal sealed class ExperimentRun(ExperimentDefinition definition, string dire
         return failed;
     }
 
+    /// <summary>Writes a completed plan's medians between the experiment's marks in a Markdown file, or appends them with marks.</summary>
+    public void WriteSection(IReadOnlyList<PlannedRun> plan, string file, string command)
+    {
+        var runs = plan.Select(run => RawRun.Load(Path.Combine(RawDirectory, run.FileName))).ToArray();
+        var machines = string.Join("; ", runs.Select(run => run.Machine).Distinct(StringComparer.Ordinal));
+        var (begin, end) = ($"<!-- experiment {definition.Name} -->", $"<!-- end of {definition.Name} -->");
+        var section = $"{begin}\n`{command}`\n\n{definition.Description}. Medians of up to {plan.Max(run => run.Repeat)} runs, "
+            + $"{runs.Max(run => run.MeasuredAt):yyyy-MM-dd}, on {machines}.\n\n{Tables.Markdown(definition, runs)}\n{end}";
+        var text = File.Exists(file) ? File.ReadAllText(file) : "";
+        File.WriteAllText(file, text.Split(begin, 2) is [var before, var rest] && rest.Split(end, 2) is [_, var after]
+            ? before + section + after
+            : $"{text}\n{section}\n".TrimStart());
+    }
+
     public void WriteResults()
     {
         var runs = Directory.GetFiles(RawDirectory, "*.json").Order(StringComparer.Ordinal).Select(RawRun.Load)
@@ -55,7 +69,7 @@ internal sealed class ExperimentRun(ExperimentDefinition definition, string dire
             Repeat = planned.Repeat,
             Arguments = planned.Combination.Arguments,
             MeasuredAt = TimeProvider.System.GetUtcNow(),
-            Machine = $"{Environment.ProcessorCount} processors, {RuntimeInformation.OSDescription}, "
+            Machine = $"{Environment.ProcessorCount} processors ({ProcessorModel()}), {RuntimeInformation.OSDescription}, "
                 + $"{RuntimeInformation.FrameworkDescription}",
         };
         try
@@ -81,6 +95,10 @@ internal sealed class ExperimentRun(ExperimentDefinition definition, string dire
         }
     }
 
+    private static string ProcessorModel() => (OperatingSystem.IsLinux() ? File.ReadLines("/proc/cpuinfo") : [])
+        .FirstOrDefault(line => line.StartsWith("model name", StringComparison.Ordinal))?.Split(':', 2)[^1].Trim()
+        ?? RuntimeInformation.ProcessArchitecture.ToString();
+
     private static string Describe(RawRun run) => run.Failure is { } failure
         ? $"failed: {failure}"
         : string.Create(
@@ -88,7 +106,7 @@ internal sealed class ExperimentRun(ExperimentDefinition definition, string dire
             $"{run.Report!.ThroughputRps:N0} commands/s, p50 {run.Report.LatencyMs.P50:0.0} ms, p99 {run.Report.LatencyMs.P99:0.0} ms");
 }
 
-/// <summary>Experiment results as CSV.</summary>
+/// <summary>Experiment results as CSV and Markdown.</summary>
 internal static class Tables
 {
     /// <summary>One row per run, including failed runs.</summary>
@@ -110,6 +128,18 @@ internal static class Tables
             .. Metric.All.SelectMany(metric => (string[])[$"{metric.Name}_median", $"{metric.Name}_min", $"{metric.Name}_max"]),
         ],
         definition.Combinations().Select(combination => Row(combination, combination.RunsIn(runs))));
+
+    /// <summary>One row per combination that ran, with the medians of the definition's figures.</summary>
+    public static string Markdown(ExperimentDefinition definition, IReadOnlyList<RawRun> runs)
+    {
+        string[] header = [.. definition.Axes.Select(axis => axis.Name), .. definition.Figures.Select(metric => metric.Label)];
+        var rows = from combination in definition.Combinations()
+                   let repeats = combination.RunsIn(runs)
+                   where repeats.Length > 0
+                   select combination.Labels.Select(label => label.Value)
+                       .Concat(definition.Figures.Select(metric => $"{Spread.Of(repeats.Select(metric.Of))?.Median:#,0.#}"));
+        return string.Concat(rows.Prepend(header.Select(_ => "---")).Prepend(header).Select(row => $"| {string.Join(" | ", row)} |\n"));
+    }
 
     private static IEnumerable<string> Row(Combination combination, RawRun[] runs)
     {

@@ -122,6 +122,8 @@ internal sealed record Metric(string Name, string Label, Func<RawRun, double?> O
         new("outage_ms", "longest time without an answer (ms)", Outage),
     ];
 
+    public static string Names => string.Join(", ", All.Select(metric => metric.Name));
+
     public static Metric? Find(string name) => All.FirstOrDefault(metric => metric.Name == name);
 
     private static Metric Reported(string name, string label, Func<BenchReport, double?> of) =>

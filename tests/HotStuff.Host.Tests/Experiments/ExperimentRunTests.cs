@@ -66,6 +66,23 @@ public sealed class ExperimentRunTests : IDisposable
     }
 
     [Fact]
+    public async Task An_experiment_replaces_its_own_section_of_a_page_and_nothing_else()
+    {
+        var (page, plan) = (_directory.File("page.md"), _definition.Plan(repeats: 2, seed: 1, only: "load=low"));
+        await File.WriteAllTextAsync(page, "# Before\n");
+        await RunAsync();
+        Run().WriteSection(plan, page, "first command");
+        await File.AppendAllTextAsync(page, "After\n");
+
+        Run().WriteSection(plan, page, "second command");
+
+        var text = await File.ReadAllTextAsync(page);
+        Assert.StartsWith("# Before\n\n<!-- experiment small -->\n`second command`\n", text, StringComparison.Ordinal);
+        Assert.Contains($"on {Environment.ProcessorCount} processors (", text, StringComparison.Ordinal);
+        Assert.EndsWith("|\n| reputation | low | 10 | 50 | 99 |\n\n<!-- end of small -->\nAfter\n", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Charts_of_all_kinds_are_drawn_from_the_files_of_the_runs()
     {
         await RunAsync();
