@@ -11,6 +11,8 @@ namespace HotStuff.CommandLine;
 /// <summary>Runs the command line, and maps errors to one line and an exit code.</summary>
 internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
 {
+    private const string RawArguments = "/proc/self/cmdline";
+
     public RootCommand Create() => Create(commands);
 
     public ParseResult Parse(string[] arguments)
@@ -22,7 +24,7 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
 
     public async Task<int> RunAsync(string[] arguments)
     {
-        if (GivenArguments.NoText(arguments) is { } unreadable)
+        if (FindInvalidText(arguments) is { } unreadable)
             return Fail(
                 $"'{unreadable}' is not UTF-8; kv takes keys and values of other bytes as hexadecimal, with --hex", ExitCode.BadUsage);
         var parsed = Parse(arguments.Length == 0 ? ["--help"] : arguments);
@@ -56,6 +58,16 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
         return root;
     }
 
+    /// <summary>
+    /// The first argument with invalid UTF-8, or null. .NET replaces invalid bytes with U+FFFD, so distinct keys or paths would collide.
+    /// The raw arguments show whether the user typed U+FFFD itself.
+    /// </summary>
+    private static string? FindInvalidText(string[] arguments) =>
+        Array.Find(arguments, argument => argument.Contains('\uFFFD', StringComparison.Ordinal)) is { } replaced
+        && File.Exists(RawArguments) && !Utf8.IsValid(File.ReadAllBytes(RawArguments))
+            ? replaced
+            : null;
+
     // A typo is more informative than the errors that it causes.
     private static string Problem(ParseResult parsed, string[] arguments)
     {
@@ -75,24 +87,6 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
         Console.Error.WriteLine($"hotstuff: {Printable.Of(line.ReplaceLineEndings(" "))}");
         return exitCode;
     }
-}
-
-/// <summary>Checks the encoding of the process arguments.</summary>
-internal static class GivenArguments
-{
-    private const string Unreadable = "\uFFFD";
-    private const string File = "/proc/self/cmdline";
-
-    /// <summary>
-    /// The first argument with invalid UTF-8, or null. .NET replaces invalid bytes with U+FFFD, so distinct keys or paths would collide.
-    /// </summary>
-    public static string? NoText(string[] arguments) =>
-        Array.Find(arguments, argument => argument.Contains(Unreadable, StringComparison.Ordinal)) is { } unreadable && !AreText()
-            ? unreadable
-            : null;
-
-    // The user may have typed U+FFFD itself.
-    private static bool AreText() => !System.IO.File.Exists(File) || Utf8.IsValid(System.IO.File.ReadAllBytes(File));
 }
 
 /// <summary>The usual help, and the command's examples after it.</summary>

@@ -244,19 +244,27 @@ internal sealed class KvCommand : HostCommand
 
         private static void Print(KeyValueResult result, bool isHex, bool hasReceipt)
         {
-            using var output = new ValueOutput(isHex);
+            using var output = Console.OpenStandardOutput();
+            var encoding = Console.Out.Encoding;
+            var end = encoding.GetBytes(Environment.NewLine);
             if (result.Status == KeyValueStatus.Ok)
-                output.Line("ok"u8);
+                output.Write([.. "ok"u8, .. end]);
             if (result.Status == KeyValueStatus.Value)
-                output.Value(result.Value.Span);
+                output.Write([.. Bytes(result.Value, keepsLines: true), .. end]);
             foreach (var entry in result.Entries)
-                output.Entry(entry.Key.Span, entry.Value.Span);
+                output.Write([.. Bytes(entry.Key, keepsLines: false), (byte)'\t', .. Bytes(entry.Value, keepsLines: false), .. end]);
             if (!result.HasMore)
                 return;
             var bound = hasReceipt ? "a receipt covers at most --limit entries and 64 KiB"
                 : result.Entries.Count < KeyValueCommand.MaxScanEntries ? "--limit N shows more of them"
                 : "--limit is at its maximum";
             Console.Error.WriteLine($"hotstuff: there are more; --from KEY goes on at a key, and {bound}");
+
+            // A file or a pipe gets the bytes unchanged, a terminal printable text.
+            byte[] Bytes(ReadOnlyMemory<byte> bytes, bool keepsLines) =>
+                isHex ? encoding.GetBytes(Convert.ToHexStringLower(bytes.Span))
+                : Console.IsOutputRedirected ? bytes.ToArray()
+                : encoding.GetBytes(Printable.Of(bytes.Span, keepsLines));
         }
 
         private static string Shown(ReadOnlySpan<byte> value, bool isHex) => isHex ? Convert.ToHexStringLower(value) : Printable.Of(value);
@@ -319,25 +327,4 @@ internal static class Checkpoints
             $"no checkpoint within {bound.TotalSeconds:0} s; meanwhile the chain went from height {written.Number} to {height.Number}, "
             + "and a longer --wait goes on from there");
     }
-}
-
-/// <summary>Keys and values on standard output: unchanged bytes in a file or a pipe, printable text on a terminal.</summary>
-internal sealed class ValueOutput(bool isHex) : IDisposable
-{
-    private readonly Stream _output = Console.OpenStandardOutput();
-    private readonly bool _isTerminal = !Console.IsOutputRedirected;
-
-    public void Value(ReadOnlySpan<byte> value) => Line(Shown(value, keepsLines: true));
-
-    public void Entry(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        Line([.. Shown(key, keepsLines: false), (byte)'\t', .. Shown(value, keepsLines: false)]);
-
-    public void Line(ReadOnlySpan<byte> bytes) => _output.Write([.. bytes, .. Console.Out.Encoding.GetBytes(Environment.NewLine)]);
-
-    public void Dispose() => _output.Dispose();
-
-    private ReadOnlySpan<byte> Shown(ReadOnlySpan<byte> bytes, bool keepsLines) =>
-        isHex ? Console.Out.Encoding.GetBytes(Convert.ToHexStringLower(bytes))
-        : _isTerminal ? Console.Out.Encoding.GetBytes(Printable.Of(bytes, keepsLines))
-        : bytes;
 }

@@ -159,11 +159,7 @@ internal sealed class CounterBook(string key)
     }
 
     /// <summary>Records an unanswered increment.</summary>
-    public void Miss()
-    {
-        lock (_lock)
-            _unanswered++;
-    }
+    public void Miss() => Interlocked.Increment(ref _unanswered);
 
     /// <summary>Reads the counter through consensus and checks it. All workers must be idle.</summary>
     public async Task<string?> CheckAsync(KeyValueClient client, CancellationToken cancellationToken) =>

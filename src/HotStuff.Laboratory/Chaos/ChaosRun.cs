@@ -41,19 +41,16 @@ internal sealed class ChaosRun(
     /// <exception cref="ProblemException">A round or check failed; the message names the round.</exception>
     public async Task RunAsync(int rounds, int checkEvery)
     {
-        load.Begin();
         for (var round = 1; round <= rounds; round++)
         {
+            if ((round - 1) % checkEvery == 0)
+                load.Begin();
             var action = schedule.Round(round);
             try
             {
                 await RoundAsync(round, action);
                 if (round % checkEvery == 0 || round == rounds)
-                {
                     await CheckAsync();
-                    if (round < rounds)
-                        load.Begin();
-                }
             }
             catch (Exception problem) when (problem is ProblemException or HotStuffClientException)
             {

@@ -159,7 +159,6 @@ internal sealed record SplitAction(ImmutableArray<ReplicaId> Victims, TimeSpan D
 /// <summary>Temporary packet delay and loss on all links.</summary>
 internal sealed record WeatherAction(TimeSpan Delay, int LossPercent, TimeSpan Duration) : ChaosAction("weather", []);
 
-/// <summary>Kinds of file damage.</summary>
 internal enum DiskDamage
 {
     FlipLogTail,

@@ -90,7 +90,7 @@ internal sealed record NetworkConditions(ImmutableHashSet<int> Side, ImmutableHa
 /// A Linux TUN interface (Documentation/networking/tuntap.rst). It starts in this process's network namespace and stays attached when
 /// moved. It lasts until it or its namespace is deleted, or this process ends.
 /// </summary>
-internal sealed unsafe partial class TunDevice(string name, SafeFileHandle handle) : IDisposable
+internal sealed partial class TunDevice(string name, SafeFileHandle handle) : IDisposable
 {
     public const string Path = "/dev/net/tun";
 
@@ -110,15 +110,11 @@ internal sealed unsafe partial class TunDevice(string name, SafeFileHandle handl
     public static TunDevice Create(string name)
     {
         var handle = File.OpenHandle(Path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-        Span<byte> request = stackalloc byte[RequestSize];
-        request.Clear();
+        Span<byte> request = new byte[RequestSize];
         Encoding.ASCII.GetBytes(name, request[..(NameSize - 1)]);
         MemoryMarshal.Write(request[NameSize..], PlainPackets);
-        fixed (byte* pointer = request)
-        {
-            if (Control(handle, SetInterface, pointer) == 0)
-                return new TunDevice(name, handle);
-        }
+        if (Control(handle, SetInterface, request) == 0)
+            return new TunDevice(name, handle);
 
         var error = Marshal.GetLastPInvokeErrorMessage();
         handle.Dispose();
@@ -128,34 +124,27 @@ internal sealed unsafe partial class TunDevice(string name, SafeFileHandle handl
     /// <summary>Blocks for an outgoing packet and returns its length; 0 when the interface is gone.</summary>
     public int Read(Span<byte> packet)
     {
-        fixed (byte* pointer = packet)
-        {
-            nint length;
-            do
-                length = Read(handle, pointer, packet.Length);
-            while (length < 0 && Marshal.GetLastPInvokeError() == Interrupted);
-            return (int)Math.Max(0, length);
-        }
+        nint length;
+        do
+            length = Read(handle, packet, packet.Length);
+        while (length < 0 && Marshal.GetLastPInvokeError() == Interrupted);
+        return (int)Math.Max(0, length);
     }
 
     /// <summary>Injects a packet. It is silently lost if the interface is down or gone.</summary>
-    public void Write(ReadOnlySpan<byte> packet)
-    {
-        fixed (byte* pointer = packet)
-            _ = Write(handle, pointer, packet.Length);
-    }
+    public void Write(ReadOnlySpan<byte> packet) => _ = Write(handle, packet, packet.Length);
 
     public void Dispose() => handle.Dispose();
 
     [LibraryImport("libc", EntryPoint = "read", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial nint Read(SafeFileHandle file, byte* buffer, nint length);
+    private static partial nint Read(SafeFileHandle file, Span<byte> buffer, nint length);
 
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial nint Write(SafeFileHandle file, byte* buffer, nint length);
+    private static partial nint Write(SafeFileHandle file, ReadOnlySpan<byte> buffer, nint length);
 
     [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int Control(SafeFileHandle file, nuint request, byte* argument);
+    private static partial int Control(SafeFileHandle file, nuint request, Span<byte> argument);
 }

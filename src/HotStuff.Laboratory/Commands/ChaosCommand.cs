@@ -130,11 +130,7 @@ internal sealed class ChaosCommand : HostCommand
     {
         if (OperatingSystem.IsWindows())
             throw ProblemException.Usage("chaos needs SIGSTOP and SIGCONT, which Windows does not have");
-        if (spec.Replicas < 4)
-            throw ProblemException.Usage($"--replicas is '{spec.Replicas}'; a cluster that survives a killed replica has 4 or more");
-        if (spec.Durability == "memory")
-            throw ProblemException.Usage(
-                "--durability is 'memory'; allowed are fsync, os, because a replica that forgets its votes must not come back");
+        spec.RequireRestartable();
         var faults = Asked(arguments);
         if (!arguments.GetValue(_network) && faults.Length < ChaosSchedule.Kinds.Count
             && faults.Intersect(ChaosSchedule.NetworkKinds, StringComparer.Ordinal).Any())

@@ -142,14 +142,7 @@ internal sealed class DemoCommand : HostCommand
                 + $"one Byzantine replica takes 4 or more, and another one killed {ReplicasForTwoFaults(spec)} or more (or --kill none)");
         }
 
-        if (victim == "none")
-            return;
-        if (spec.Replicas < 4)
-            throw ProblemException.Usage(
-                $"--replicas is '{spec.Replicas}'; a cluster that survives a killed replica has 4 or more (or --kill none)");
-        if (spec.Durability == "memory")
-            throw ProblemException.Usage(
-                "--durability is 'memory'; allowed are fsync, os, "
-                + "because a replica that forgets its votes must not come back (or --kill none)");
+        if (victim != "none")
+            spec.RequireRestartable(" (or --kill none)");
     }
 }

@@ -84,12 +84,9 @@ internal sealed class ExperimentRun(ExperimentDefinition definition, string dire
                 SlotSeconds = load.SlotSeconds,
             };
         }
-        catch (ProblemException problem) when (problem.ExitCode == ExitCode.BadUsage)
-        {
-            // A usage error, such as a busy port, would fail all other runs too.
-            throw;
-        }
-        catch (Exception problem) when (!cancellationToken.IsCancellationRequested)
+        // A usage error, such as a busy port, would fail all other runs too.
+        catch (Exception problem)
+            when (problem is not ProblemException { ExitCode: ExitCode.BadUsage } && !cancellationToken.IsCancellationRequested)
         {
             return run with { Failure = problem.Message.ReplaceLineEndings(" ") };
         }

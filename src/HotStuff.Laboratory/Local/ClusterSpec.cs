@@ -45,6 +45,16 @@ internal sealed record ClusterSpec
 
     public PortPlan Ports => BasePort is { } port ? PortPlan.From(port) : PortPlan.Default;
 
+    /// <exception cref="ProblemException">A killed replica would stop the cluster, or could not return.</exception>
+    public void RequireRestartable(string advice = "")
+    {
+        if (Replicas < 4)
+            throw ProblemException.Usage($"--replicas is '{Replicas}'; a cluster that survives a killed replica has 4 or more{advice}");
+        if (Durability == "memory")
+            throw ProblemException.Usage(
+                $"--durability is 'memory'; allowed are fsync, os, because a replica that forgets its votes must not come back{advice}");
+    }
+
     /// <summary>The settings that all nodes share, as a node's configuration file.</summary>
     public string NodeConfiguration() => string.Join('\n',
     [

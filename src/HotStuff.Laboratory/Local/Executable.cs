@@ -32,6 +32,11 @@ internal static class Executable
         }
     }
 
-    private static ProcessStartInfo Redirected(string[] words) =>
-        new(words[0], words[1..]) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
+    private static ProcessStartInfo Redirected(string[] words) => new(words[0], words[1..])
+    {
+        UseShellExecute = false,
+        RedirectStandardInput = true,
+        RedirectStandardOutput = true,
+        RedirectStandardError = true,
+    };
 }

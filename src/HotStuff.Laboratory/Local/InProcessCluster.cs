@@ -30,7 +30,13 @@ internal sealed class InProcessCluster : IReplicaCluster
     public async Task StartAsync(IReadOnlyList<ReplicaId> members, TimeSpan bound, CancellationToken cancellationToken)
     {
         foreach (var id in members)
-            _nodes[id] = await StartAsync(id, cancellationToken);
+        {
+            var settings = NodeLog.WithActors(Directory.NodeSettings(id, environment: new Hashtable()));
+            var signer = ReplicaKeyFile.Load(settings.KeyFile, Genesis);
+            _signers.Add(signer);
+            _nodes[id] = await ReplicaNode.StartAsync(settings, Genesis, signer, new KeyValueStore(), cancellation: cancellationToken);
+        }
+
         await Readiness.WaitAsync(Genesis, members, Problem, bound, cancellationToken);
     }
 
@@ -48,13 +54,5 @@ internal sealed class InProcessCluster : IReplicaCluster
         Log.Logger = Logger.None;
         await _log.DisposeAsync();
         System.IO.Directory.Delete(Directory.Root, recursive: true);
-    }
-
-    private Task<ReplicaNode> StartAsync(ReplicaId id, CancellationToken cancellationToken)
-    {
-        var settings = Directory.NodeSettings(id, environment: new Hashtable());
-        var signer = ReplicaKeyFile.Load(settings.KeyFile, Genesis);
-        _signers.Add(signer);
-        return ReplicaNode.StartAsync(NodeLog.WithActors(settings), Genesis, signer, new KeyValueStore(), cancellation: cancellationToken);
     }
 }

@@ -42,7 +42,6 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
     public Task StartAsync(TimeSpan bound, CancellationToken cancellationToken) =>
         StartAsync([.. Genesis.Committee.Members], bound, cancellationToken);
 
-    /// <inheritdoc/>
     public async Task StartAsync(IReadOnlyList<ReplicaId> members, TimeSpan bound, CancellationToken cancellationToken)
     {
         foreach (var id in members)
@@ -93,7 +92,6 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
     {
         if (_replicas[id.Index] is not { } process)
             return;
-        await process.KillAsync();
         await process.DisposeAsync();
         _replicas[id.Index] = null;
     }

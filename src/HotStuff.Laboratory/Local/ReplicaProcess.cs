@@ -62,12 +62,6 @@ internal sealed class ReplicaProcess : IAsyncDisposable
         }
     }
 
-    public async Task KillAsync()
-    {
-        _process.Kill();
-        await _process.WaitForExitAsync(CancellationToken.None);
-    }
-
     /// <summary>Sends SIGTERM, then SIGKILL after <paramref name="bound"/>.</summary>
     public async Task StopAsync(TimeSpan bound)
     {
@@ -77,10 +71,11 @@ internal sealed class ReplicaProcess : IAsyncDisposable
         await ProcessSignals.WaitOrKillAsync(_process, bound);
     }
 
+    /// <summary>Sends SIGKILL, unless the process has exited.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (!_process.HasExited)
-            await KillAsync();
+        _process.Kill();
+        await _process.WaitForExitAsync(CancellationToken.None);
         _process.Dispose();
     }
 

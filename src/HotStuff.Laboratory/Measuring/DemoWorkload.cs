@@ -26,8 +26,7 @@ internal sealed class DemoWorkload(Sessions sessions, int requests, CommandHisto
             .Select(number => NewClerk(sessions.ForWorker(number, history), number, sharesKey: history is not null)),
     ];
 
-    private readonly Lock _paceLock = new();
-    private readonly Lock _latencyLock = new();
+    private readonly Lock _lock = new();
     private readonly LatencyRecorder _all = new();
     private readonly LatencyRecorder _recent = new();
     private long _due;
@@ -69,7 +68,7 @@ internal sealed class DemoWorkload(Sessions sessions, int requests, CommandHisto
     /// <summary>The latencies since the last call.</summary>
     public LatencySummary RecentLatencies()
     {
-        lock (_latencyLock)
+        lock (_lock)
         {
             var summary = _recent.Summarize();
             _recent.Reset();
@@ -92,7 +91,7 @@ internal sealed class DemoWorkload(Sessions sessions, int requests, CommandHisto
     /// <summary>Skips turns missed during an outage, because a catch-up burst would be too fast to watch.</summary>
     private TimeSpan UntilNextTurn()
     {
-        lock (_paceLock)
+        lock (_lock)
         {
             var now = Stopwatch.GetTimestamp();
             _due = Math.Max(now, _due + _interval);
@@ -107,7 +106,7 @@ internal sealed class DemoWorkload(Sessions sessions, int requests, CommandHisto
         await clerk.StepAsync(cancellationToken);
         var ticks = Stopwatch.GetTimestamp() - sent;
         Interlocked.Increment(ref _committed);
-        lock (_latencyLock)
+        lock (_lock)
         {
             _all.Record(ticks, 1);
             _recent.Record(ticks, 1);

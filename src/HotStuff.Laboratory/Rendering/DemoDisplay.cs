@@ -40,12 +40,10 @@ internal sealed class DemoDisplay(Genesis genesis, DemoWorkload workload)
                 live.UpdateTarget(Picture(await AskAsync(cancellationToken)));
             }));
         }
-        else
-        {
-            while (await Task.WhenAny(work, Task.Delay(LineInterval, CancellationToken.None)) != work)
-                Terminal.Line($"{Stopwatch.GetElapsedTime(_start).TotalSeconds,5:0.0} s  {Summary(await AskAsync(cancellationToken))}");
-        }
 
+        // A live display has already waited for the work.
+        while (await Task.WhenAny(work, Task.Delay(LineInterval, CancellationToken.None)) != work)
+            Log(Summary(await AskAsync(cancellationToken)));
         await work;
     }
 

@@ -31,47 +31,27 @@ internal sealed class ReplayRecorder
         foreach (var diary in _diaries)
             diary.Close();
         var committee = _cluster.Keys.Committee;
-        return new ReplayTrace(
-            title,
-            command,
-            _cluster.Now.TotalMilliseconds,
-            new ReplayCluster(
-                committee.Chain.ToString(),
-                _cluster.Rules.Name,
-                "simulated signatures",
-                _cluster.Leaders.Name,
-                committee.Size,
-                committee.MaxFaulty,
-                committee.Quorum,
-                [
-                    .. _cluster.Replicas.Select(replica =>
-                        new ReplayMember(replica.Node, $"{replica.Id}{(replica.Node == replica.Id.Index ? "" : "′")}"))
-                ]),
-            [.. _diaries.SelectMany(diary => diary.Frames).OrderBy(frame => frame.At)],
-            _messages.All,
-            [
-                .. events.Where(one => one.Text != violation).Select(Note).OfType<ReplayNote>(),
-                .. violation is null
-                    ? []
-                    : new[] { new ReplayNote(_cluster.Now.TotalMilliseconds, null, "violation", violation.Split('\n')[0]) },
-            ]);
+        var now = _cluster.Now.TotalMilliseconds;
+        var members = _cluster.Replicas.Select(one => new ReplayMember(one.Node, $"{one.Id}{(one.Node == one.Id.Index ? "" : "′")}"));
+        var notes = events.Where(one => one.Text != violation && KindOf(one) is not null)
+            .Select(one => new ReplayNote(one.At.TotalMilliseconds, one.From < 0 ? null : one.From, KindOf(one)!, one.Text.Split('\n')[0]));
+        if (violation is not null)
+            notes = notes.Append(new ReplayNote(now, null, "violation", violation.Split('\n')[0]));
+        var described = new ReplayCluster(
+            committee.Chain.ToString(), _cluster.Rules.Name, "simulated signatures", _cluster.Leaders.Name,
+            committee.Size, committee.MaxFaulty, committee.Quorum, [.. members]);
+        var frames = _diaries.SelectMany(diary => diary.Frames).OrderBy(frame => frame.At);
+        return new ReplayTrace(title, command, now, described, [.. frames], _messages.All, [.. notes]);
     }
 
-    private static ReplayNote? Note(TraceEvent one)
+    private static string? KindOf(TraceEvent one) => one.Kind switch
     {
-        var kind = one switch
-        {
-            { Kind: TraceKind.Crash } => "crash",
-            { Kind: TraceKind.Start } => "start",
-            { Kind: TraceKind.Client } => "client",
-            { Kind: TraceKind.Note } when one.Text.StartsWith("GST", StringComparison.Ordinal) => "gst",
-            { Kind: TraceKind.Note } => "fault",
-            _ => null,
-        };
-        return kind is null
-            ? null
-            : new ReplayNote(one.At.TotalMilliseconds, one.From < 0 ? null : one.From, kind, one.Text.Split('\n')[0]);
-    }
+        TraceKind.Crash => "crash",
+        TraceKind.Start => "start",
+        TraceKind.Client => "client",
+        TraceKind.Note => one.Text.StartsWith("GST", StringComparison.Ordinal) ? "gst" : "fault",
+        _ => null,
+    };
 
     /// <summary>One replica's frames across restarts, one per active instant.</summary>
     private sealed class Diary(SimulatedCluster cluster, SimulatedReplica replica)
@@ -108,11 +88,7 @@ internal sealed class ReplayRecorder
         {
             _effects.Add(effect);
             if (effect is Effect.Commit { Blocks: var blocks })
-                _count = _count with
-                {
-                    Blocks = _count.Blocks + blocks.Length,
-                    Commands = _count.Commands + blocks.Sum(block => block.CommandCount)
-                };
+                _count = (_count.Commands + blocks.Sum(block => block.CommandCount), _count.Blocks + blocks.Length, _count.Evidence);
             if (effect is Effect.Report)
                 _count.Evidence++;
         }

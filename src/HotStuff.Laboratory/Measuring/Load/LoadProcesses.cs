@@ -58,15 +58,11 @@ internal sealed class LoadProcess(Process process, int number) : IAsyncDisposabl
     /// <summary>Waits until its clients are connected.</summary>
     public async Task ReadyAsync(CancellationToken cancellationToken)
     {
-        try
-        {
-            if (await ReadAsync(cancellationToken).WaitAsync(ReadyBound, cancellationToken) is not { Ready: true })
-                throw new ProblemException($"client process {number} said something else than that it is ready");
-        }
-        catch (TimeoutException)
-        {
+        var first = ReadAsync(cancellationToken);
+        if (await Task.WhenAny(first, Task.Delay(ReadyBound, CancellationToken.None)) != first)
             throw new ProblemException($"client process {number} is not ready after {ReadyBound.TotalSeconds:0} s");
-        }
+        if (await first is not { Ready: true })
+            throw new ProblemException($"client process {number} said something else than that it is ready");
     }
 
     public async Task<LoadResult> RunAsync(LoadWindow window, CancellationToken cancellationToken)

@@ -9,11 +9,11 @@ namespace HotStuff.Laboratory;
 /// <param name="Latencies">Latencies of commands due in the slot; null if none.</param>
 internal sealed record LoadSlot(long Committed, LatencyRecorder? Latencies)
 {
-    public static LoadSlot Sum(IEnumerable<LoadSlot?> slots)
+    public static LoadSlot Sum(IEnumerable<LoadSlot> slots)
     {
         long committed = 0;
         LatencyRecorder? latencies = null;
-        foreach (var slot in slots.OfType<LoadSlot>())
+        foreach (var slot in slots)
         {
             committed += slot.Committed;
             if (slot.Latencies is { } part)
@@ -73,12 +73,9 @@ internal sealed record LoadResult
         Measured = parts.Sum(part => part.Measured),
         Latencies = LatencyRecorder.Sum(parts.Select(part => part.Latencies)),
         SendDelays = LatencyRecorder.Sum(parts.Select(part => part.SendDelays)),
-        Slots =
-        [
-            .. Enumerable.Range(0, parts.Select(part => part.Slots.Count).DefaultIfEmpty().Max())
-                .Select(i => LoadSlot.Sum(parts.Select(part => part.Slots.ElementAtOrDefault(i)))),
-        ],
-        SlotSeconds = parts.Select(part => part.SlotSeconds).DefaultIfEmpty().Max(),
+        // All processes have the same window, and so the same slots.
+        Slots = [.. parts[0].Slots.Select((_, i) => LoadSlot.Sum(parts.Select(part => part.Slots[i])))],
+        SlotSeconds = parts[0].SlotSeconds,
         SegmentsRefused = parts.Sum(part => part.SegmentsRefused),
         SegmentsResent = parts.Sum(part => part.SegmentsResent),
         Processes = [.. parts.SelectMany(part => part.Processes)],
