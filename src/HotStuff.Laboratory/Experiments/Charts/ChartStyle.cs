@@ -32,6 +32,7 @@ internal static class ChartStyle
         plot.Grid.MinorLineColor = Color.FromHex("#EEF0F3");
         plot.Grid.MinorLineWidth = 1;
         plot.Title(title, size: 19);
+        plot.Axes.Title.Label.Bold = false;
         foreach (var (axis, scale) in ((IAxis, ChartAxis)[])[(plot.Axes.Bottom, x), (plot.Axes.Left, y)])
         {
             axis.Label.Text = scale.Label;
