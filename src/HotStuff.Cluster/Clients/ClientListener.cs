@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using HotStuff.Client.Wire;
+using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Clients;
 
