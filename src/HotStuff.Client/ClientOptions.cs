@@ -83,4 +83,7 @@ public sealed record ClientOptions
         _ when ConnectTimeout <= TimeSpan.Zero => $"ConnectTimeout is {ConnectTimeout}; it must be more than nothing",
         _ => null,
     };
+
+    /// <summary>Timers accept 49 days at most.</summary>
+    internal static TimeSpan ForTimer(TimeSpan bound) => bound.TotalDays < 49 ? bound : TimeSpan.FromDays(49);
 }

@@ -1,18 +1,20 @@
 using HotStuff.Client;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace HotStuff.Hosting;
 
 /// <summary>Creates the client at startup, without connecting, so that invalid settings fail before the first command.</summary>
-internal sealed class ClientCheck(IHotStuffClient client) : IHostedService
+internal sealed class ClientCheck(IHotStuffClient client, IConfiguration configuration, ILoggerFactory loggers) : IHostedService
 {
-    /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken)
     {
         _ = client;
+        foreach (var setting in ClientSection.DurationsInDays(configuration))
+            loggers.CreateLogger(HostedReplica.LogCategory).DurationInDays(setting.Path, setting.Value!);
         return Task.CompletedTask;
     }
 
-    /// <inheritdoc/>
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 }

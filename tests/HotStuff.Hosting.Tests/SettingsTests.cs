@@ -146,10 +146,6 @@ public sealed class SettingsTests : IDisposable
     [InlineData("HotStuffClient:ConnectTimeout", "-00:00:01", "HotStuffClient:ConnectTimeout is -00:00:01; it must be more than nothing")]
     [InlineData(
         "HotStuffClient:ConectTimeout", "1 s", "HotStuffClient:ConectTimeout: there is no such setting; did you mean ConnectTimeout?")]
-    [InlineData(
-        "HotStuffClient:ResendAfter", "500", "HotStuffClient:ResendAfter is '500'; allowed: a duration with its unit, such as 500 ms or 500 s")]
-    [InlineData(
-        "HotStuffClient:OverallTimeout", "1.5", "HotStuffClient:OverallTimeout is '1.5'; allowed: a duration with its unit, such as 1.5 ms or 1.5 s")]
     [InlineData("HotStuffClient:MaxOutstanding", "few", "HotStuffClient:MaxOutstanding is 'few'; allowed: a whole number")]
     [InlineData("HotStuffClient:Gateways", "all", "HotStuffClient:Gateways is 'all'; allowed: RoundRobin, Sticky")]
     public async Task A_wrong_setting_of_the_client_stops_the_host_at_its_start(string key, string value, string message)
@@ -161,6 +157,22 @@ public sealed class SettingsTests : IDisposable
         var problem = await Assert.ThrowsAsync<SettingsException>(() => host.StartAsync());
 
         Assert.Equal(message, problem.Message);
+    }
+
+    [Fact]
+    public async Task A_duration_of_the_client_without_a_unit_counts_days_and_the_log_says_so()
+    {
+        using var host = _chain.Host(_chain.Settings().Concat(
+            [new("HotStuffClient:ConnectTimeout", "500"), new("HotStuffClient:MaxOutstanding", "500")]));
+
+        await host.StartAsync();
+        await host.Services.GetRequiredService<Client.IHotStuffClient>().QueryAsync(new byte[1]);
+        await host.StopAsync();
+
+        Assert.Equal(500, host.Services.GetRequiredService<ClientConfiguration>().Read().ConnectTimeout.TotalDays);
+        var said = Assert.Single(
+            host.Services.GetRequiredService<LogLines>().All, line => line.Text.Contains("no unit", StringComparison.Ordinal));
+        Assert.StartsWith("HotStuffClient:ConnectTimeout has no unit, so it means 500 days", said.Text, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -45,8 +45,7 @@ internal sealed partial class CommandSession
     {
         try
         {
-            // Timers accept 49 days at most.
-            await begun.WaitAsync(TimeSpan.FromDays(Math.Min(_options.OverallTimeout.TotalDays, 49)), _time, cancellation);
+            await begun.WaitAsync(ClientOptions.ForTimer(_options.OverallTimeout), _time, cancellation);
         }
         catch (TimeoutException)
         {

@@ -155,7 +155,7 @@ internal sealed class Questions(ClientOptions options, Links links)
         {
             round.Asked(round.Replicas.All.Count(link =>
                 (type != FrameType.AddressNotices || link.Welcome is { KnowsAddresses: true }) && link.TrySend(type, request)));
-            return await options.Runtime.Relay(round.Completion.Task).WaitAsync(timeout, _time, cancellation);
+            return await options.Runtime.Relay(round.Completion.Task).WaitAsync(ClientOptions.ForTimer(timeout), _time, cancellation);
         }
         catch (TimeoutException)
         {

@@ -60,7 +60,8 @@ internal sealed class Session : IAsyncDisposable
     {
         try
         {
-            await _options.Runtime.Relay(_enough.Task).WaitAsync(_options.ConnectTimeout, _options.TimeProvider, cancellation);
+            await _options.Runtime.Relay(_enough.Task)
+                .WaitAsync(ClientOptions.ForTimer(_options.ConnectTimeout), _options.TimeProvider, cancellation);
         }
         catch (TimeoutException)
         {

@@ -44,4 +44,7 @@ internal static partial class ReplicaMessages
 
     [LoggerMessage(12, LogLevel.Information, "{Line}")]
     public static partial void CertificateRenewed(this ILogger log, string line);
+
+    [LoggerMessage(13, LogLevel.Warning, "{Setting} has no unit, so it means {Number} days; write a unit, such as ms or s")]
+    public static partial void DurationInDays(this ILogger log, string setting, string number);
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Reflection;
 using HotStuff.Cluster;
 using Microsoft.Extensions.Configuration;
@@ -21,13 +20,18 @@ internal static class ClientSection
             var name = EnvironmentKeys.Find(setting.Key, Properties.Keys)
                 ?? throw new SettingsException($"{setting.Path}: there is no such setting; did you mean {Nearest(setting.Key)}?");
             if (setting.Value is { } value)
-                Properties[name].SetValue(options, Read(Properties[name], value, setting.Path));
+                Properties[name].SetValue(options, Read(Properties[name].PropertyType, value, setting.Path));
         }
     }
 
-    private static object Read(PropertyInfo property, string value, string path)
+    /// <summary>Durations without a unit. .NET reads them as days, and released hosts keep that meaning.</summary>
+    public static IEnumerable<IConfigurationSection> DurationsInDays(IConfiguration configuration) =>
+        configuration.GetSection(Name).GetChildren().Where(setting => int.TryParse(setting.Value, provider: null, out _)
+            && EnvironmentKeys.Find(setting.Key, Properties.Keys) is { } name && Properties[name].PropertyType == typeof(TimeSpan?));
+
+    private static object Read(Type type, string value, string path)
     {
-        var type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
+        type = Nullable.GetUnderlyingType(type) ?? type;
         if (type == typeof(string))
             return value;
         if (type == typeof(int))
@@ -35,16 +39,10 @@ internal static class ClientSection
                 ? (int)number
                 : throw Refused("a whole number");
         if (type == typeof(TimeSpan))
-        {
-            // .NET reads a bare number as days, and HOCON as milliseconds. Only a timeout of one day can have been meant that way.
-            if (double.TryParse(value, CultureInfo.InvariantCulture, out _)
-                && (value != "1" || property.Name == nameof(HotStuffClientOptions.ResendAfter)))
-                throw Refused($"a duration with its unit, such as {value} ms or {value} s");
-            return TimeSpan.TryParse(value, CultureInfo.InvariantCulture, out var time) || Units.TryParseDuration(value, out time, out _)
+            return TimeSpan.TryParse(value, System.Globalization.CultureInfo.InvariantCulture, out var time)
+                || Units.TryParseDuration(value, out time, out _)
                 ? time
                 : throw Refused("a duration, such as 10 s");
-        }
-
         var words = Enum.GetNames(type);
         return Enum.Parse(type, Words.Find(value, words) ?? throw Refused(string.Join(", ", words)));
 
