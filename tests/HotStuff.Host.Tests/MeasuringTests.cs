@@ -154,7 +154,8 @@ public sealed class MeasuringTests
         Assert.False(observer.IsConsistent([Status(0, digest: same), Status(1, digest: null)]));
         Assert.False(observer.IsConsistent([null, null]));
         // What a Byzantine replica says of itself is worth nothing.
-        Assert.True(new ClusterObserver(Chain, new ReplicaId(1)).IsConsistent([Status(0, digest: same), Status(1, digest: Digest.Of([2]))]));
+        var wary = new ClusterObserver(Chain, new ReplicaId(1));
+        Assert.True(wary.IsConsistent([Status(0, digest: same), Status(1, digest: Digest.Of([2]))]));
     }
 
     [Fact]

@@ -72,7 +72,8 @@ public sealed class SignerTests : IAsyncLifetime
             await CountAsync(count);
 
         Assert.Contains("the replica has voted in this view or a later one", await refused, StringComparison.Ordinal);
-        var answers = (await new ClusterObserver(Genesis.Load(GenesisFile)).AskChainAsync(includeDigest: false, CancellationToken.None)).Replicas;
+        var observer = new ClusterObserver(Genesis.Load(GenesisFile));
+        var answers = (await observer.AskChainAsync(includeDigest: false, CancellationToken.None)).Replicas;
         Assert.All(answers.Take(3), answer => Assert.Equal(0, answer!.EvidenceCount));
     }
 
