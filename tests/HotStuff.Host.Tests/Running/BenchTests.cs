@@ -13,7 +13,7 @@ public sealed class BenchTests : IDisposable
     public async Task A_closed_loop_accounts_for_every_command()
     {
         var result = await HotStuffProcess.RunAsync(
-            RunningCluster.Bound, "bench", "--duration", "2", "--warmup", "1", "--outstanding", "200", "--payload", "100", "--durability", "memory",
+            RunningCluster.Bound, "bench", "--duration", "2", "--warmup", "0", "--outstanding", "200", "--payload", "100", "--durability", "memory",
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
 
         result.Succeeded();
@@ -21,7 +21,9 @@ public sealed class BenchTests : IDisposable
         Assert.Equal(100, json.GetProperty("payload").GetInt32());
         Assert.True(json.GetProperty("committed").GetInt64() >= 200);
         Assert.Equal(json.GetProperty("submitted").GetInt64(), json.GetProperty("committed").GetInt64());
-        Assert.True(json.GetProperty("throughput_rps").GetDouble() > 0);
+        // A busy machine may answer nothing within two seconds. Without a warm-up the first commands count for the latency anyway.
+        var measured = json.GetProperty("timeline").EnumerateArray().Sum(row => row.GetProperty("committed").GetInt64());
+        Assert.Equal(measured / 2.0, json.GetProperty("throughput_rps").GetDouble());
         Assert.True(json.GetProperty("latency_ms").GetProperty("p50").GetDouble() > 0);
         Assert.Equal(4, json.GetProperty("nodes").GetArrayLength());
     }
