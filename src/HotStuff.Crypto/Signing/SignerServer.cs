@@ -8,7 +8,7 @@ namespace HotStuff.Crypto;
 /// <summary>Serves one node at a time: two nodes for one replica indicate operator error or theft.</summary>
 internal sealed class SignerServer : IDisposable
 {
-    private const int MaxUnauthenticated = 100;
+    private const int MaxConnections = 100;
 
     private readonly SignerListener _listener;
     private readonly KeyLock _keyLock;
@@ -18,8 +18,7 @@ internal sealed class SignerServer : IDisposable
     private readonly ChainId _chain;
     private readonly string? _tokenFile;
     private readonly Lock _lock = new();
-    private readonly Dictionary<NetworkStream, Task> _connections = [];
-    private readonly List<NetworkStream> _unauthenticated = [];
+    private readonly ConnectionLimit<Caller> _connections = new(MaxConnections, caller => !caller.IsAuthenticated, caller => caller.End());
     private readonly Thread _thread;
     private bool _isServing;
     private int _hasEnded;
@@ -70,15 +69,9 @@ internal sealed class SignerServer : IDisposable
             return;
         _listener.Dispose();
         _thread.Join();
-        Task[] ending;
-        lock (_lock)
-        {
-            ending = [.. _connections.Values];
-            foreach (var connection in _connections.Keys)
-                End(connection);
-        }
-
-        Task.WaitAll(ending);
+        foreach (var caller in _connections.All)
+            caller.End();
+        _connections.WhenRemoved().Wait();
         CloseFiles();
     }
 
@@ -90,54 +83,26 @@ internal sealed class SignerServer : IDisposable
         _keyLock?.Dispose();
     }
 
-    /// <summary>Only shuts the socket down: the serving task may still be using it, and disposes it.</summary>
-    private static void End(NetworkStream connection)
-    {
-        try
-        {
-            connection.Socket.Shutdown(SocketShutdown.Both);
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            // Already closed.
-        }
-    }
-
     private void Accept()
     {
         while (_listener.Accept() is { } socket)
         {
-            var connection = new NetworkStream(socket, ownsSocket: true);
-            lock (_lock)
-            {
-                MakeRoom();
-                _unauthenticated.Add(connection);
-                _connections.Add(connection, Task.Run(() => ServeAsync(connection)));
-            }
+            // Evicting the oldest would let a flood cut off every node before it authenticates.
+            _connections.TryMakeRoom((_, strangers) => strangers.ElementAtOrDefault(Random.Shared.Next(strangers.Count)));
+            var caller = new Caller(new NetworkStream(socket, ownsSocket: true));
+            _connections.Serve(caller, () => ServeAsync(caller));
         }
     }
 
-    /// <summary>
-    /// Evicts a random unauthenticated connection at the limit. Evicting the oldest would let a flood cut off every node before it
-    /// authenticates. Requires the lock.
-    /// </summary>
-    private void MakeRoom()
-    {
-        if (_unauthenticated.Count < MaxUnauthenticated)
-            return;
-        var evicted = _unauthenticated[Random.Shared.Next(_unauthenticated.Count)];
-        _unauthenticated.Remove(evicted);
-        End(evicted);
-    }
-
-    private async Task ServeAsync(NetworkStream connection)
+    private async Task ServeAsync(Caller caller)
     {
         try
         {
-            await using var secured = await _listener.SecureAsync(connection).ConfigureAwait(false);
+            await using var secured = await _listener.SecureAsync(caller.Stream).ConfigureAwait(false);
+            caller.IsAuthenticated = secured is not null;
             if (secured is null)
                 _log.Note($"turned a caller away that does not have the token in {_tokenFile}");
-            else if (MarkAuthenticated(connection))
+            else
                 await ServeOnThreadAsync(new SignerConnection(secured, _keys, _desk)).ConfigureAwait(false);
         }
         catch (Exception e) when (
@@ -147,20 +112,8 @@ internal sealed class SignerServer : IDisposable
         }
         finally
         {
-            await connection.DisposeAsync().ConfigureAwait(false);
-            lock (_lock)
-            {
-                _unauthenticated.Remove(connection);
-                _connections.Remove(connection);
-            }
+            await caller.Stream.DisposeAsync().ConfigureAwait(false);
         }
-    }
-
-    /// <summary>Marks a connection as authenticated; false if it was evicted.</summary>
-    private bool MarkAuthenticated(NetworkStream connection)
-    {
-        lock (_lock)
-            return _unauthenticated.Remove(connection);
     }
 
     private Task ServeOnThreadAsync(SignerConnection node) =>
@@ -186,6 +139,24 @@ internal sealed class SignerServer : IDisposable
         {
             lock (_lock)
                 _isServing = false;
+        }
+    }
+
+    private sealed record Caller(NetworkStream Stream)
+    {
+        public volatile bool IsAuthenticated;
+
+        /// <summary>Only shuts the socket down: the serving task may still be using it, and disposes it.</summary>
+        public void End()
+        {
+            try
+            {
+                Stream.Socket.Shutdown(SocketShutdown.Both);
+            }
+            catch (Exception e) when (e is SocketException or ObjectDisposedException)
+            {
+                // Already closed.
+            }
         }
     }
 }
