@@ -139,16 +139,17 @@ internal readonly record struct AkkaFrame
     {
         var reader = new ProtobufReader(bytes);
         var (recipient, message, sender, sequence) = (reader.Bytes(1), reader.Bytes(2), reader.Bytes(4), reader.Fixed64(5));
-        return reader.IsAtEnd && TryParseSerialized(message) is { } frame
-            ? frame with { Recipient = PathOf(recipient), Sender = PathOf(sender), IsSystem = sequence != NoSequence }
+        return reader.IsAtEnd && TryParseSerialized(message) is { } frame && TryPath(recipient, out var to) && TryPath(sender, out var from)
+            ? frame with { Recipient = to, Sender = from, IsSystem = sequence != NoSequence }
             : null;
     }
 
-    /// <summary>A malformed actor reference has an empty path.</summary>
-    private static ReadOnlyMemory<byte> PathOf(ReadOnlyMemory<byte> actor)
+    /// <summary>An absent actor reference has an empty path.</summary>
+    private static bool TryPath(ReadOnlyMemory<byte> actor, out ReadOnlyMemory<byte> path)
     {
         var reader = new ProtobufReader(actor);
-        return reader.TryBytes(1, out var path) && reader.IsAtEnd ? path : default;
+        path = reader.Bytes(1);
+        return reader.IsAtEnd;
     }
 }
 

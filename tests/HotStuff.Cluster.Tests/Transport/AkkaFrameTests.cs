@@ -37,6 +37,16 @@ public sealed class AkkaFrameTests
     }
 
     [Fact]
+    public void A_frame_with_an_unknown_field_in_an_actor_reference_is_refused()
+    {
+        var frame = AkkaBytes.Message(To);
+        // The tag and the length precede the recipient's path.
+        frame[frame.AsSpan().IndexOf("akka."u8) - 2] = 2 << 3 | 2;
+
+        Assert.Null(AkkaFrame.TryParse(frame));
+    }
+
+    [Fact]
     public void Garbage_and_damaged_frames_throw_nothing_and_allocate_little()
     {
         Gen.Select(Gen.Int[0, Honest.Length - 1].Select(i => Honest[i]), Gen.Byte.Array[0, 8], Gen.Int[0, 200], Gen.Int[0, 200]).Sample(
