@@ -4,7 +4,6 @@ using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using System.Runtime.InteropServices;
 using System.Text.Unicode;
-using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 

@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Net.Sockets;
-using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
