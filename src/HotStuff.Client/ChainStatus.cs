@@ -36,6 +36,25 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
 
     /// <summary>The highest executed height that a validator reports.</summary>
     public Height Height => Replicas.Max(replica => replica?.Executed ?? Height.Genesis);
+
+    /// <summary>Why the chain stands in its latest epoch, in one line; null if a quorum runs in it.</summary>
+    internal string? WhyItStands => Missing.Count <= Configuration.Committee.MaxFaulty
+        ? null
+        : $"the chain stands: {Configuration.Committee.Quorum} replicas must run in the epoch; missing: {string.Join(", ", Missing)}";
+
+    private List<ReplicaId> Missing =>
+        [.. Configuration.Committee.Members.Where((_, position) => !(Replicas[position]?.Epoch >= Configuration.Epoch))];
+
+    /// <summary>Why a running chain would stop in the next epoch; null if it would not. New replicas may be started afterwards.</summary>
+    internal string? WhyItWouldStop(EpochConfiguration next)
+    {
+        var away = Configuration.Committee.Members.Where((member, position) => Replicas[position] is null && next.Find(member) is not null)
+            .ToList();
+        return WhyItStands is not null || next.Salvage is not null || away.Count <= next.Committee.MaxFaulty
+            ? null
+            : $"the chain would stop without {string.Join(", ", away)}: {next.Committee.Size - away.Count} replicas would run, "
+                + $"and {next.Committee.Quorum} are needed; the epoch begins only with hotstuff epoch submit --force";
+    }
 }
 
 /// <summary>A future validator.</summary>

@@ -117,7 +117,11 @@ internal sealed class EpochPalette : ICommandPalette
         var present = node.Configuration;
         var number = next.Configuration.Epoch.Number;
         if (next.Describes(present))
-            return CommandResult.Line($"epoch {number} has begun already");
+        {
+            return (await node.AskChainAsync(file, cancellation)).WhyItStands is { } stands
+                ? throw new CommandProblemException($"epoch {number} has begun, but {stands}")
+                : CommandResult.Line($"epoch {number} has begun already");
+        }
 
         var joining = next.Configuration.Committee.Members.Except(present.Committee.Members).ToList();
         var missing = next.Problem(present);
@@ -138,8 +142,8 @@ internal sealed class EpochPalette : ICommandPalette
     private static async Task RequireFollowersAsync(IEpochNode node, NextEpoch next, string file, CancellationToken cancellation)
     {
         var chain = await node.AskChainAsync(file, cancellation);
-        if (chain.WhyNoEpoch is { } tooOld)
-            throw new CommandProblemException(tooOld);
+        if ((chain.WhyNoEpoch ?? chain.WhyItWouldStop(next.Configuration)) is { } problem)
+            throw new CommandProblemException(problem);
         if (await node.CheckNewKeysAsync(next, file, cancellation) is { } withoutKeys)
             throw new CommandProblemException(withoutKeys);
         if (chain.Behind is { } behind)

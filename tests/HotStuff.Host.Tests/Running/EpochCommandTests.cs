@@ -60,10 +60,41 @@ public sealed class EpochCommandTests
             await ApproveAsync(cluster, file, "replica-0.key", "replica-1.key", "replica-2.key", "draft/replica-2.key.next");
             Assert.DoesNotContain("--force", (await cluster.RunAsync("epoch", "submit", file)).FailedWith(1), StringComparison.Ordinal);
 
+            const string Stands = "the chain stands: 3 replicas must run in the epoch; missing: r2, r3";
             Assert.StartsWith(
-                "hotstuff: epoch 1 has begun, but the chain stands: 3 replicas must run in it, and r2, r3 do not",
+                $"hotstuff: epoch 1 has begun, but {Stands}",
                 (await cluster.RunAsync("epoch", "submit", file, "--force", "--wait", "15")).FailedWith(1),
                 StringComparison.Ordinal);
+            Assert.Contains(Stands, (await cluster.RunAsync("epoch", "submit", file, "--wait", "1")).FailedWith(1), StringComparison.Ordinal);
+            Assert.Contains(Stands, (await cluster.RunAsync("epoch", "status")).Succeeded(), StringComparison.Ordinal);
+            var log = await File.ReadAllTextAsync(cluster.File("log/replica-2.log"));
+            Assert.Contains("the keys are not those of r2 in epoch 1", log, StringComparison.Ordinal);
+            Assert.DoesNotContain("   at ", log, StringComparison.Ordinal);
+        }
+        finally
+        {
+            await cluster.DisposeAsync();
+        }
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task An_epoch_that_would_stop_a_running_chain_is_refused()
+    {
+        var cluster = new PlainClusterUnderTest();
+        await cluster.InitializeAsync();
+        try
+        {
+            var file = cluster.File("epoch-1.json");
+            (await cluster.RunAsync("epoch", "draft", "--remove", "2", "--out", file)).Succeeded();
+            await ApproveAsync(cluster, file, "replica-0.key", "replica-1.key", "replica-3.key");
+            Processes.Kill(cluster.PidOf(3));
+
+            Assert.StartsWith(
+                "hotstuff: the chain would stop without r3: 2 replicas would run, and 3 are needed",
+                (await cluster.RunAsync("epoch", "submit", file)).FailedWith(1),
+                StringComparison.Ordinal);
+            (await cluster.RunAsync("kv", "incr", "n")).Succeeded();
         }
         finally
         {

@@ -60,6 +60,8 @@ internal sealed class EpochStatusCommand : HostCommand
         }
 
         Terminal.Output.Write(table);
+        if (status.WhyItStands is { } stands)
+            Terminal.Line(stands);
         if (report.Left.Count > 0)
         {
             var left = string.Join(", ", report.Left.Select(id => $"r{id}"));

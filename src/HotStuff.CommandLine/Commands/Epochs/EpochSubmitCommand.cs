@@ -13,7 +13,7 @@ internal sealed class EpochSubmitCommand : HostCommand
 
     // Without it, a lying replica could prevent every change of its keys.
     private readonly Option<bool> _force = NewOption.Flag(
-        "--force", "Begins the epoch even if replicas lack their new keys; those stop, and more than f of them stop the chain");
+        "--force", "Begins the epoch even if replicas are down or lack their new keys; more than f of them stop the chain");
 
     public EpochSubmitCommand()
         : base(
@@ -32,13 +32,15 @@ internal sealed class EpochSubmitCommand : HostCommand
         var file = arguments.GetRequiredValue(_file);
         var next = NextEpoch.Load(file);
         var present = await _present.AskAsync(arguments, cancellationToken, file);
+        var (options, bound) = (_present.Read(arguments), TimeSpan.FromSeconds(arguments.GetValue(_wait)));
         if (HasBegun(next, present))
         {
+            if (present.Configuration.Epoch == next.Configuration.Epoch && present.WhyItStands is not null)
+                await FollowAsync(options, next, bound, cancellationToken);
             Console.Out.WriteLine($"epoch {next.Configuration.Epoch.Number} has begun already");
             return ExitCode.Ok;
         }
 
-        var options = _present.Read(arguments);
         if (present.WhyNoEpoch is { } tooOld)
             throw new ProblemException(tooOld);
         if (present.Behind is { } behind)
@@ -51,11 +53,12 @@ internal sealed class EpochSubmitCommand : HostCommand
                 + "submit again when it has caught up");
         }
 
-        if (!arguments.GetValue(_force)
-            && next.Problem(present.Configuration) is null
-            && await NewKeysCheck.AskAsync(options, present.Configuration, next, PresentReplicas.AnswerBound, cancellationToken) is { } why)
+        if (!arguments.GetValue(_force) && next.Problem(present.Configuration) is null)
         {
-            throw new ProblemException(why);
+            var why = present.WhyItWouldStop(next.Configuration)
+                ?? await NewKeysCheck.AskAsync(options, present.Configuration, next, PresentReplicas.AnswerBound, cancellationToken);
+            if (why is not null)
+                throw new ProblemException(why);
         }
 
         var answers = await HotStuffClient.ProposeEpochAsync(options, next, PresentReplicas.AnswerBound, cancellationToken);
@@ -71,7 +74,10 @@ internal sealed class EpochSubmitCommand : HostCommand
             throw new ProblemException(problem);
         }
 
-        return await FollowAsync(options, next, TimeSpan.FromSeconds(arguments.GetValue(_wait)), cancellationToken);
+        await FollowAsync(options, next, bound, cancellationToken);
+        var begun = next.Configuration;
+        Console.Out.WriteLine($"epoch {begun.Epoch.Number} has begun with {string.Join(", ", begun.Committee.Members)}");
+        return ExitCode.Ok;
     }
 
     /// <exception cref="ProblemException">A different change took this epoch number.</exception>
@@ -85,32 +91,32 @@ internal sealed class EpochSubmitCommand : HostCommand
             : throw new ProblemException($"epoch {epoch.Number} has begun with another change, and this one did not begin: draft it again");
     }
 
-    private static async Task<int> FollowAsync(ClientOptions options, NextEpoch next, TimeSpan bound, CancellationToken cancellationToken)
+    /// <summary>Waits until a quorum runs in the epoch.</summary>
+    private static async Task FollowAsync(ClientOptions options, NextEpoch next, TimeSpan bound, CancellationToken cancellationToken)
     {
         var started = TimeProvider.System.GetTimestamp();
-        var (epoch, committee) = (next.Configuration.Epoch, next.Configuration.Committee);
         var (hasBegun, outcome) = (false, "");
         while (TimeProvider.System.GetElapsedTime(started) < bound)
         {
             // The change is under way, so one round without answers is no failure.
             var status = await HotStuffClient.AskStatusAsync(
                 options, includeDigest: false, PresentReplicas.AnswerBound, cancellation: cancellationToken);
-            hasBegun |= HasBegun(next, status);
-            var running = status.Replicas.Where(replica => replica?.Epoch >= epoch).Select(replica => replica!.Replica).ToList();
-            if (hasBegun && running.Count >= committee.Quorum)
+            if (HasBegun(next, status))
             {
-                Console.Out.WriteLine($"epoch {epoch.Number} has begun with {string.Join(", ", committee.Members)}");
-                return ExitCode.Ok;
+                if (status.WhyItStands is not { } why)
+                    return;
+                (hasBegun, outcome) = (true, $"has begun, but {why}");
+            }
+            else if (!hasBegun)
+            {
+                outcome = status.Replicas.Any(replica => replica is not null)
+                    ? $"has not begun within {bound.TotalSeconds:0} s"
+                    : "may have begun, but no replica answers";
             }
 
-            outcome = hasBegun
-                ? $"has begun, but the chain stands: {committee.Quorum} replicas must run in it, "
-                    + $"and {string.Join(", ", committee.Members.Except(running))} do not"
-                : status.Replicas.Any(replica => replica is not null) ? $"has not begun within {bound.TotalSeconds:0} s"
-                : "may have begun, but no replica answers";
             await Task.Delay(TimeSpan.FromMilliseconds(200), cancellationToken);
         }
 
-        throw new ProblemException($"epoch {epoch.Number} {outcome}; hotstuff epoch status says how the replicas are");
+        throw new ProblemException($"epoch {next.Configuration.Epoch.Number} {outcome}; hotstuff epoch status says how the replicas are");
     }
 }
