@@ -11,7 +11,8 @@ internal delegate void KeyFileLog(string line, bool isProblem);
 internal static class RenewedKeyFile
 {
     public const string WhatToDo =
-        "if the epoch of these keys never began, delete the file; otherwise move it to your backup once the replica's key file has them";
+        "if the epoch of these keys never began, delete the file; otherwise move it to your backup once the replica's key file has them, "
+        + "or now if the replica stays down until the next epoch";
 
     private const string Retired = ".epoch-";
 

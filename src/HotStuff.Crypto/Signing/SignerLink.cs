@@ -272,7 +272,7 @@ internal sealed class SignerLink : IDisposable
 
         Report(session.Greeting.Keys == Keys
             ? null
-            : $"the signer at {Address} lacks the keys of the present epoch: put their file beside its key file, with the ending .next");
+            : $"the signer at {Address} lacks the keys of the present epoch: put their file in place of its key file");
     }
 
     /// <summary>Records the problem, and reports only changes of availability.</summary>

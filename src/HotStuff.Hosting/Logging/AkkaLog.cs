@@ -1,6 +1,7 @@
 using System.Collections;
 using Akka.Event;
 using HotStuff.Cluster;
+using HotStuff.Crypto;
 using Microsoft.Extensions.Logging;
 using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 
@@ -17,8 +18,10 @@ internal static class AkkaLog
     {
         var logger = loggers.CreateLogger(CategoryOf(entry.LogClass));
         var level = LevelOf(entry.LogLevel());
+        // The text already says what the operator must mend.
+        var cause = entry.Cause is ConfigurationProblemException ? null : entry.Cause;
         if (logger.IsEnabled(level))
-            logger.Log(level, default, new Entry(entry, PlainText.Of(text)), entry.Cause, static (entry, _) => entry.ToString());
+            logger.Log(level, default, new Entry(entry, PlainText.Of(text)), cause, static (entry, _) => entry.ToString());
     });
 
     private static string CategoryOf(Type type) => type == typeof(DummyClassForStringSources) ? OfTexts : type.FullName ?? type.Name;

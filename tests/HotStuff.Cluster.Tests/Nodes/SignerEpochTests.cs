@@ -31,7 +31,7 @@ public sealed class SignerEpochTests
             refused.Message);
         File.Move($"{keyFile}.next", $"{keyFile}.away");
         Assert.StartsWith("r3 cannot load its new keys", node.Propose(next), StringComparison.Ordinal);
-        File.Move($"{keyFile}.away", $"{keyFile}.next");
+        File.Move($"{keyFile}.away", keyFile, overwrite: true);
         await Eventually.Holds(() => nodes.Nodes[1].Propose(next) is null);
         await Eventually.Holds(() => nodes.Nodes.Values.All(one => one.Configuration.Epoch == new Epoch(1)));
 
