@@ -35,6 +35,16 @@ public sealed class BenchOptionsTests
         Assert.Equal(50_000, spec.Cluster.Limits.ClientWindow);
     }
 
+    [Fact]
+    public void A_delay_is_a_setting_of_all_nodes_and_what_waits_for_messages_waits_longer()
+    {
+        var settings = Read("--delay", "40").Cluster.NodeConfiguration();
+
+        Assert.Contains("consensus.test-delay = 40 ms", settings, StringComparison.Ordinal);
+        Assert.Contains("leader-delta = 80 ms", settings, StringComparison.Ordinal);
+        Assert.DoesNotContain("test-delay", Read().Cluster.NodeConfiguration(), StringComparison.Ordinal);
+    }
+
     private static BenchSpec Read(params string[] arguments)
     {
         var bench = new BenchCommand();

@@ -41,6 +41,25 @@ public sealed class ChaosScheduleTests
         }
     }
 
+    [Fact]
+    public void Every_kind_of_action_comes_and_every_replica_has_its_turn()
+    {
+        var actions = Actions(3, 7);
+
+        Assert.Equal(ChaosSchedule.Kinds.Order(StringComparer.Ordinal), actions.Select(action => action.Kind).Distinct().Order(StringComparer.Ordinal));
+        Assert.Equal(Enum.GetValues<DiskDamage>(), actions.OfType<DamageAction>().Select(action => action.Damage).Distinct().Order());
+        Assert.Equal(Enum.GetValues<PersistencePoint>(), actions.OfType<DieAction>().Select(action => action.Point.Point).Distinct().Order());
+        Assert.Equal(7, actions.OfType<KillAction>().SelectMany(action => action.Victims).Distinct().Count());
+    }
+
+    [Fact]
+    public void Only_what_is_asked_for_comes()
+    {
+        var schedule = new ChaosSchedule(5, Committee(4), ["die", "fill"]);
+
+        Assert.Equal(["die", "fill"], Enumerable.Range(1, 200).Select(round => schedule.Round(round).Kind).Distinct().Order(StringComparer.Ordinal));
+    }
+
     private static ChaosAction[] Actions(ulong seed, int size)
     {
         var schedule = new ChaosSchedule(seed, Committee(size), ChaosSchedule.Kinds);
