@@ -60,6 +60,7 @@ public sealed class MeasuringTests
         NodeStatus?[] after = [Status(0, uptime: 20, executed: 105), Status(1, uptime: 3, executed: 900), Status(2, uptime: 4, executed: 900)];
 
         Assert.Equal(100, new RunStatuses(before, [], [], after).Executed);
+        Assert.Null(new RunStatuses(before, [], [], after) { Loaded = TimeSpan.FromDays(1) }.Executed);
     }
 
     [Fact]

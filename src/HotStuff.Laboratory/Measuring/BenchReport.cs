@@ -138,7 +138,7 @@ internal record BenchReport
     /// <remarks>Replicas count only a total, so duplicates are reported as 0 if other clients or a Byzantine replica may send.</remarks>
     public static BenchReport Of(Genesis genesis, RunStatuses statuses, long submitted, long committed, bool hasOthers)
     {
-        var (executed, blocks) = (statuses.Executed, statuses.Growth(status => status.Executed.Number));
+        var (executed, blocks) = (statuses.Executed ?? committed, statuses.Growth(status => status.Executed.Number));
         return new BenchReport
         {
             Protocol = genesis.Protocol,

@@ -53,7 +53,8 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
             new ClientOptions { Genesis = genesis, ConnectTimeout = SettleBound }, cancellation);
         var before = await observer.SettleAsync(SettleBound, cancellation, cluster is null ? [] : members);
 
-        var window = LoadWindow.Begin(LoadWindow.After(Stopwatch.GetTimestamp(), load.Notice), spec.Warmup, spec.Duration);
+        var start = Stopwatch.GetTimestamp();
+        var window = LoadWindow.Begin(LoadWindow.After(start, load.Notice), spec.Warmup, spec.Duration);
         var running = load.RunAsync(window, cancellation);
         var atFrom = StatusAtAsync(watcher, window.From, cancellation);
         var atTo = StatusAtAsync(watcher, window.To, cancellation);
@@ -64,10 +65,12 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         await show(all, spec.Warmup + spec.Duration, new RateMeter(() => load.Committed).Describe);
         await all;
 
-        var result = await running;
+        var (result, loaded) = (await running, Stopwatch.GetElapsedTime(start));
         var survivors = members.Where(id => cluster?.IsRunning(id) ?? false).ToArray();
         var after = await observer.SettleAsync(SettleBound, cancellation, survivors);
-        var statuses = new RunStatuses(before, await atFrom, await atTo, after) { Measured = spec.Duration };
+        var statuses = new RunStatuses(before, await atFrom, await atTo, after) { Measured = spec.Duration, Loaded = loaded };
+        if (statuses.Executed is null)
+            log("no replica ran throughout, so lost and duplicated commands are not counted; --check finds them");
         var report = Report(genesis, result, statuses, observer.IsConsistent(after)) with
         {
             Verdict = history is null ? null : HistoryVerdict.Of(history.Operations),

@@ -12,15 +12,18 @@ internal sealed record RunStatuses(
 {
     public TimeSpan Measured { get; init; }
 
+    /// <summary>Duration of the whole load, which lies between <see cref="Before"/> and <see cref="After"/>.</summary>
+    public TimeSpan Loaded { get; init; }
+
     /// <summary>The highest count of view timeouts of any replica.</summary>
     public long Timeouts =>
         After.OfType<NodeStatus>().Select(after => after.Timeouts - (BaselineOf(after)?.Timeouts ?? 0)).DefaultIfEmpty().Max();
 
     /// <summary>
-    /// Commands executed. Counters reset at a restart, so only replicas that ran throughout qualify. The maximum is used because a replica
-    /// that installs a snapshot skips commands.
+    /// Commands executed. Counters reset at a restart, so only replicas that ran throughout qualify; null if none did. The maximum is used
+    /// because a replica that installs a snapshot skips commands.
     /// </summary>
-    public long Executed => After.OfType<NodeStatus>().Max(after => after.CommandsExecuted - BaselineOf(after)?.CommandsExecuted) ?? 0;
+    public long? Executed => After.OfType<NodeStatus>().Max(after => after.CommandsExecuted - BaselineOf(after)?.CommandsExecuted);
 
     /// <summary>The growth of a figure's highest value among all replicas.</summary>
     public long Growth(Func<NodeStatus, long> figure) => After.OfType<NodeStatus>().Select(figure).DefaultIfEmpty().Max()
@@ -29,9 +32,9 @@ internal sealed record RunStatuses(
     /// <summary>Rules out a restart: uptime must grow by the measured duration, less 10 % for late responses.</summary>
     public bool IsOneProcess(NodeStatus from, NodeStatus to) => to.Uptime >= from.Uptime && to.Uptime - from.Uptime >= Measured * 0.9;
 
-    // Null if the replica started in between.
+    // Null if the replica started in between. Its clock may run 1 % slower than this one.
     private NodeStatus? BaselineOf(NodeStatus after) =>
-        Before.FirstOrDefault(before => before?.Replica == after.Replica && before.Uptime <= after.Uptime);
+        Before.FirstOrDefault(before => before?.Replica == after.Replica && after.Uptime - before.Uptime >= Loaded * 0.99);
 }
 
 /// <summary>The figures of each replica.</summary>
