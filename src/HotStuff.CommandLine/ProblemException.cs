@@ -41,6 +41,8 @@ internal sealed record Ending(string Reason, int ExitCode)
         ProblemException known => new(known.Message, known.ExitCode),
         ConfigurationProblemException or SettingsException => new(problem.Message, CommandLine.ExitCode.BadUsage),
         StoreException { IsWrongDirectory: true } => new($"hotstuff.data-directory: {problem.Message}", CommandLine.ExitCode.BadUsage),
+        // Scripts pass unset variables as empty arguments.
+        ArgumentException { ParamName: "path" } => new($"a path is empty or invalid: {problem.Message}", CommandLine.ExitCode.BadUsage),
         HotStuffClientException or StoreException or IOException or UnauthorizedAccessException or SocketException =>
             new(problem.Message, CommandLine.ExitCode.Failed),
         _ => null,

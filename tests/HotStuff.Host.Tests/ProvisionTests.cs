@@ -194,6 +194,8 @@ public sealed class ProvisionTests : IDisposable
 
     [Theory]
     [InlineData("--hosts has 'a' twice", "--hosts", "a,b,c,a")]
+    [InlineData("--hosts has '0.0.0.0'", "--hosts", "0.0.0.0,b,c,d")]
+    [InlineData("--hosts has 'localhost'", "--hosts", "localhost,b,c,d")]
     [InlineData("--hosts has 'operator'", "--hosts", "a,b,c,operator")]
     [InlineData("--hosts has '10.0.0.300', which is no IPv4 address", "--hosts", "a,10.0.0.300")]
     [InlineData("--hosts has 'b.example'; allowed with --kubernetes", "--hosts", "a,b.example", "--kubernetes")]
@@ -206,6 +208,12 @@ public sealed class ProvisionTests : IDisposable
         Assert.Contains(problem, result.FailedWith(2), StringComparison.Ordinal);
         Assert.Empty(Directory.GetFileSystemEntries(_directory.Path));
     }
+
+    [Theory]
+    [InlineData("--out names no new folder", "provision", "--hosts", "a,b,c,d")]
+    [InlineData("a path is empty", "keygen")]
+    public async Task An_empty_folder_name_is_refused_in_one_line(string problem, params string[] arguments) =>
+        Assert.Contains(problem, (await InProcess.RunAsync([.. arguments, "--out", ""])).FailedWith(2), StringComparison.Ordinal);
 
     private static NodeSettings SettingsIn(string folder) =>
         NodeSettings.From(NodeConfiguration.Load(Path.Combine(folder, "replica.conf"), new Dictionary<string, string>()));

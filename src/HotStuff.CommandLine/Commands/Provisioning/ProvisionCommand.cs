@@ -58,6 +58,8 @@ internal sealed class ProvisionCommand : HostCommand
     protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         var directory = arguments.GetRequiredValue(_out).TrimEnd('/');
+        if (directory.Length == 0)
+            throw ProblemException.Usage($"{_out.Name} names no new folder");
         if (Path.Exists(directory))
             throw ProblemException.Usage($"{directory} exists, and nothing in it is changed; --out DIR writes elsewhere");
         // The folder gets its final name only when complete.
@@ -144,6 +146,9 @@ internal sealed class ProvisionCommand : HostCommand
             throw ProblemException.Usage($"{_hosts.Name} has '{Operator}', the name of the operator's folder; allowed are other names");
         if (hosts.GroupBy(host => host, StringComparer.OrdinalIgnoreCase).FirstOrDefault(host => host.Count() > 1) is { } twice)
             throw ProblemException.Usage($"{_hosts.Name} has '{twice.Key}' twice; allowed is one replica on each machine");
+        var isLocal = hosts.All(ReplicaMachine.IsLoopback);
+        if (hosts.FirstOrDefault(host => HostNames.IsAnyAddress(host) || (!isLocal && ReplicaMachine.IsLoopback(host))) is { } unreachable)
+            throw ProblemException.Usage($"{_hosts.Name} has '{unreachable}'; allowed are addresses that the other machines can reach");
         if (areServices && hosts.FirstOrDefault(host => !KubernetesFiles.CanBeService(host)) is { } other)
         {
             throw ProblemException.Usage(
@@ -182,9 +187,12 @@ internal sealed class ProvisionCommand : HostCommand
         Console.Out.WriteLine($"{directory}: chain {genesis.Chain}, id {genesis.ChainId}; {KeygenCommand.Resilience(genesis.Committee)}");
         Console.Out.WriteLine($"for ever: {rights}; quorums sign with {genesis.Signatures}");
         Console.Out.WriteLine($"until {end:yyyy-MM-dd}: certificates{(isOpen ? "" : $", and the rights of {desk}/{FirstClient}.key")}");
+        var quoted = directory.All(character => char.IsLetterOrDigit(character) || "/._-".Contains(character, StringComparison.Ordinal))
+            ? directory
+            : $"'{directory.Replace("'", @"'\''", StringComparison.Ordinal)}'";
         var next = arguments.GetValue(_kubernetes)
-            ? [$"kubectl apply -k {directory}"]
-            : StartOf(directory, genesis.Validators[0].Address.Host, arguments.GetValue(_signers));
+            ? [$"kubectl apply -k {quoted}"]
+            : StartOf(quoted, genesis.Validators[0].Address.Host, arguments.GetValue(_signers));
         Console.Out.WriteLine($"next{(next.Length == 1 ? "" : ", for each machine")}:\n  {string.Join("\n  ", next)}");
     }
 
