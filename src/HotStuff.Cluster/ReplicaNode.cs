@@ -90,7 +90,7 @@ public sealed partial class ReplicaNode : IAsyncDisposable
 
     /// <summary>Lets a host check the replica's ports of the stored epoch, before the replica contacts its peers.</summary>
     internal static async Task<ReplicaNode> StartCheckedAsync(
-        Action<ReplicaPorts> check,
+        Action<ReplicaAddress> check,
         NodeSettings settings,
         Genesis genesis,
         IReplicaSigner signer,
@@ -120,7 +120,7 @@ public sealed partial class ReplicaNode : IAsyncDisposable
             recorder = settings.RecordFile is { } recordFile ? new StepRecorder(recordFile) : null;
             epochs = NodeEpochs.Open(settings, genesis, signer, store, next?.Configuration, stateMachine.LatestVersion);
             RequireKnownAddress(settings.Consensus, AddressOf(epochs.Self));
-            check(epochs.Self.Address.Ports);
+            check(epochs.Self.Address);
             await epochs.LookAheadAsync(() => AskEpochsAsync(settings, genesis, cancellation));
             system = ConsensusSystem.Start(
                 settings,

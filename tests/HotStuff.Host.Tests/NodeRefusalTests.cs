@@ -89,6 +89,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("httpPort", "hotstuff.http.port")]
     [InlineData("commandPort", "hotstuff.commands.port")]
+    [InlineData("opsPort", "hotstuff.ops.port")]
     public async Task A_busy_port_for_operators_is_found_before_the_consensus_port_is_opened(string port, string key)
     {
         (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port", $"{FreePorts.BasePort()}")).Succeeded();

@@ -22,7 +22,7 @@ internal sealed class HostedReplica(ReplicaNode node, NodeServices services) : I
         var log = setup.Loggers.CreateLogger(LogCategory);
         var genesis = setup.Identity.Genesis;
         var node = await ReplicaNode.StartCheckedAsync(
-            ports => NodeServices.CheckPorts(setup, ports),
+            address => NodeServices.CheckPorts(setup, address),
             setup.Settings with { Log = AkkaLog.To(setup.Loggers) },
             genesis,
             setup.Identity.Signer,

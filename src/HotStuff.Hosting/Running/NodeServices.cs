@@ -21,25 +21,33 @@ internal sealed class NodeServices(IDisposable? traces) : IAsyncDisposable
 
     /// <summary>Finds unusable addresses before the replica joins consensus.</summary>
     /// <exception cref="SettingsException">An address cannot be listened on, or needs authentication.</exception>
-    public static void CheckPorts(ReplicaSetup setup, ReplicaPorts ports)
+    public static void CheckPorts(ReplicaSetup setup, ReplicaAddress own)
     {
+        var ports = own.Ports;
         if (setup.Settings.Http is { Enabled: true } http)
             Probe("http", http.Host, http.Port == 0 ? ports.Http : http.Port);
         if (setup.Files.Commands is { } commands)
             commands.RequireAuthentication(Probe("commands", commands.Host, commands.Port == 0 ? ports.Command : commands.Port));
+        if (setup.Settings.Ops is { Enabled: true } ops)
+        {
+            var key = ListenProblem.HostKey(ops.Host, ops.BindHost);
+            Probe("ops", ops.BindHost ?? ops.Host ?? own.Host, ops.Port == 0 ? ports.Ops : ops.Port, key);
+        }
 
-        static IPAddress Probe(string section, string host, int port)
+        static IPAddress Probe(string section, string host, int port, string hostKey = "host")
         {
             try
             {
-                var address = IPAddress.TryParse(host, out var parsed) ? parsed : Dns.GetHostAddresses(host)[0];
+                var found = IPAddress.TryParse(host, out var parsed) ? [parsed] : Dns.GetHostAddresses(host);
+                // The management cluster's transport prefers IPv4.
+                var address = Array.Find(found, one => section == "ops" && one.AddressFamily == AddressFamily.InterNetwork) ?? found[0];
                 using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
                 socket.Bind(new IPEndPoint(address, port));
                 return address;
             }
             catch (SocketException exception)
             {
-                throw ListenProblem.Of(section, "host", host, port, exception);
+                throw ListenProblem.Of(section, hostKey, host, port, exception);
             }
         }
     }
