@@ -39,7 +39,12 @@ internal sealed class UpCommand : HostCommand
             : LastingCluster.Create(directory, Read(arguments));
         cluster.EpochFile = arguments.GetValue(_epoch);
         var (started, broken) = await cluster.StartAsync(ReadyBound, cancellationToken);
-        foreach (var validator in cluster.Genesis.Validators.Where(validator => !broken.ContainsKey(validator.Replica)))
+        var (first, latest) = (cluster.Genesis.Committee, cluster.Latest.Committee);
+        foreach (var left in first.Members.Except(latest.Members))
+            Console.Out.WriteLine($"{left} has left the chain, and only follows it");
+        foreach (var joined in latest.Members.Except(first.Members))
+            Console.Out.WriteLine($"{joined} joined later, so up does not start it: use hotstuff node");
+        foreach (var validator in cluster.Genesis.Validators.Where(one => latest.Contains(one.Replica) && !broken.ContainsKey(one.Replica)))
         {
             var page = Pages.AreServed(directory) ? $" page {Pages.AddressOf(validator.Address, directory)}," : "";
             var state = started.Contains(validator.Replica) ? "started" : "running";

@@ -16,6 +16,9 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
     /// <summary>The epoch file for the replicas that are started, if any.</summary>
     public string? EpochFile { get; set; }
 
+    /// <summary>The latest epoch at the last start. Only the genesis file's replicas are started and stopped.</summary>
+    public EpochConfiguration Latest { get; private set; } = EpochConfiguration.Of(genesis);
+
     public static LastingCluster Create(ClusterDirectory directory, ClusterSpec spec)
     {
         // Only now can the ports still be moved.
@@ -45,28 +48,24 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
 
         if (broken.Count > Genesis.Committee.MaxFaulty)
             throw ProblemException.Usage(broken.Values.First());
+        var start = Stopwatch.GetTimestamp();
         try
         {
             foreach (var id in missing.Except(broken.Keys))
                 started[id] = Start(id);
             do
             {
-                await Readiness.WaitAsync(
-                    Genesis, [.. Genesis.Committee.Members], Problem, bound, cancellationToken, mayMiss: Genesis.Committee.MaxFaulty);
+                Latest = await Readiness.WaitAsync(
+                    Genesis, [.. Genesis.Committee.Members], Late, 2 * bound, cancellationToken, mayMiss: Genesis.Committee.MaxFaulty);
             }
-            while (Genesis.Committee.Members.Any(id => !broken.ContainsKey(id) && ProcessId(id) is null));
+            while (Genesis.Committee.Members.Any(id => IsExpected(id) && ProcessId(id) is null));
 
-            foreach (var id in broken.Keys)
-            {
-                started.Remove(id, out var ended);
-                ended?.Dispose();
+            foreach (var id in broken.Keys.Where(id => ProcessId(id) is null))
                 File.Delete(Directory.PidFile(id));
-            }
-
-            var running = Genesis.Validators.Where(validator => !broken.ContainsKey(validator.Replica)).ToList();
+            var running = Genesis.Validators.Where(validator => IsExpected(validator.Replica)).ToList();
             if (Pages.AreServed(Directory))
                 await Pages.WaitAsync(Directory, running, Problem, bound, cancellationToken);
-            foreach (var id in started.Keys)
+            foreach (var id in started.Keys.Where(IsExpected))
                 await Readiness.WaitForCommandsAsync(
                     Directory.NodeSettings(id).Commands, Genesis.Validators[id.Index].Address.Ports, bound, cancellationToken);
         }
@@ -82,6 +81,13 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
         }
 
         return (started.Keys, broken);
+
+        bool IsExpected(ReplicaId id) => !broken.ContainsKey(id) && Latest.Committee.Contains(id);
+
+        // A late replica keeps running, like the others.
+        string? Late(ReplicaId id) => Problem(id) ?? (Stopwatch.GetElapsedTime(start) > bound
+            ? broken[id] = $"replica {id} is not ready after {bound.TotalSeconds:0} s (log: {Directory.LogFile(id)})"
+            : null);
 
         string? Problem(ReplicaId id)
         {

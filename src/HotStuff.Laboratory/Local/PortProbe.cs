@@ -40,7 +40,7 @@ internal static class PortProbe
 
     private static IEnumerable<(string Use, int Port)> Uses(ReplicaPorts ports) =>
     [
-        ("ops cluster", ports.Ops), ("consensus", ports.Consensus), ("clients", ports.Client), ("HTTP", ports.Http),
+        ("management", ports.Ops), ("consensus", ports.Consensus), ("clients", ports.Client), ("HTTP", ports.Http),
         ("operator commands", ports.Command),
     ];
 }

@@ -14,9 +14,10 @@ internal static class Readiness
     /// <summary>The startup timeout. Each replica needs seconds of CPU time, and all compete for few processors.</summary>
     public static TimeSpan BoundFor(int replicas) => TimeSpan.FromSeconds(60 + (5 * replicas));
 
-    /// <summary>Waits until each member is ready or has failed, as reported by <paramref name="problem"/>.</summary>
+    /// <summary>Waits until each member is ready, has left the chain, or has failed, as reported by <paramref name="problem"/>.</summary>
+    /// <returns>The latest epoch.</returns>
     /// <exception cref="ProblemException">More than <paramref name="mayMiss"/> failed, or the wait timed out.</exception>
-    public static async Task WaitAsync(
+    public static async Task<EpochConfiguration> WaitAsync(
         Genesis genesis,
         IReadOnlyList<ReplicaId> members,
         Func<ReplicaId, string?> problem,
@@ -27,13 +28,15 @@ internal static class Readiness
         var polling = new Polling(bound, cancellationToken);
         while (true)
         {
-            var answers = await HotStuffClient.AskStatusAsync(genesis, includeDigest: false, AnswerBound, cancellation: cancellationToken);
-            var unready = members.Where(id => !IsReady(answers[id.Index], genesis.Committee)).ToArray();
+            var (epoch, answers) = await HotStuffClient.AskStatusAsync(
+                new ClientOptions { Genesis = genesis }, includeDigest: false, AnswerBound, cancellation: cancellationToken);
+            var smaller = epoch.Committee.Size < genesis.Committee.Size ? epoch.Committee : genesis.Committee;
+            var unready = epoch.Committee.Members.Where((id, i) => members.Contains(id) && !IsReady(answers[i], smaller)).ToArray();
             var hopeless = unready.Select(problem).OfType<string>().ToList();
             if (hopeless.Count > mayMiss)
                 throw new ProblemException(hopeless[0]);
             if (hopeless.Count == unready.Length)
-                return;
+                return epoch;
             await polling.PauseAsync("not ready", $": {string.Join(", ", unready)}");
         }
     }

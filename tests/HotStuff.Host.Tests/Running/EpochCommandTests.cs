@@ -104,6 +104,32 @@ public sealed class EpochCommandTests
 
     [Fact]
     [Trait("Run", "long")]
+    public async Task Up_does_not_wait_for_a_replica_that_has_left()
+    {
+        var cluster = new PlainClusterUnderTest();
+        await cluster.InitializeAsync();
+        try
+        {
+            var file = cluster.File("epoch-1.json");
+            (await cluster.RunAsync("epoch", "draft", "--replace", "3", "--out", file)).Succeeded();
+            await ApproveAsync(cluster, file, "replica-0.key", "replica-1.key", "replica-2.key");
+            (await cluster.RunAsync("epoch", "submit", file)).Succeeded();
+            (await cluster.RunAsync("down")).Succeeded();
+
+            var output = (await cluster.RunAsync("up")).Succeeded();
+
+            Assert.StartsWith("r3 has left the chain", output, StringComparison.Ordinal);
+            Assert.Contains("r4 joined later", output, StringComparison.Ordinal);
+            (await cluster.RunAsync("kv", "incr", "n")).Succeeded();
+        }
+        finally
+        {
+            await cluster.DisposeAsync();
+        }
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
     public async Task Up_takes_the_epoch_file_that_it_advises()
     {
         var cluster = new PlainClusterUnderTest();
