@@ -41,9 +41,9 @@ internal sealed class ExperimentRun(ExperimentDefinition definition, string dire
         var section = $"{begin}\n`{command}`\n\n{definition.Description}. Medians of up to {plan.Max(run => run.Repeat)} runs, "
             + $"{runs.Max(run => run.MeasuredAt):yyyy-MM-dd}, on {machines}.\n\n{Tables.Markdown(definition, runs)}\n{end}";
         var text = File.Exists(file) ? File.ReadAllText(file) : "";
-        File.WriteAllText(file, text.Split(begin, 2) is [var before, var rest] && rest.Split(end, 2) is [_, var after]
-            ? before + section + after
-            : $"{text}\n{section}\n".TrimStart());
+        File.WriteAllText(file, text.Split(begin, 2) is not [var before, var rest] ? $"{text}\n{section}\n".TrimStart()
+            : rest.Split(end, 2) is [_, var after] ? before + section + after
+            : throw new ProblemException($"{file} has {begin} without {end}; add it, and run the command again"));
     }
 
     public void WriteResults()

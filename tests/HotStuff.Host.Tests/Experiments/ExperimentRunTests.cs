@@ -80,6 +80,8 @@ public sealed class ExperimentRunTests : IDisposable
         Assert.StartsWith("# Before\n\n<!-- experiment small -->\n`second command`\n", text, StringComparison.Ordinal);
         Assert.Contains($"on {Environment.ProcessorCount} processors (", text, StringComparison.Ordinal);
         Assert.EndsWith("|\n| reputation | low | 10 | 50 | 99 |\n\n<!-- end of small -->\nAfter\n", text, StringComparison.Ordinal);
+        await File.WriteAllTextAsync(page, "<!-- experiment small -->\nNotes\n");
+        Assert.Throws<ProblemException>(() => Run().WriteSection(plan, page, "third command"));
     }
 
     [Fact]
