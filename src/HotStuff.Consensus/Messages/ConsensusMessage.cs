@@ -9,7 +9,8 @@ public abstract record ConsensusMessage
     /// <summary>The message's epoch.</summary>
     public virtual Epoch Epoch => Epoch.Genesis;
 
-    internal abstract MessageType Type { get; }
+    // Not abstract, because released programs may derive from this type.
+    internal virtual MessageType Type => throw new ArgumentException($"not a message of the protocol: {GetType().Name}");
 }
 
 /// <summary>One value for each <see cref="ConsensusMessage"/>. The compiler finds a missing case in a switch over an enum only.</summary>
