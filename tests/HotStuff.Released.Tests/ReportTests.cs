@@ -18,9 +18,9 @@ public sealed class ReportTests
         try
         {
             foreach (var command in (string[])["kv put colour green", "kv get colour", "kv scan", "status"])
-                offered.AddRange(await ReportAsync(directory, $"{command} --dir {cluster}", command.Split(' ')[0]));
-            var bench = $"bench --genesis {cluster}/genesis.json --rate 100 --duration 1.5 --warmup 0.5";
-            offered.AddRange(await ReportAsync(directory, bench, "bench"));
+                offered.AddRange(await ReportAsync(directory, command, command.Split(' ')[0], "--dir", cluster));
+            var bench = "bench --rate 100 --duration 1.5 --warmup 0.5";
+            offered.AddRange(await ReportAsync(directory, bench, "bench", "--genesis", $"{cluster}/genesis.json"));
         }
         finally
         {
@@ -53,10 +53,11 @@ public sealed class ReportTests
         ReleasedList.Holds("reports-of-faults.txt", report);
     }
 
-    private static async Task<IEnumerable<string>> ReportAsync(TemporaryDirectory directory, string arguments, string name)
+    private static async Task<IEnumerable<string>> ReportAsync(
+        TemporaryDirectory directory, string arguments, string name, params string[] paths)
     {
         var file = directory.File("report.json");
-        (await HotStuffProcess.RunAsync(Bound, [.. arguments.Split(' '), "--json", file])).Succeeded();
+        (await HotStuffProcess.RunAsync(Bound, [.. arguments.Split(' '), .. paths, "--json", file])).Succeeded();
         return JsonKeys.Of(await File.ReadAllTextAsync(file)).Select(key => $"{name} {key}");
     }
 }
