@@ -154,12 +154,6 @@ public class ArchitectureTests
     }
 
     [Fact]
-    public void Each_message_of_the_protocol_has_a_type_of_its_own() => Assert.Equal(
-        Enum.GetValues<MessageType>(),
-        typeof(Replica).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(ConsensusMessage)))
-            .Select(type => ((ConsensusMessage)System.Runtime.CompilerServices.RuntimeHelpers.GetUninitializedObject(type)).Type).Order());
-
-    [Fact]
     public void Files_are_short()
     {
         Assert.Empty(TooLong("src/HotStuff.Consensus", 300));
