@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using HotStuff.Client.Sessions;
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;

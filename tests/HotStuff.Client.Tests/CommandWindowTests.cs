@@ -1,7 +1,7 @@
 using CsCheck;
 using HotStuff.Client.Sessions;
 using HotStuff.Client.Tests.Support;
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 

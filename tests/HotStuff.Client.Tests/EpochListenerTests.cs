@@ -2,7 +2,7 @@ using CsCheck;
 using Google.Protobuf;
 using HotStuff.Client.Sessions;
 using HotStuff.Client.Tests.Support;
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;

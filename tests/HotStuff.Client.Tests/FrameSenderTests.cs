@@ -1,6 +1,6 @@
 using System.Buffers;
 using Google.Protobuf;
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 
 namespace HotStuff.Client.Tests;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using CsCheck;
 using Google.Protobuf;
 using HotStuff.Client.Tests.Support;
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 
 namespace HotStuff.Client.Tests;

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using HotStuff.Client.Tests.Support;
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 

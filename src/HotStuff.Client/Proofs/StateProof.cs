@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;

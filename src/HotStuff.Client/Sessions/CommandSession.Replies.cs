@@ -1,4 +1,4 @@
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
@@ -26,7 +26,7 @@ internal sealed partial class CommandSession
                 _segments.Postpone(segment, link.Replica, TimeSpan.FromMilliseconds(rejected.RetryAfterMs));
             else if (position < 0 || (IsSigned && WireValues.Digest(rejected.Commands) != segment.Commands))
                 return;
-            else if (rejected.Reason == Wire.Rejected.Types.Reason.Expired)
+            else if (rejected.Reason == ClientProtocol.Rejected.Types.Reason.Expired)
                 SignAgain(segment, link.Replica, position, WireValues.Height(rejected.Height));
             else
                 Refuse(segment, position, rejected.Reason, deliveries);
@@ -145,7 +145,7 @@ internal sealed partial class CommandSession
         if (segment.RefusedBy.Count < Committee.OneHonest)
             return;
 
-        var isTooLarge = reason == Wire.Rejected.Types.Reason.TooLarge;
+        var isTooLarge = reason == ClientProtocol.Rejected.Types.Reason.TooLarge;
         var failure = isTooLarge ? ClientFailure.CommandTooLarge : ClientFailure.Rejected;
         _window.Fail(segment, failure, isFinal: true, deliveries);
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 

@@ -1,5 +1,5 @@
 using System.Buffers;
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 
 namespace HotStuff.Client.Sessions;

@@ -1,4 +1,4 @@
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -109,9 +109,9 @@ internal sealed class Session : IAsyncDisposable
     public void LinkDown(ReplicaLink link)
     {
         Commands.LinkDown(link.Replica);
-        if (Refused(Wire.Refused.Types.Reason.WrongChain) is { } chain)
+        if (Refused(ClientProtocol.Refused.Types.Reason.WrongChain) is { } chain)
             _enough.TrySetException(Failures.WrongChain(_options.Genesis.ChainId, chain));
-        else if (Refused(Wire.Refused.Types.Reason.WrongVersion) is { } version)
+        else if (Refused(ClientProtocol.Refused.Types.Reason.WrongVersion) is { } version)
             _enough.TrySetException(Failures.WrongVersion(version));
     }
 

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Client;
+namespace HotStuff.ClientProtocol;
 
 /// <summary>Unverified content of a <c>StateProof</c>.</summary>
 internal sealed record StateProofContent

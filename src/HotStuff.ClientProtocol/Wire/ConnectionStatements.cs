@@ -4,7 +4,7 @@ using Google.Protobuf;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
-namespace HotStuff.Client.Wire;
+namespace HotStuff.ClientProtocol;
 
 /// <summary>Signatures bound to one client connection. Each side signs the other's random nonce, which prevents replay elsewhere.</summary>
 internal static class ConnectionStatements

@@ -5,7 +5,7 @@ using Google.Protobuf;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
-namespace HotStuff.Client.Wire;
+namespace HotStuff.ClientProtocol;
 
 /// <summary>Frame types, numbered as on the wire.</summary>
 internal enum FrameType : byte
@@ -140,25 +140,28 @@ internal static class Frame
 /// <summary>Parsers that discard unknown fields, to avoid retaining untrusted data.</summary>
 internal static class Parsers
 {
-    public static readonly MessageParser<Hello> Hello = Wire.Hello.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<Welcome> Welcome = Wire.Welcome.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<Refused> Refused = Wire.Refused.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<OpenSession> OpenSession = Wire.OpenSession.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<Signed> Signed = Wire.Signed.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<Submit> Submit = Wire.Submit.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<Replies> Replies = Wire.Replies.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<Rejected> Rejected = Wire.Rejected.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<QueryRequest> QueryRequest = Wire.QueryRequest.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<QueryReply> QueryReply = Wire.QueryReply.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<KeyProofs> KeyProofs = Wire.KeyProofs.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<StatusRequest> StatusRequest = Wire.StatusRequest.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<StatusReply> StatusReply = Wire.StatusReply.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<EpochBegan> EpochBegan = Wire.EpochBegan.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<HandoversRequest> HandoversRequest = Wire.HandoversRequest.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<Handovers> Handovers = Wire.Handovers.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<ProposeEpoch> ProposeEpoch = Wire.ProposeEpoch.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<AddressNotices> AddressNotices = Wire.AddressNotices.Parser.WithDiscardUnknownFields(true);
-    public static readonly MessageParser<EpochProposed> EpochProposed = Wire.EpochProposed.Parser.WithDiscardUnknownFields(true);
+    public static readonly MessageParser<Hello> Hello = Discarding(ClientProtocol.Hello.Parser);
+    public static readonly MessageParser<Welcome> Welcome = Discarding(ClientProtocol.Welcome.Parser);
+    public static readonly MessageParser<Refused> Refused = Discarding(ClientProtocol.Refused.Parser);
+    public static readonly MessageParser<OpenSession> OpenSession = Discarding(ClientProtocol.OpenSession.Parser);
+    public static readonly MessageParser<Signed> Signed = Discarding(ClientProtocol.Signed.Parser);
+    public static readonly MessageParser<Submit> Submit = Discarding(ClientProtocol.Submit.Parser);
+    public static readonly MessageParser<Replies> Replies = Discarding(ClientProtocol.Replies.Parser);
+    public static readonly MessageParser<Rejected> Rejected = Discarding(ClientProtocol.Rejected.Parser);
+    public static readonly MessageParser<QueryRequest> QueryRequest = Discarding(ClientProtocol.QueryRequest.Parser);
+    public static readonly MessageParser<QueryReply> QueryReply = Discarding(ClientProtocol.QueryReply.Parser);
+    public static readonly MessageParser<KeyProofs> KeyProofs = Discarding(ClientProtocol.KeyProofs.Parser);
+    public static readonly MessageParser<StatusRequest> StatusRequest = Discarding(ClientProtocol.StatusRequest.Parser);
+    public static readonly MessageParser<StatusReply> StatusReply = Discarding(ClientProtocol.StatusReply.Parser);
+    public static readonly MessageParser<EpochBegan> EpochBegan = Discarding(ClientProtocol.EpochBegan.Parser);
+    public static readonly MessageParser<HandoversRequest> HandoversRequest = Discarding(ClientProtocol.HandoversRequest.Parser);
+    public static readonly MessageParser<Handovers> Handovers = Discarding(ClientProtocol.Handovers.Parser);
+    public static readonly MessageParser<ProposeEpoch> ProposeEpoch = Discarding(ClientProtocol.ProposeEpoch.Parser);
+    public static readonly MessageParser<AddressNotices> AddressNotices = Discarding(ClientProtocol.AddressNotices.Parser);
+    public static readonly MessageParser<EpochProposed> EpochProposed = Discarding(ClientProtocol.EpochProposed.Parser);
+
+    private static MessageParser<T> Discarding<T>(MessageParser<T> parser)
+        where T : IMessage<T> => parser.WithDiscardUnknownFields(true);
 }
 
 /// <summary>Classifies rejections.</summary>

@@ -2,7 +2,7 @@ using System.Buffers;
 using Google.Protobuf;
 using HotStuff.Crypto;
 
-namespace HotStuff.Client.Wire;
+namespace HotStuff.ClientProtocol;
 
 /// <summary>The send queue of a client connection, on either side. <paramref name="taken"/> runs after each written piece.</summary>
 internal sealed class FrameSender(int maxQueuedBytes, Traffic? traffic = null, Action? taken = null) : SendQueue(maxQueuedBytes, PieceBytes)

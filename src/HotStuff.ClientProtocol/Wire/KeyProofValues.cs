@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 using HotStuff.StateMachine;
 using Signature = HotStuff.Consensus.Signature;
 
-namespace HotStuff.Client.Wire;
+namespace HotStuff.ClientProtocol;
 
 /// <summary>Wire conversion of state proofs. Invalid input yields null, never an exception.</summary>
 internal static class KeyProofValues

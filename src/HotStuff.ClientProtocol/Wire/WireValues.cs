@@ -1,9 +1,10 @@
 using System.Buffers.Binary;
 using Google.Protobuf;
+using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Client.Wire;
+namespace HotStuff.ClientProtocol;
 
 /// <summary>Wire conversion of values. Invalid input yields null, never an exception.</summary>
 internal static class WireValues

@@ -1,7 +1,7 @@
 using System.Buffers;
 using Google.Protobuf;
 using HotStuff.Client;
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Clients;
@@ -59,7 +59,7 @@ public sealed partial class ClientConnection
         _ => ClientDisconnect.BadMessage,
     };
 
-    private ClientDisconnect? Greet(HotStuff.Client.Wire.Hello hello)
+    private ClientDisconnect? Greet(HotStuff.ClientProtocol.Hello hello)
     {
         var version = Frame.VersionOf(_options.Limits);
         if (hello.ProtocolVersion != version)

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using HotStuff.Client;
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 using Signature = HotStuff.Consensus.Signature;

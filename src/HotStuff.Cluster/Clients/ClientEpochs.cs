@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 

@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Clients;

@@ -1,4 +1,4 @@
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 
 namespace HotStuff.Cluster.Clients;
 

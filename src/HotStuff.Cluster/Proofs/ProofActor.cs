@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Google.Protobuf;
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text;
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 

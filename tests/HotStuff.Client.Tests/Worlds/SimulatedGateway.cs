@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;

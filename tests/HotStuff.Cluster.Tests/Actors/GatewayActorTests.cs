@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.TestKit;
 using HotStuff.Client;
 using HotStuff.Client.Tests.Support;
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;

@@ -1,6 +1,6 @@
 using System.Buffers;
 using Akka.Actor;
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;

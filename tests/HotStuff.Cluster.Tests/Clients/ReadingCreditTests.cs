@@ -1,4 +1,4 @@
-using HotStuff.Client.Wire;
+using HotStuff.ClientProtocol;
 using HotStuff.Cluster.Clients;
 
 namespace HotStuff.Cluster.Tests;
