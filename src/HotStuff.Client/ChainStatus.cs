@@ -43,13 +43,13 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
         : $"the chain stands: {Configuration.Committee.Quorum} replicas must run in the epoch; missing: {string.Join(", ", Missing)}";
 
     private List<ReplicaId> Missing =>
-        [.. Configuration.Committee.Members.Where((_, position) => !(Replicas[position]?.Epoch >= Configuration.Epoch))];
+        [.. Configuration.Committee.Members.Where((_, i) => !(Replicas.ElementAtOrDefault(i)?.Epoch >= Configuration.Epoch))];
 
     /// <summary>Why a running chain would stop in the next epoch; null if it would not. New replicas may be started afterwards.</summary>
     internal string? WhyItWouldStop(EpochConfiguration next)
     {
-        var away = Configuration.Committee.Members.Where((member, position) => Replicas[position] is null && next.Find(member) is not null)
-            .ToList();
+        var away = Configuration.Committee.Members.Where((_, i) => Replicas.ElementAtOrDefault(i) is null)
+            .Intersect(next.Committee.Members).ToList();
         return WhyItStands is not null || next.Salvage is not null || away.Count <= next.Committee.MaxFaulty
             ? null
             : $"the chain would stop without {string.Join(", ", away)}: {next.Committee.Size - away.Count} replicas would run, "

@@ -118,9 +118,8 @@ internal sealed class EpochPalette : ICommandPalette
         var number = next.Configuration.Epoch.Number;
         if (next.Describes(present))
         {
-            return (await node.AskChainAsync(file, cancellation)).WhyItStands is { } stands
-                ? throw new CommandProblemException($"epoch {number} has begun, but {stands}")
-                : CommandResult.Line($"epoch {number} has begun already");
+            var stands = (await node.AskChainAsync(file, cancellation)).WhyItStands;
+            return CommandResult.Line($"epoch {number} has begun already{(stands is null ? "" : $", but {stands}")}");
         }
 
         var joining = next.Configuration.Committee.Members.Except(present.Committee.Members).ToList();

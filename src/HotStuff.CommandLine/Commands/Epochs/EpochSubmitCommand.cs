@@ -35,8 +35,8 @@ internal sealed class EpochSubmitCommand : HostCommand
         var (options, bound) = (_present.Read(arguments), TimeSpan.FromSeconds(arguments.GetValue(_wait)));
         if (HasBegun(next, present))
         {
-            if (present.Configuration.Epoch == next.Configuration.Epoch && present.WhyItStands is not null)
-                await FollowAsync(options, next, bound, cancellationToken);
+            if (present.Configuration.Epoch <= next.Configuration.Epoch)
+                await FollowAsync(options with { EpochFile = options.EpochFile ?? file }, next, bound, cancellationToken);
             Console.Out.WriteLine($"epoch {next.Configuration.Epoch.Number} has begun already");
             return ExitCode.Ok;
         }
@@ -101,7 +101,8 @@ internal sealed class EpochSubmitCommand : HostCommand
             // The change is under way, so one round without answers is no failure.
             var status = await HotStuffClient.AskStatusAsync(
                 options, includeDigest: false, PresentReplicas.AnswerBound, cancellation: cancellationToken);
-            if (HasBegun(next, status))
+            // The handover may arrive during the round, when the answers are still those of the old validators.
+            if (HasBegun(next, status) && status.Configuration.Epoch >= next.Configuration.Epoch)
             {
                 if (status.WhyItStands is not { } why)
                     return;
