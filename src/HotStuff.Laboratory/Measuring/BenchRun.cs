@@ -69,8 +69,9 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         var survivors = members.Where(id => cluster?.IsRunning(id) ?? false).ToArray();
         var after = await observer.SettleAsync(SettleBound, cancellation, survivors);
         var statuses = new RunStatuses(before, await atFrom, await atTo, after) { Measured = spec.Duration, Loaded = loaded };
-        if (statuses.Executed is null)
-            log("no replica ran throughout, so lost and duplicated commands are not counted; --check finds them");
+        string[] uncounted = statuses.Executed is null && history is null
+            ? ["no replica ran throughout, so only --check could tell whether commands are lost"]
+            : [];
         var report = Report(genesis, result, statuses, observer.IsConsistent(after)) with
         {
             Verdict = history is null ? null : HistoryVerdict.Of(history.Operations),
@@ -78,6 +79,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
             [
                 .. members.Select(id => cluster?.Problem(id)).OfType<string>(),
                 .. survivors.Where(id => after[id.Index] is null).Select(id => $"replica {id} runs but does not answer"),
+                .. uncounted,
             ],
         };
         return new BenchOutcome(report, result);
