@@ -39,7 +39,8 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
     /// <summary>Some file systems forbid colons in names.</summary>
     public static string FolderOf(string host) => host.Replace(':', '-');
 
-    public static bool IsLoopback(string host) => IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address);
+    public static bool IsLoopback(string host) =>
+        IPAddress.TryParse(host, out var address) ? IPAddress.IsLoopback(address) : host is "localhost";
 
     public void Write(string parent, ReplicaKeys keys, CertificateIssuer issuer, int days, string httpToken)
     {
