@@ -31,7 +31,7 @@ public sealed class SignerEpochTests
             refused.Message);
         File.Move($"{keyFile}.next", $"{keyFile}.away");
         Assert.StartsWith("r3 cannot load its new keys", node.Propose(next), StringComparison.Ordinal);
-        File.Move($"{keyFile}.away", keyFile, overwrite: true);
+        File.Move($"{keyFile}.away", $"{keyFile}.next");
         await Eventually.Holds(() => nodes.Nodes[1].Propose(next) is null);
         await Eventually.Holds(() => nodes.Nodes.Values.All(one => one.Configuration.Epoch == new Epoch(1)));
 
@@ -51,7 +51,7 @@ public sealed class SignerEpochTests
         using var restored = SignerServer.Start(options, _ => { });
         await Eventually.Holds(async () =>
             (await observer.LookAsync()).Readiness.Reason?.Contains("lacks the keys of the present epoch", StringComparison.Ordinal) == true);
-        File.Move($"{keyFile}.away", $"{keyFile}.next");
+        File.Move($"{keyFile}.away", keyFile, overwrite: true);
         await Eventually.Holds(() => signer.Link.Problem is null);
         await client.SubmitAsync(KeyValueCommand.Increment("n"u8, 1));
         await nodes.Nodes[3].StopAsync();
