@@ -94,7 +94,7 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
             if (broken.TryGetValue(id, out var known))
                 return known;
             if (started.TryGetValue(id, out var process) && process.HasExited)
-                broken[id] = $"replica {id} stopped: {LastLine(process.StandardError)} (log: {Directory.LogFile(id)})";
+                broken[id] = $"replica {id} stopped: {LastLine(id, process.StandardError)} (log: {Directory.LogFile(id)})";
             else if (!started.ContainsKey(id) && ProcessId(id) is null)
                 started[id] = Start(id);
             return broken.GetValueOrDefault(id);
@@ -163,9 +163,10 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
         }
     }
 
-    private static string LastLine(StreamReader errors)
+    private static string LastLine(ReplicaId id, StreamReader errors)
     {
         var lines = errors.ReadToEnd().Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return ReplicaProcess.WithoutProgram(lines.LastOrDefault() ?? "it said nothing");
+        return ReplicaProcess.WithoutProgram(lines.LastOrDefault() ?? "it said nothing")
+            .Replace($"replica {id} stopped: ", "", StringComparison.Ordinal);
     }
 }
