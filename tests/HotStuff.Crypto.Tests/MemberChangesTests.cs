@@ -53,7 +53,7 @@ public sealed class MemberChangesTests
     }
 
     [Theory]
-    [InlineData(null, "replica-4.key", "delete it if its epoch never began")]
+    [InlineData(null, "replica-4.key", "delete it if its epoch was never submitted, or another one began in its place")]
     [InlineData("2", "replica-2.key.next", RenewedKeyFile.WhatToDo)]
     public void Keys_of_a_draft_that_was_given_up_are_named_and_nothing_is_written(string? rotated, string keyFile, string whatToDo)
     {

@@ -135,7 +135,7 @@ internal sealed record DraftedMembers(MemberKeys? Keys, IReadOnlyList<ReplicaId>
         // Rotated keys stay in this file until the node adopts them.
         var whatToDo = path == RenewedKeyFile.NameOf(Path.ChangeExtension(path, null))
             ? RenewedKeyFile.WhatToDo
-            : "delete it if its epoch never began";
+            : "delete it if its epoch was never submitted, or another one began in its place";
         throw new ConfigurationProblemException($"{path}: the file exists, and keys are never overwritten; {whatToDo}");
     }
 }

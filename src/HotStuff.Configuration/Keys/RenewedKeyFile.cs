@@ -11,8 +11,8 @@ internal delegate void KeyFileLog(string line, bool isProblem);
 internal static class RenewedKeyFile
 {
     public const string WhatToDo =
-        "if the epoch of these keys never began, delete the file; otherwise move it to your backup once the replica's key file has them, "
-        + "or now if the replica stays down until the next epoch";
+        "delete the file if its epoch was never submitted, or another one began in its place; otherwise move it to your backup "
+        + "once the replica's key file has its keys, or now if the epoch has begun and the replica stays down until the next one";
 
     private const string Retired = ".epoch-";
 

@@ -95,6 +95,12 @@ public sealed class EpochCommandTests
                 (await cluster.RunAsync("epoch", "submit", file)).FailedWith(1),
                 StringComparison.Ordinal);
             (await cluster.RunAsync("kv", "incr", "n")).Succeeded();
+
+            Processes.Kill(cluster.PidOf(2));
+            Assert.Contains(
+                "it may still begin when a quorum runs, so keep its new keys",
+                (await cluster.RunAsync("epoch", "submit", file, "--wait", "1")).FailedWith(1),
+                StringComparison.Ordinal);
         }
         finally
         {
@@ -111,7 +117,7 @@ public sealed class EpochCommandTests
         try
         {
             var file = cluster.File("epoch-1.json");
-            (await cluster.RunAsync("epoch", "draft", "--replace", "3", "--out", file)).Succeeded();
+            (await cluster.RunAsync("epoch", "draft", "--remove", "3", "--out", file)).Succeeded();
             await ApproveAsync(cluster, file, "replica-0.key", "replica-1.key", "replica-2.key");
             (await cluster.RunAsync("epoch", "submit", file)).Succeeded();
             (await cluster.RunAsync("down")).Succeeded();
@@ -119,7 +125,7 @@ public sealed class EpochCommandTests
             var output = (await cluster.RunAsync("up")).Succeeded();
 
             Assert.StartsWith("r3 has left the chain", output, StringComparison.Ordinal);
-            Assert.Contains("r4 joined later", output, StringComparison.Ordinal);
+            Assert.DoesNotContain("r3 started", output, StringComparison.Ordinal);
             (await cluster.RunAsync("kv", "incr", "n")).Succeeded();
         }
         finally

@@ -111,7 +111,7 @@ internal sealed class EpochSubmitCommand : HostCommand
             else if (!hasBegun)
             {
                 outcome = status.Replicas.Any(replica => replica is not null)
-                    ? $"has not begun within {bound.TotalSeconds:0} s"
+                    ? $"has not begun within {bound.TotalSeconds:0} s; it may still begin when a quorum runs, so keep its new keys"
                     : "may have begun, but no replica answers";
             }
 
