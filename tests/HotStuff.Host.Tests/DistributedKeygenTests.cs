@@ -81,7 +81,8 @@ public sealed class DistributedKeygenTests : IDisposable
     [InlineData("--force cannot be combined with --distributed; begin again with a new --exchange and --out", "--distributed", "--force")]
     [InlineData("--without is 'r3'; allowed are indices of replicas, separated by commas", "--distributed", "--replica", "0", "--exchange", "x", "--out", "y", "--without", "r3")]
     [InlineData(
-        "--protocol fast cannot be combined with --distributed: the ceremony makes keys for the signatures bls, and this protocol needs others",
+        "--protocol fast cannot be combined with --distributed: "
+        + "the ceremony makes keys for the signatures bls, and this protocol needs others",
         "--distributed", "--protocol", "fast")]
     [InlineData("--without is only for keygen --distributed", "--without", "1")]
     public async Task Bad_usage_is_one_line(string line, params string[] arguments) =>

@@ -81,7 +81,8 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     public async Task A_replica_that_joined_later_and_has_no_data_is_told_to_name_its_epoch()
     {
         var key = await File.ReadAllTextAsync(_directory.File("replica-0.key"));
-        await File.WriteAllTextAsync(_directory.File("replica-0.key"), key.Replace("\"replica\": 0", "\"replica\": 4", StringComparison.Ordinal));
+        await File.WriteAllTextAsync(_directory.File("replica-0.key"), key.Replace("\"replica\": 0", "\"replica\": 4",
+            StringComparison.Ordinal));
 
         Assert.Contains("'hotstuff epoch status --out' as --epoch", await RefusalAsync(), StringComparison.Ordinal);
     }
@@ -92,7 +93,8 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     [InlineData("opsPort", "hotstuff.ops.port")]
     public async Task A_busy_port_for_operators_is_found_before_the_consensus_port_is_opened(string port, string key)
     {
-        (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port", $"{FreePorts.BasePort()}")).Succeeded();
+        (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port",
+            $"{FreePorts.BasePort()}")).Succeeded();
         using var genesis = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("genesis.json")));
         var validator = genesis.RootElement.GetProperty("validators")[0];
         using var busy = new TcpListener(IPAddress.Loopback, validator.GetProperty(port).GetInt32());
@@ -125,7 +127,8 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     [Trait("Run", "long")]
     public async Task A_port_in_use_is_named_with_its_key(string port, string key)
     {
-        (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port", $"{FreePorts.BasePort()}")).Succeeded();
+        (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port",
+            $"{FreePorts.BasePort()}")).Succeeded();
         using var genesis = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("genesis.json")));
         var number = genesis.RootElement.GetProperty("validators")[0].GetProperty(port).GetInt32();
         using var occupied = new TcpListener(IPAddress.Loopback, number);
@@ -137,7 +140,8 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Operator_commands_from_other_machines_need_a_token_or_certificates()
     {
-        (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port", $"{FreePorts.BasePort()}")).Succeeded();
+        (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port",
+            $"{FreePorts.BasePort()}")).Succeeded();
         await File.WriteAllTextAsync(
             _directory.File("node.conf"), "hotstuff { commands.host = 0.0.0.0, durability = memory, ops.enabled = off, http.enabled = off }");
 
@@ -167,7 +171,8 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     {
         if (OperatingSystem.IsWindows())
             return;
-        (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port", $"{FreePorts.BasePort()}")).Succeeded();
+        (await HotStuffProcess.RunAsync("keygen", "--out", _directory.Path, "--force", "--base-port",
+            $"{FreePorts.BasePort()}")).Succeeded();
         await RunsAsync();
 
         var refusal = await RefusalAsync("--key", _directory.File("replica-1.key"));

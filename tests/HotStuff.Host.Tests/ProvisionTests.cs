@@ -30,7 +30,8 @@ public sealed class ProvisionTests : IDisposable
             Assert.Contains("different Services of one namespace", (await MakeAsync(hosts)).FailedWith(2), StringComparison.Ordinal);
 
         foreach (var space in (string[])["my_space", "-prod", "prod-"])
-            Assert.Contains($"--hosts has 'a.{space}.svc'", (await MakeAsync($"a.{space}.svc,b,c,d")).FailedWith(2), StringComparison.Ordinal);
+            Assert.Contains($"--hosts has 'a.{space}.svc'", (await MakeAsync($"a.{space}.svc,b,c,d")).FailedWith(2),
+                StringComparison.Ordinal);
 
         (await MakeAsync("a,b.prod.svc,c.prod.svc,d.prod.svc")).Succeeded();
 

@@ -33,7 +33,8 @@ internal class FakeGateway : IHotStuffClient
     public Task<ProvenValue> ReadWithProofAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default) =>
         throw new HotStuffClientException(ClientFailure.NoCheckpoint, "there is no checkpoint");
 
-    public Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) => SubmitAsync(command, cancellationToken).AsTask();
+    public Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
+        SubmitAsync(command, cancellationToken).AsTask();
 
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default)
     {
@@ -45,12 +46,15 @@ internal class FakeGateway : IHotStuffClient
 
     public ClientStatistics Statistics => throw new NotSupportedException();
 
-    public ValueTask SubmitManyAsync(ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink, long tag = 0, CancellationToken cancellationToken = default) =>
+    public ValueTask SubmitManyAsync(ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink, long tag = 0,
+        CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+    public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
 
-    public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) =>
+    public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout,
+        CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;

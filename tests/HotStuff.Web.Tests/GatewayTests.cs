@@ -244,7 +244,8 @@ public sealed class GatewayTests
         var schema = JsonElement.Parse(await server.Client.GetStringAsync("/openapi.json"))
             .GetProperty("components").GetProperty("schemas").GetProperty("NodeDescription");
 
-        Assert.Equal(status.EnumerateObject().Select(key => key.Name), schema.GetProperty("required").EnumerateArray().Select(key => key.GetString()));
+        Assert.Equal(status.EnumerateObject().Select(key =>
+            key.Name), schema.GetProperty("required").EnumerateArray().Select(key => key.GetString()));
         Assert.DoesNotContain("\"null\"", schema.GetRawText(), StringComparison.Ordinal);
     }
 

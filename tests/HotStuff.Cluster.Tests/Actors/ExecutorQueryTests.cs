@@ -57,7 +57,8 @@ public sealed class ExecutorQueryTests : ActorTests
     public void Blocks_do_not_wait_for_more_than_one_query_and_one_clients_queries_not_for_all_of_anothers()
     {
         var turns = 0;
-        var queries = new QueryScheduler(new ReplicatedState(new Fragile(), Samples.Limits), Sys.Log, _counters, new ResultBacklog(), () => turns++);
+        var queries = new QueryScheduler(new ReplicatedState(new Fragile(), Samples.Limits), Sys.Log, _counters, new ResultBacklog(), () =>
+            turns++);
         for (var id = 1; id <= 100; id++)
             queries.Ask(new ExecutorActor.Ask("many", id, KeyValueCommand.Get("n"u8)), TestActor);
         queries.Ask(new ExecutorActor.Ask("one", 1, KeyValueCommand.Get("n"u8)), TestActor);

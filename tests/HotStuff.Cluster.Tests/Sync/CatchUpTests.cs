@@ -270,7 +270,8 @@ public sealed class CatchUpTests : ActorTests
     private IActorRef StartActor(IReplicaStore store)
     {
         var actor = ActorOfAsTestActorRef<SyncActor>(SyncActor.Props(new SyncActor.Setup(
-            new ReplicaId(0), Validators.Genesis.ChainId, store, _verifier, Samples.Limits, new SyncSettings(100_000, Timeout, 10_000), _peers[0], _counters)
+            new ReplicaId(0), Validators.Genesis.ChainId, store, _verifier, Samples.Limits, new SyncSettings(100_000, Timeout, 10_000),
+                _peers[0], _counters)
         {
             VerifierOf = epoch => epoch == Epoch.Genesis ? _verifier : null,
         }));

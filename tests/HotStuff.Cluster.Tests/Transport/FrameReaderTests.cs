@@ -58,7 +58,8 @@ public sealed class FrameReaderTests
     public void Garbage_gives_no_frame_above_the_largest_and_no_exception()
     {
         Gen.Byte.Array[0, 2_000].Sample(
-            bytes => Assert.All(Read(new FrameReader(SocketConnection.PrefixUpTo(64)), bytes, 7).Frames, frame => Assert.InRange(frame.Length, 1, 64)), iter: 2_000);
+            bytes => Assert.All(Read(new FrameReader(SocketConnection.PrefixUpTo(64)), bytes, 7).Frames, frame =>
+                Assert.InRange(frame.Length, 1, 64)), iter: 2_000);
     }
 
     [Fact]

@@ -13,7 +13,8 @@ public sealed class BenchTests : IDisposable
     public async Task A_closed_loop_accounts_for_every_command()
     {
         var result = await HotStuffProcess.RunAsync(
-            RunningCluster.Bound, "bench", "--duration", "2", "--warmup", "0", "--outstanding", "200", "--payload", "100", "--durability", "memory",
+            RunningCluster.Bound, "bench", "--duration", "2", "--warmup", "0", "--outstanding", "200", "--payload", "100", "--durability",
+            "memory",
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
 
         result.Succeeded();

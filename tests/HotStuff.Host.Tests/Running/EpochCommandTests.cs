@@ -65,7 +65,8 @@ public sealed class EpochCommandTests
                 $"hotstuff: epoch 1 has begun, but {Stands}",
                 (await cluster.RunAsync("epoch", "submit", file, "--force", "--wait", "15")).FailedWith(1),
                 StringComparison.Ordinal);
-            Assert.Contains(Stands, (await cluster.RunAsync("epoch", "submit", file, "--wait", "1")).FailedWith(1), StringComparison.Ordinal);
+            Assert.Contains(Stands, (await cluster.RunAsync("epoch", "submit", file, "--wait", "1")).FailedWith(1),
+                StringComparison.Ordinal);
             Assert.Contains(Stands, (await cluster.RunAsync("epoch", "status")).Succeeded(), StringComparison.Ordinal);
             var log = await File.ReadAllTextAsync(cluster.File("log/replica-2.log"));
             Assert.Contains("the keys are not those of r2 in epoch 1", log, StringComparison.Ordinal);
