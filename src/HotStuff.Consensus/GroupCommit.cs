@@ -41,7 +41,10 @@ internal sealed class GroupCommit
             return null;
         _underWrite = _waiting.Count;
         var persists = _waiting.OfType<Effect.Persist>().ToList();
-        return (persists[^1].Record, [.. persists.Select(persist => persist.Block).OfType<Block>()]);
+        var record = persists[^1].Record;
+        // A status names the last voted block, which its voter can forward after a loss of power only with its ancestors.
+        var kept = record.LastVoted is null ? [] : _waiting.OfType<Effect.Keep>().Select(keep => keep.Block);
+        return (record, [.. kept, .. persists.Select(persist => persist.Block).OfType<Block>()]);
     }
 
     /// <summary>Completes the write and returns the released effects in order, up to the next unwritten Persist.</summary>

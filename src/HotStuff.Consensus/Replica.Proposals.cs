@@ -180,8 +180,7 @@ public sealed partial class Replica
 
             if (_rules.CommitsInOneRound && _tree.ParentOf(block) is not null)
             {
-                if (Accept(block))
-                    _outbox.Add(new Effect.Keep(block));
+                Accept(block, keeps: true);
                 return;
             }
 
@@ -232,7 +231,7 @@ public sealed partial class Replica
         LeaderAfter(certificate) is not { } leader || leader == proposer;
 
     /// <summary>Adds a valid block and resumes its orphans. A quorum already checked certified blocks and their ancestors.</summary>
-    private bool Accept(Block block, bool isCertified = false)
+    private bool Accept(Block block, bool isCertified = false, bool keeps = false)
     {
         if (_tree.Find(block.Id) is not null)
             return true;
@@ -270,7 +269,9 @@ public sealed partial class Replica
             Apply(_safety.HighQc);
         if (_missing?.Block == block.Id)
             _missing = null;
-
+        // The vote for an orphan must also flush its parent. Otherwise a loss of power leaves a vote for a block that nobody can forward.
+        if (keeps)
+            _outbox.Add(new Effect.Keep(block));
         foreach (var orphan in _orphans.TakeChildrenOf(block.Id))
             OnProposal(orphan);
 

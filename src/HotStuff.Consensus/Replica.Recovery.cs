@@ -6,10 +6,16 @@ public sealed partial class Replica
     private void OnRecoveryRequest(Inquiry request)
     {
         // Non-validators signed nothing in this epoch.
-        if (_committee.Contains(request.Sender))
-            _recovery.Respond(request, _pacemaker.View);
-        else
+        if (!_committee.Contains(request.Sender))
+        {
             SendCertificates(request.Sender);
+            return;
+        }
+
+        _recovery.Respond(request, _pacemaker.View);
+        // The sender has missed the votes so far. The others may form the QC without it and stay idle.
+        if (_rules.CommitsInOneRound)
+            ResendVotes(_safety.UncertifiedVotes.TakeLast(1), request.Sender);
     }
 
     private void OnRecoveryResponse(Recollection response)

@@ -87,6 +87,12 @@ public class WorldTests(ITestOutputHelper output)
     public void Small_steps_of_one_clock_do_not_add_up_to_one_more_faulty_replica(string protocol) =>
         Assert.Null(World.Run(Planner.Draw(15348, new WorldSpec { Protocol = protocol })).Violation);
 
+    [Theory]
+    [InlineData(28936, 4)] // A replica begins an epoch after its first votes.
+    [InlineData(26984, 9)] // All lose their power after voting for a block whose parent came late.
+    public void The_one_round_protocol_goes_on_in_worlds_that_once_stopped_it(int seed, int replicas) =>
+        Assert.Null(World.Run(Planner.Draw((ulong)seed, new WorldSpec { Protocol = "fast", Replicas = replicas })).Violation);
+
     [Fact]
     public void Without_faults_nothing_goes_wrong()
     {

@@ -39,6 +39,18 @@ public sealed class GroupCommitTests
     }
 
     [Fact]
+    public void A_vote_that_a_status_will_name_is_flushed_with_the_blocks_that_wait_before_it()
+    {
+        var proposal = TestValidators.Four.FirstProposal();
+        var voted = new VotedBlock(new View(2), default, proposal.From, proposal.Signature);
+        _group.MayDo(Record(1));
+        _group.MayDo(new Effect.Keep(proposal.Block));
+        _group.MayDo(new Effect.Persist(Fresh with { LastVoted = voted }, null));
+
+        Assert.Same(proposal.Block, Assert.Single(_group.NextWrite()!.Value.Blocks));
+    }
+
+    [Fact]
     public void One_write_serves_all_records_that_came_while_the_last_one_was_under_way()
     {
         var block = TestValidators.Four.FirstProposal().Block;

@@ -20,7 +20,8 @@ internal sealed class OneReplica
     /// <summary>Those of a replica to which nobody says anything else.</summary>
     public static PacemakerSettings Settings { get; } = new() { BaseTimeout = TimeSpan.FromMilliseconds(500) };
 
-    public OneReplica(TestKitBase kit, TestValidators validators, string protocol, int self, PacemakerSettings? settings = null)
+    public OneReplica(
+        TestKitBase kit, TestValidators validators, string protocol, int self, PacemakerSettings? settings = null, IReplicaStore? store = null)
     {
         var genesis = validators.Genesis;
         Says = new Statements(validators, protocol);
@@ -33,7 +34,7 @@ internal sealed class OneReplica
             _decoder, verifier, Peers: others, Sync: others, Snapshots: others, Counters)));
         _consensus = kit.ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(new ConsensusActor.Setup(
             Replica,
-            new MemoryStore(genesis.ChainId),
+            store ?? new MemoryStore(genesis.ChainId),
             Peers: others,
             _entry,
             verifier,
@@ -102,6 +103,7 @@ internal sealed class OneReplica
             InboundNextView next => next.Message.Value,
             InboundStatus status => status.Message.Value,
             InboundForwardedProposal forwarded => forwarded.Message.Value,
+            InboundRecollection response => response.Message.Value,
             _ => message,
         });
     }

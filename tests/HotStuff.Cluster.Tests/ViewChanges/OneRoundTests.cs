@@ -60,6 +60,39 @@ public sealed class OneRoundTests : ActorTests
     }
 
     [Fact]
+    public void A_replica_that_starts_after_a_vote_gets_it_with_the_recovery_response()
+    {
+        var replica = OneReplica.Busy(this, Fast, self: 0);
+        var block = replica.Says.Child(view: 1);
+        replica.Receive(replica.Says.Propose(block));
+        replica.Expect<Vote>(2);
+
+        replica.Receive(new Inquiry(new ReplicaId(2), Number: 7));
+
+        replica.Expect<Recollection>(2);
+        Assert.Equal(block.Id, replica.Expect<Vote>(2).Statement.Block);
+    }
+
+    [Fact]
+    public void A_parent_that_comes_after_its_child_is_stored_before_the_vote_for_the_child_is_flushed()
+    {
+        var validators = TestValidators.ThatBear(1, Fast);
+        Action flushed = () => { };
+        using var store = new RecordingStore(validators.Genesis.ChainId, _ => flushed());
+        var replica = new OneReplica(this, validators, Fast, self: 0, store: store);
+        var parent = replica.Says.Propose(replica.Says.Child(view: 1));
+        SignedStatus[] statuses = [.. new[] { 1, 2, 3 }.Select(signer => replica.Says.Status(signer, view: 2, parent).Signed)];
+        var justify = new StatusCertificate(new View(2), [.. statuses]).Justify(parent.Block);
+        replica.Receive(replica.Says.Propose(replica.Says.Child(view: 2, justify, height: 2), replica.Says.GiveUp(1)));
+        var stored = new List<BlockId?>();
+        flushed = () => stored.Add(store.Find(parent.Block.Id)?.Id);
+
+        replica.Receive(new ForwardedProposal(new ReplicaId(2), parent));
+
+        Assert.Equal([parent.Block.Id], stored);
+    }
+
+    [Fact]
     public void A_block_that_does_not_extend_what_its_statuses_name_gets_no_vote()
     {
         var replica = new OneReplica(this, TestValidators.ThatBear(1, Fast), Fast, self: 0);
