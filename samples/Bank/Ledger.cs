@@ -1,40 +1,31 @@
 using System.Buffers;
-using System.Collections.Immutable;
+using System.Text;
 using System.Text.Json;
 using HotStuff.StateMachine;
 
 namespace Bank;
 
-/// <summary>The state machine: accounts and their balances.</summary>
-public sealed class Ledger : IStateMachine
+/// <summary>The state machine: accounts and their balances, in memory or on disk.</summary>
+public sealed class Ledger() : StoredStateMachine(new LedgerSnapshot())
 {
-    /// <summary>The largest deposit. No memory holds so many accounts that a balance could overflow.</summary>
+    /// <summary>The largest deposit. A sum could overflow only with 9 billion accounts.</summary>
     public const long MaxDeposit = 1_000_000_000;
 
-    // Sorted by character codes, so that all replicas write the same snapshot. Immutable, so that a snapshot is a reference.
-    private ImmutableSortedDictionary<string, Account> _accounts =
-        ImmutableSortedDictionary.Create<string, Account>(StringComparer.Ordinal);
+    /// <summary>An account's key. Its bytes have the order of the name's character codes.</summary>
+    internal static byte[] KeyOf(string account) => [(byte)'a', .. Encoding.BigEndianUnicode.GetBytes(account)];
 
-    public void Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result) =>
+    protected override void OnCommand(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result) =>
         Write(result, Execute(Read(command), context.Time));
 
-    public void Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result) => Write(result, Look(Read(query)));
+    protected override void OnQuery(ReadOnlySpan<byte> query, IBufferWriter<byte> result) => Write(result, Look(Read(query)));
 
-    public void Snapshot(IBufferWriter<byte> destination)
+    protected override void AddKeysToRead(ReadOnlySpan<byte> command, ICollection<byte[]> keys)
     {
-        using var snapshot = BeginSnapshot();
-        while (snapshot.WriteNext(destination, int.MaxValue))
-        {
-        }
+        if (Read(command) is not Transfer transfer)
+            return;
+        keys.Add(KeyOf(transfer.From));
+        keys.Add(KeyOf(transfer.To));
     }
-
-    public IStateSnapshot BeginSnapshot() => new LedgerSnapshot(_accounts.Values);
-
-    public void Restore(ReadOnlySpan<byte> snapshot) => Restore(new MemoryStream(snapshot.ToArray()));
-
-    public void Restore(Stream snapshot) =>
-        _accounts = LedgerSnapshot.Read(snapshot)
-            .ToImmutableSortedDictionary(account => account.Name, account => account, StringComparer.Ordinal);
 
     private Answer Execute(Command? command, DateTimeOffset? time) => command switch
     {
@@ -45,9 +36,9 @@ public sealed class Ledger : IStateMachine
 
     private Answer Look(Command? command) => command switch
     {
-        GetBalance get when _accounts.TryGetValue(get.Account, out var account) => Describe(account),
+        GetBalance get when Find(get.Account) is { } account => Describe(account),
         GetBalance => new Answer(Outcome.NoSuchAccount),
-        GetTotal => new Answer(Outcome.Done, _accounts.Values.Sum(account => account.Balance)),
+        GetTotal => new Answer(Outcome.Done, State.ScanPrefix("a"u8).Sum(entry => Parse(entry.Value).Balance)),
         _ => new Answer(Outcome.NotUnderstood),
     };
 
@@ -55,7 +46,9 @@ public sealed class Ledger : IStateMachine
     {
         if (open.Deposit is < 0 or > MaxDeposit)
             return new Answer(Outcome.WrongAmount);
-        if (_accounts.ContainsKey(open.Account))
+        if (KeyOf(open.Account).Length > IStateStore.MaxKeyBytes)
+            return new Answer(Outcome.NotUnderstood);
+        if (Find(open.Account) is not null)
             return new Answer(Outcome.AccountExists);
         return Save(new Account(open.Account, open.Deposit));
     }
@@ -64,7 +57,7 @@ public sealed class Ledger : IStateMachine
     {
         if (transfer.Amount <= 0 || transfer.From == transfer.To)
             return new Answer(Outcome.WrongAmount);
-        if (!_accounts.TryGetValue(transfer.From, out var payer) || !_accounts.TryGetValue(transfer.To, out var payee))
+        if (Find(transfer.From) is not { } payer || Find(transfer.To) is not { } payee)
             return new Answer(Outcome.NoSuchAccount);
         if (payer.Balance < transfer.Amount)
             return new Answer(Outcome.NotEnoughMoney, payer.Balance, payer.LastTransfer);
@@ -74,11 +67,15 @@ public sealed class Ledger : IStateMachine
         return Save(payer with { Balance = payer.Balance - transfer.Amount, LastTransfer = time });
     }
 
+    private Account? Find(string name) => State.Find(KeyOf(name)) is { } value ? Parse(value) : null;
+
     private Answer Save(Account account)
     {
-        _accounts = _accounts.SetItem(account.Name, account);
+        State.Put(KeyOf(account.Name), JsonSerializer.SerializeToUtf8Bytes(account, BankJson.Default.Account));
         return Describe(account);
     }
+
+    private static Account Parse(byte[] value) => JsonSerializer.Deserialize(value, BankJson.Default.Account)!;
 
     private static Answer Describe(Account account) => new(Outcome.Done, account.Balance, account.LastTransfer);
 

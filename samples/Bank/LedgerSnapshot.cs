@@ -1,38 +1,24 @@
 using System.Buffers;
+using System.Text;
 using System.Text.Json;
 using HotStuff.StateMachine;
 
 namespace Bank;
 
-/// <summary>The accounts at one moment, one line each. The ledger goes on while they are written.</summary>
-internal sealed class LedgerSnapshot(IEnumerable<Account> accounts) : IStateSnapshot
+/// <summary>One line for each account, as the ledger's snapshots were before it had a store. A new chain needs no such class.</summary>
+internal sealed class LedgerSnapshot : ISnapshotFormat
 {
-    private readonly IEnumerator<Account> _accounts = accounts.GetEnumerator();
-
-    public bool WriteNext(IBufferWriter<byte> destination, int bytes)
+    public void WriteEntry(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, IBufferWriter<byte> destination)
     {
-        var written = 0;
-        while (written < bytes)
-        {
-            if (!_accounts.MoveNext())
-                return false;
-            var line = JsonSerializer.SerializeToUtf8Bytes(_accounts.Current, BankJson.Default.Account);
-            destination.Write(line);
-            destination.Write("\n"u8);
-            written += line.Length + 1;
-        }
-
-        return true;
+        destination.Write(value);
+        destination.Write("\n"u8);
     }
 
-    public void Dispose() => _accounts.Dispose();
-
-    /// <summary>The accounts of a snapshot.</summary>
-    public static IEnumerable<Account> Read(Stream snapshot)
+    public IEnumerable<SnapshotEntry> ReadEntries(Stream snapshot, bool isWhole)
     {
         using var reader = new StreamReader(snapshot);
         while (reader.ReadLine() is { } line)
-            yield return Parse(line);
+            yield return new SnapshotEntry(Ledger.KeyOf(Parse(line).Name), Encoding.UTF8.GetBytes(line), End: 0);
     }
 
     private static Account Parse(string line)

@@ -29,6 +29,12 @@ public sealed record ProtocolLimits
     public int SnapshotBytes { get; init; } = 128 * 1024 * 1024;
 
     /// <summary>
+    /// Whether snapshots hold digests of pages instead of all entries, so their cost follows the changes. Only for state machines with an
+    /// <c>IStateStore</c>; others ignore it.
+    /// </summary>
+    public bool PagedCheckpoints { get; init; }
+
+    /// <summary>
     /// Whether clients sign commands (<c>clients</c> in the genesis file). Otherwise, as on legacy chains, replicas can impersonate them.
     /// </summary>
     public bool SignedCommands { get; init; }

@@ -47,18 +47,15 @@ public interface IStateMachine
     /// <param name="grant">The client's currently valid grant.</param>
     /// <param name="command">The command or query, possibly malformed.</param>
     /// <param name="isQuery">Whether it is a query.</param>
-    string? WhyDenied(ClientGrant grant, ReadOnlySpan<byte> command, bool isQuery)
-    {
-        var needed = isQuery ? ClientRights.Read : ClientRights.Write;
-        return grant.Rights.HasFlag(needed) ? null : $"{grant.Name} may not {(isQuery ? "read" : "write")}";
-    }
+    string? WhyDenied(ClientGrant grant, ReadOnlySpan<byte> command, bool isQuery) => grant.WhyLacksRight(isQuery);
 
     /// <summary>Writes the whole state. Equal states must write equal bytes.</summary>
     void Snapshot(IBufferWriter<byte> destination);
 
     /// <summary>Begins an incremental snapshot. Commands applied between its pieces must not affect it.</summary>
     /// <remarks>
-    /// The default copies everything into memory, blocking execution. Override it for a large state, as <see cref="KeyValueStore"/> does.
+    /// The default copies everything into memory, blocking execution. For a large state override it, or use a
+    /// <see cref="StoredStateMachine"/>.
     /// </remarks>
     /// <returns>The bytes that <see cref="Snapshot"/> would write now.</returns>
     IStateSnapshot BeginSnapshot() => new WrittenSnapshot(Snapshot);

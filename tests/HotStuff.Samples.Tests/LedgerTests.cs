@@ -101,6 +101,20 @@ public sealed class LedgerTests
         Assert.Equal(100, await bank.GetTotalAsync());
     }
 
+    [Fact]
+    public async Task A_snapshot_has_a_line_for_each_account_in_the_order_of_character_codes_as_before_the_ledger_had_a_store()
+    {
+        foreach (var name in (string[])["b", "", "B"])
+            await _bank.OpenAsync(name, 1);
+        var snapshot = new ArrayBufferWriter<byte>();
+
+        _ledger.Snapshot(snapshot);
+
+        Assert.Equal(
+            string.Concat(((string[])["", "B", "b"]).Select(name => $$"""{"Name":"{{name}}","Balance":1,"LastTransfer":null}""" + "\n")),
+            Encoding.UTF8.GetString(snapshot.WrittenSpan));
+    }
+
     [Theory]
     [InlineData("null")]
     [InlineData("{}")]

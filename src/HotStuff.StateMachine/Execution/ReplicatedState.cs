@@ -7,13 +7,8 @@ namespace HotStuff.StateMachine;
 /// The state machine together with the client table, which ensures exactly-once execution. The same blocks yield the same results and
 /// <see cref="Digest"/>. Not thread-safe.
 /// </summary>
-public sealed class ReplicatedState
+public sealed partial class ReplicatedState
 {
-    private const byte Version = 2;
-
-    // Enough for a block and some clients; the buffer grows if needed.
-    private const int FirstRead = 1024 * 1024;
-
     private readonly IStateMachine _machine;
     private readonly SignatureCheck? _verify;
     private ProtocolLimits _limits;
@@ -56,6 +51,12 @@ public sealed class ReplicatedState
     /// Expires grants for queries, since block time stops on an idle chain. If null, block time decides, as for commands.
     /// </summary>
     internal TimeProvider? Clock { get; init; }
+
+    /// <summary>The state machine, if a replica may keep its state on disk.</summary>
+    internal IStoredMachine? Stored => _machine as IStoredMachine;
+
+    /// <summary>The limits of the last block's epoch.</summary>
+    internal ProtocolLimits Limits => _limits;
 
     /// <summary>The height of the last block executed.</summary>
     public Height Height => Last?.Height ?? Height.Genesis;
@@ -112,7 +113,9 @@ public sealed class ReplicatedState
             ExecuteSegments(taken, took: null);
         }
 
-        return ExecuteSegments(block, took);
+        var results = ExecuteSegments(block, took);
+        ThrowIfFailed();
+        return results;
     }
 
     private SegmentResults[] ExecuteSegments(Block block, List<TimeSpan>? took)
@@ -143,14 +146,18 @@ public sealed class ReplicatedState
     public long HighestExecuted(ClientId client) => _clients.HighestOf(client);
 
     /// <summary>Answers a query from the current state.</summary>
-    public void Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result) => _machine.Query(query, result);
+    public void Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result)
+    {
+        _machine.Query(query, result);
+        ThrowIfFailed();
+    }
 
     /// <summary>Answers a query if the client has the rights. Returns null, or the reason for denial.</summary>
     public string? Query(ClientId client, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
     {
         if (_clients.Access?.WhyNotQuery(_clients.GrantOf(client), Now, _machine, query) is { } denial)
             return denial;
-        _machine.Query(query, result);
+        Query(query, result);
         return null;
     }
 
@@ -198,130 +205,16 @@ public sealed class ReplicatedState
         _bytesSinceSnapshot = 0;
     }
 
-    /// <summary>
-    /// Writes the whole state: version (1 byte, 2), length of the last executed block (4; 0 if none), that block, the client table, and the
-    /// state machine's snapshot.
-    /// </summary>
-    public void Snapshot(IBufferWriter<byte> destination)
-    {
-        WriteHead(destination);
-        _machine.Snapshot(destination);
-    }
-
-    /// <summary>Begins an incremental <see cref="Snapshot"/> of the current state. Blocks may execute meanwhile.</summary>
-    public IStateSnapshot BeginSnapshot() => new ReplicatedSnapshot(new WrittenSnapshot(WriteHead), _machine.BeginSnapshot());
-
-    /// <summary>Returns a snapshot's last block; null if it has none of this chain.</summary>
-    public static Block? LastBlockOf(ReadOnlySpan<byte> snapshot, ProtocolLimits limits, ChainId chain)
-    {
-        var reader = new CanonicalReader(snapshot);
-        // Copy, because the block outlives the snapshot.
-        return reader.Byte() == Version && reader.Take(reader.Int32()).ToArray() is { Length: > 0 } encoded
-            ? Block.TryDecode(chain, limits, encoded)
-            : null;
-    }
-
-    /// <summary>Reads only a snapshot's beginning and returns its last block; null if it has none of this chain.</summary>
-    public static Block? LastBlockOf(Stream snapshot, ProtocolLimits limits, ChainId chain)
-    {
-        ArgumentNullException.ThrowIfNull(snapshot);
-        var reader = new FieldReader(snapshot);
-        var begin = reader.Take(1 + 4).ToArray();
-        var head = new CanonicalReader(begin);
-        head.Byte();
-        return head.Int32() is > 0 and var length ? LastBlockOf([.. begin, .. reader.Take(length)], limits, chain) : null;
-    }
-
-    /// <summary>Restores a <see cref="Snapshot"/> of this chain, taken when due and under its epoch's limits.</summary>
-    /// <exception cref="InvalidDataException">The snapshot is invalid; the state is unchanged.</exception>
-    public void Restore(ReadOnlySpan<byte> snapshot, ChainId chain)
-    {
-        var reader = new CanonicalReader(snapshot);
-        if (TryReadHead(ref reader, chain, LimitsIn, Counters, _verify) is not { } head)
-            throw NoSnapshot();
-        _machine.Restore(snapshot[reader.Position..]);
-        Install(head);
-    }
-
-    /// <summary>Restores a snapshot of this chain, taken when due, reading the stream to its end.</summary>
-    /// <exception cref="InvalidDataException">The snapshot is invalid or unreadable; the state is unchanged.</exception>
-    public void Restore(Stream snapshot, ChainId chain)
-    {
-        ArgumentNullException.ThrowIfNull(snapshot);
-        var (head, following, _) = ReadHead(snapshot, chain, LimitsIn, Counters, _verify);
-        using var machine = new PrefixedStream(following, snapshot);
-        _machine.Restore(machine);
-        Install(head);
-    }
-
-    /// <summary>Returns the offset of the state machine's part. It may read somewhat further.</summary>
-    /// <exception cref="InvalidDataException">The snapshot is invalid or unreadable.</exception>
-    internal static long FindMachine(Stream snapshot, ChainId chain, Func<Epoch, ProtocolLimits> limitsIn) =>
-        ReadHead(snapshot, chain, limitsIn, new ClientTableCounters()).Length;
+    /// <summary>A failed read from the disk must not become a result that other replicas do not have.</summary>
+    internal void ThrowIfFailed() => Stored?.Store.Entries.ThrowIfFailed();
 
     // A clock that is behind must not revive a grant that has ended for commands.
     private DateTimeOffset? Now => Clock?.GetUtcNow() is { } now && !(now < Last?.Time) ? now : Last?.Time;
-
-    private static InvalidDataException NoSnapshot() =>
-        new("These bytes are not a snapshot of this version, of this chain and under its limits.");
-
-    private void WriteHead(IBufferWriter<byte> destination)
-    {
-        var writer = new CanonicalWriter(destination.GetSpan(1 + 4));
-        writer.Byte(Version);
-        writer.Int32(Last?.Encoded.Length ?? 0);
-        destination.Advance(writer.Length);
-        if (Last is { } last)
-            destination.Write(last.Encoded.Span);
-        _clients.Snapshot(destination);
-    }
-
-    /// <summary>Reads the head. Its length is unknown, so excess bytes are returned too.</summary>
-    private static (Head Head, ReadOnlyMemory<byte> Following, int Length) ReadHead(
-        Stream snapshot, ChainId chain, Func<Epoch, ProtocolLimits> limitsIn, ClientTableCounters counters, SignatureCheck? verify = null)
-    {
-        var bytes = new byte[FirstRead];
-        var length = 0;
-        while (true)
-        {
-            var read = snapshot.ReadAtLeast(bytes.AsSpan(length), bytes.Length - length, throwOnEndOfStream: false);
-            length += read;
-            var reader = new CanonicalReader(bytes.AsSpan(0, length));
-            if (TryReadHead(ref reader, chain, limitsIn, counters, verify) is { } head)
-                return (head, bytes.AsMemory(reader.Position, length - reader.Position), reader.Position);
-            if (length < bytes.Length || bytes.Length == Array.MaxLength)
-                throw NoSnapshot();
-            Array.Resize(ref bytes, (int)Math.Min(2L * bytes.Length, Array.MaxLength));
-        }
-    }
 
     private static ClientAccess? AccessUnder(ProtocolLimits limits, ChainId chain, SignatureCheck? verify) =>
         limits.Authorities is { } authorities
             ? new ClientAccess(chain, verify ?? ((_, _, _) => false)) { Authorities = authorities }
             : null;
-
-    private static Head? TryReadHead(
-        ref CanonicalReader reader,
-        ChainId chain,
-        Func<Epoch, ProtocolLimits> limitsIn,
-        ClientTableCounters counters,
-        SignatureCheck? verify = null)
-    {
-        var version = reader.Byte();
-        var encoded = reader.Take(reader.Int32());
-        if (reader.Failed || version != Version)
-            return null;
-        // Copy, because the block outlives the snapshot.
-        var epoch = encoded.IsEmpty ? Epoch.Genesis : Block.EpochOf(encoded);
-        var limits = limitsIn(epoch);
-        var last = encoded.IsEmpty ? null : Block.TryDecode(chain, limits, encoded.ToArray());
-        if (last is null && !encoded.IsEmpty)
-            return null;
-        // Sequence gaps may date from an epoch with a wider window.
-        var widest = epoch == Epoch.Genesis ? limits.ClientWindow : limits.Largest.ClientWindow;
-        var access = AccessUnder(limits, chain, verify);
-        return ClientTable.TryRead(ref reader, limits, widest, counters, access) is { } clients ? new Head(last, limits, clients) : null;
-    }
 
     private void Enter(Epoch epoch)
     {
@@ -333,37 +226,5 @@ public sealed class ReplicatedState
         _limits = limits;
         _clients.Enter(limits);
         _digest = null;
-    }
-
-    private void Install(Head head)
-    {
-        (_epoch, _limits) = (head.Last?.Epoch ?? Epoch.Genesis, head.Limits);
-        _clients = head.Clients;
-        _digest = null;
-        Last = head.Last;
-        _closing = Last is { } last && EpochChange.In(last) is not null ? last : null;
-        MarkSnapshot();
-    }
-
-    /// <summary>The part of a snapshot before the state machine's.</summary>
-    private sealed record Head(Block? Last, ProtocolLimits Limits, ClientTable Clients);
-
-    private sealed class ReplicatedSnapshot(IStateSnapshot head, IStateSnapshot machine) : IStateSnapshot
-    {
-        private bool _isHeadWritten;
-
-        public bool WriteNext(IBufferWriter<byte> destination, int bytes)
-        {
-            if (_isHeadWritten)
-                return machine.WriteNext(destination, bytes);
-            _isHeadWritten = !head.WriteNext(destination, bytes);
-            return true;
-        }
-
-        public void Dispose()
-        {
-            head.Dispose();
-            machine.Dispose();
-        }
     }
 }

@@ -31,7 +31,7 @@ internal enum KeyValueOperation : byte
 public static class KeyValueCommand
 {
     /// <summary>The longest key, in bytes.</summary>
-    public const int MaxKeyBytes = 1024;
+    public const int MaxKeyBytes = IStateStore.MaxKeyBytes;
 
     /// <summary>Maximum entries per scan, regardless of its limit.</summary>
     public const int MaxScanEntries = 10_000;

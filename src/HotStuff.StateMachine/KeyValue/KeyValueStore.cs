@@ -7,19 +7,21 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine;
 
 /// <summary>
-/// A replicated key-value store in memory: <see cref="KeyValueCommand"/> makes its commands, <see cref="KeyValueResult"/> reads its
-/// results. Keys and values are byte strings; keys are ordered by their bytes.
+/// A replicated key-value store: <see cref="KeyValueCommand"/> makes its commands, <see cref="KeyValueResult"/> reads its results. Keys
+/// and values are byte strings; keys are ordered by their bytes. Each replica keeps it in memory or on disk.
 /// </summary>
-public sealed class KeyValueStore : IStateMachine, IProvableState
+public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachine
 {
     /// <summary>The most bytes of a scan's entries, unless the first alone is larger.</summary>
     public const int MaxScanBytes = 64 * 1024;
 
-    private SortedEntries _entries = new();
-    private Digest? _digest;
+    // Each command changes one key at its end, so it needs no undo and no copies, unlike a StoredStateMachine.
+    private readonly EntryStore _store = new(KeyValueFormat.Instance);
 
-    /// <summary>How many keys have a value.</summary>
-    public int Count => _entries.Count;
+    /// <summary>How many keys have a value. On disk this takes a pass over them.</summary>
+    public int Count => checked((int)_store.Entries.Count);
+
+    EntryStore IStoredMachine.Store => _store;
 
     /// <inheritdoc/>
     public void Apply(ReadOnlySpan<byte> command, IBufferWriter<byte> result)
@@ -72,48 +74,46 @@ public sealed class KeyValueStore : IStateMachine, IProvableState
     /// <summary>
     /// Writes version (1 byte, 1), number of entries (4), and the entries in order: key length (LEB128), key, value length, value.
     /// </summary>
-    public void Snapshot(IBufferWriter<byte> destination)
-    {
-        using var snapshot = BeginSnapshot();
-        while (snapshot.WriteNext(destination, int.MaxValue))
-        {
-        }
-    }
+    public void Snapshot(IBufferWriter<byte> destination) => _store.Snapshot(destination);
 
     /// <summary>Begins a copy-on-write snapshot, without a pass over the entries.</summary>
-    public IStateSnapshot BeginSnapshot() => new KeyValueSnapshot(_entries.Freeze());
+    public IStateSnapshot BeginSnapshot() => _store.BeginSnapshot();
 
     /// <inheritdoc/>
-    public void Restore(ReadOnlySpan<byte> snapshot)
-    {
-        using var stream = new MemoryStream(snapshot.ToArray());
-        Restore(stream);
-    }
+    public void Restore(ReadOnlySpan<byte> snapshot) => _store.Restore(snapshot);
 
     /// <inheritdoc/>
-    public void Restore(Stream snapshot)
-    {
-        ArgumentNullException.ThrowIfNull(snapshot);
-        _entries = KeyValueSnapshot.Read(snapshot);
-        _digest = null;
-    }
+    public void Restore(Stream snapshot) => _store.Restore(snapshot);
 
     /// <inheritdoc/>
     public IEnumerable<SnapshotEntry> ReadEntries(Stream snapshot, bool isWhole)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
-        return KeyValueSnapshot.ReadEntries(snapshot, isWhole);
+        return _store.Format.ReadEntries(snapshot, isWhole);
     }
 
     /// <summary>SHA-256 of the snapshot, cached until the next change. It costs a full pass: a few ms for 10,000 keys.</summary>
-    public Digest Digest() => _digest ??= SnapshotDigest.Of(Snapshot);
+    public Digest Digest() => _store.Digest();
+
+    void IStoredMachine.AddKeysToRead(ReadOnlySpan<byte> command, ICollection<byte[]> keys)
+    {
+        var key = command switch
+        {
+            [(byte)KeyValueOperation.Get or (byte)KeyValueOperation.Delete, .. var rest] => rest,
+            [(byte)KeyValueOperation.Increment, _, _, _, _, _, _, _, _, .. var rest] => rest,
+            [(byte)KeyValueOperation.CompareAndSwap, _, .. var rest] when KeyValueFields.TryRead(ref rest, out var first) => first,
+            _ => [],
+        };
+        if (IsKey(key))
+            keys.Add(key.ToArray());
+    }
 
     private void Get(ReadOnlySpan<byte> key, IBufferWriter<byte> result)
     {
         if (!IsKey(key))
             Answer(result, KeyValueStatus.BadCommand);
-        else if (_entries.TryGet(key, out var entry))
-            Answer(result, KeyValueStatus.Value, entry.Value);
+        else if (_store.Entries.TryGet(key, out var value))
+            Answer(result, KeyValueStatus.Value, value);
         else
             Answer(result, KeyValueStatus.NotFound);
     }
@@ -132,9 +132,9 @@ public sealed class KeyValueStore : IStateMachine, IProvableState
         {
             Answer(result, KeyValueStatus.BadCommand);
         }
-        else if (_entries.Remove(key))
+        else if (_store.Entries.TryGet(key, out _))
         {
-            _digest = null;
+            _store.Delete(key);
             Answer(result, KeyValueStatus.Ok);
         }
         else
@@ -155,11 +155,11 @@ public sealed class KeyValueStore : IStateMachine, IProvableState
             return;
         }
 
-        var exists = _entries.TryGet(key, out var entry);
-        if (exists != expectsValue || (exists && !expected.SequenceEqual(entry!.Value)))
+        var exists = _store.Entries.TryGet(key, out var present);
+        if (exists != expectsValue || (exists && !expected.SequenceEqual(present)))
         {
             if (exists)
-                Answer(result, KeyValueStatus.Mismatch, entry!.Value);
+                Answer(result, KeyValueStatus.Mismatch, present);
             else
                 Answer(result, KeyValueStatus.NotFound);
             return;
@@ -179,8 +179,7 @@ public sealed class KeyValueStore : IStateMachine, IProvableState
         var delta = BinaryPrimitives.ReadInt64BigEndian(arguments);
         var key = arguments[8..];
         var number = 0L;
-        if (_entries.TryGet(key, out var entry)
-            && (!Utf8Parser.TryParse(entry.Value, out number, out var used) || used != entry.Value.Length))
+        if (_store.Entries.TryGet(key, out var value) && (!Utf8Parser.TryParse(value, out number, out var used) || used != value.Length))
         {
             Answer(result, KeyValueStatus.NotANumber);
             return;
@@ -195,8 +194,7 @@ public sealed class KeyValueStore : IStateMachine, IProvableState
 
         Span<byte> digits = stackalloc byte[20];
         Utf8Formatter.TryFormat(sum, digits, out var length);
-        _entries.Set(key, digits[..length]);
-        _digest = null;
+        _store.Put(key, digits[..length]);
         Answer(result, KeyValueStatus.Value, digits[..length]);
     }
 
@@ -211,18 +209,17 @@ public sealed class KeyValueStore : IStateMachine, IProvableState
             return;
         }
 
-        // Choose the entries first: the flag before them depends on them.
-        var chosen = new List<Entry>();
+        // Collect the entries first: the flag before them depends on them.
         var room = (result as IResultWriter)?.Room - 2L ?? long.MaxValue;
-        var bytes = 0L;
-        var hasMore = false;
-        foreach (var entry in _entries.Range(start, end))
+        var (count, bytes, hasMore) = (0, 0L, false);
+        var chosen = new ArrayBufferWriter<byte>();
+        using var entry = _store.Entries.OpenCursor();
+        for (entry.Seek(start); entry.IsValid && (end.IsEmpty || entry.Key.SequenceCompareTo(end) < 0); entry.Next())
         {
             bytes += (2 * Varint.MaxSize) + entry.Key.Length + entry.Value.Length;
-            hasMore = chosen.Count == Math.Min(limit, KeyValueCommand.MaxScanEntries) || (bytes > MaxScanBytes && chosen.Count > 0);
+            hasMore = count == Math.Min(limit, KeyValueCommand.MaxScanEntries) || (bytes > MaxScanBytes && count > 0);
             if (hasMore)
                 break;
-            chosen.Add(entry);
             room -= KeyValueFields.SizeOf(entry.Key) + KeyValueFields.SizeOf(entry.Value);
             if (room < 0)
             {
@@ -230,20 +227,19 @@ public sealed class KeyValueStore : IStateMachine, IProvableState
                 ((IResultWriter)result).GiveUp();
                 return;
             }
+
+            KeyValueFields.Write(chosen, entry.Key);
+            KeyValueFields.Write(chosen, entry.Value);
+            count++;
         }
 
         Answer(result, KeyValueStatus.Entries, [hasMore ? (byte)1 : (byte)0]);
-        foreach (var entry in chosen)
-        {
-            KeyValueFields.Write(result, entry.Key);
-            KeyValueFields.Write(result, entry.Value);
-        }
+        result.Write(chosen.WrittenSpan);
     }
 
     private void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, IBufferWriter<byte> result)
     {
-        _entries.Set(key, value);
-        _digest = null;
+        _store.Put(key, value);
         Answer(result, KeyValueStatus.Ok);
     }
 
@@ -261,7 +257,7 @@ public sealed class KeyValueStore : IStateMachine, IProvableState
         result.Advance(1 + bytes.Length);
     }
 
-    private static bool IsKey(ReadOnlySpan<byte> bytes) => bytes.Length is > 0 and <= KeyValueCommand.MaxKeyBytes;
+    private static bool IsKey(ReadOnlySpan<byte> bytes) => EntryStore.IsKey(bytes);
 }
 
 /// <summary>Access control of the key-value store. A grant's scope is a key prefix.</summary>

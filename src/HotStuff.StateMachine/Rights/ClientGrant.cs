@@ -51,6 +51,10 @@ public sealed record ClientGrant
 
     private ReadOnlySpan<byte> Signed => Encoded.Span[..^SegmentProof.SignatureSize];
 
+    /// <summary>The default rule: commands need the write right, and queries the read right.</summary>
+    internal string? WhyLacksRight(bool isQuery) =>
+        Rights.HasFlag(isQuery ? ClientRights.Read : ClientRights.Write) ? null : $"{Name} may not {(isQuery ? "read" : "write")}";
+
     /// <summary>Creates and signs a grant.</summary>
     /// <param name="chain">The chain.</param>
     /// <param name="authority">The authority's public key.</param>

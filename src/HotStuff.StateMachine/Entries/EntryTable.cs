@@ -1,0 +1,153 @@
+using System.Runtime.CompilerServices;
+
+namespace HotStuff.StateMachine;
+
+/// <summary>Entries by key and in order, without an object for each. Several threads may read while none writes.</summary>
+/// <remarks>
+/// Records move in the <see cref="RecordArena"/>. Searching the order for each move would be slow, so the order has fixed ids, which lead
+/// to the addresses. A table that overlays others also holds removals.
+/// </remarks>
+internal sealed class EntryTable
+{
+    private const int None = -1;
+
+    private readonly RecordArena _records = new();
+
+    // By id. An unused id has a negative number, which encodes the next unused one.
+    private readonly ChunkedList<long> _addresses = new();
+    private readonly OrderedIds _inOrder;
+    private AddressIndex _byKey = new(isSplit: false);
+    private int _unused = None;
+
+    public EntryTable() => _inOrder = new OrderedIds(this);
+
+    /// <summary>Entries and removals.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>Memory for keys and values.</summary>
+    public long Bytes => _records.Bytes;
+
+    /// <summary>The record of an id, valid until the next change.</summary>
+    public EntryRecord this[int id]
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => new(_records[_addresses[id]]);
+    }
+
+    /// <summary>Finds a key's entry or removal, valid until the next change.</summary>
+    public bool TryFind(ReadOnlySpan<byte> key, out EntryRecord record)
+    {
+        record = default;
+        return Count > 0 && Find(key, HashOf(key), out record) != None;
+    }
+
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Put(key, value, isRemoval: false);
+
+    /// <summary>Records that the key has no value, whatever the tables below say.</summary>
+    public void PutRemoval(ReadOnlySpan<byte> key) => Put(key, [], isRemoval: true);
+
+    /// <summary>Forgets the key.</summary>
+    public void Remove(ReadOnlySpan<byte> key)
+    {
+        var hash = HashOf(key);
+        var address = Find(key, hash, out var record);
+        if (address == None)
+            return;
+        _inOrder.Remove(key);
+        _byKey.Remove(hash, address);
+        (_addresses[record.Id], _unused) = (-2L - _unused, record.Id);
+        Count--;
+        Free(address, record.Length);
+    }
+
+    /// <summary>The cursor also shows removals. It needs a new seek after each change.</summary>
+    public IEntryCursor OpenCursor() => _inOrder.OpenCursor();
+
+    // The runtime's random seed prevents chosen collisions. The order of the slots is never used.
+    private static int HashOf(ReadOnlySpan<byte> key)
+    {
+        var hash = new HashCode();
+        hash.AddBytes(key);
+        return hash.ToHashCode();
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private long Find(ReadOnlySpan<byte> key, int hash, out EntryRecord record)
+    {
+        var probe = _byKey.Find(hash);
+        for (long address; (address = probe.Next()) >= 0;)
+        {
+            record = new EntryRecord(_records[address]);
+            if (record.Key.SequenceEqual(key))
+                return address;
+        }
+
+        record = default;
+        return None;
+    }
+
+    private void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isRemoval)
+    {
+        var hash = HashOf(key);
+        var old = Find(key, hash, out var record);
+        if (old != None && record.TryOverwrite(value, isRemoval))
+            return;
+        var id = old != None ? record.Id : NewId();
+        var address = _addresses[id] = _records.Allocate(EntryRecord.LengthOf(key, value));
+        new EntryRecord(_records[address]).Write(id, key, value, isRemoval);
+        if (old != None)
+        {
+            _byKey.Move(hash, old, address);
+            Free(old, record.Length);
+            return;
+        }
+
+        _byKey.Add(hash, address);
+        _inOrder.Add(id, key);
+        if (++Count > AddressIndex.MostUnsplit && !_byKey.IsSplit)
+            SplitIndex();
+    }
+
+    private int NewId()
+    {
+        if (_unused == None)
+            return _addresses.Add();
+        var id = _unused;
+        _unused = (int)(-2 - _addresses[id]);
+        return id;
+    }
+
+    private void SplitIndex()
+    {
+        _byKey = new AddressIndex(isSplit: true);
+        // Unused ids are taken first, so there are none when the table is larger than ever.
+        for (var id = 0; id < _addresses.Count; id++)
+            _byKey.Add(HashOf(this[id].Key), _addresses[id]);
+    }
+
+    private void Free(long address, int length)
+    {
+        _records.Free(address, length);
+        if (_records.IsSparse)
+            EmptySparsestSlab();
+    }
+
+    private void EmptySparsestSlab()
+    {
+        var (address, records) = _records.Sparsest();
+        for (var rest = records.Span; !rest.IsEmpty;)
+        {
+            var record = new EntryRecord(rest);
+            if (_addresses[record.Id] == address)
+            {
+                var moved = _addresses[record.Id] = _records.Allocate(record.Length);
+                rest[..record.Length].CopyTo(_records[moved]);
+                _byKey.Move(HashOf(record.Key), address, moved);
+                _records.Free(address, record.Length);
+            }
+
+            address += record.Length;
+            rest = rest[record.Length..];
+        }
+    }
+}

@@ -1,0 +1,96 @@
+namespace HotStuff.StateMachine;
+
+/// <summary>A position among entries in ascending order of keys. It begins with a seek. Spans are valid until it moves.</summary>
+internal interface IEntryCursor : IDisposable
+{
+    /// <summary>False after the last entry.</summary>
+    bool IsValid { get; }
+
+    ReadOnlySpan<byte> Key { get; }
+
+    ReadOnlySpan<byte> Value { get; }
+
+    /// <summary>Whether the key is removed. Only overlays show such keys.</summary>
+    bool IsRemoval => false;
+
+    /// <summary>Moves to the first entry at or above the key.</summary>
+    void Seek(ReadOnlySpan<byte> key);
+
+    void Next();
+}
+
+/// <summary>Entries that a snapshot reads in order.</summary>
+internal interface IEntrySource
+{
+    /// <summary>On disk this takes a pass over the entries.</summary>
+    long Count { get; }
+
+    IEntryCursor OpenCursor();
+}
+
+/// <summary>The entries of a state, in memory or on disk. Not thread-safe.</summary>
+internal interface IEntries : IEntrySource
+{
+    /// <summary>The value is valid until the next call.</summary>
+    bool TryGet(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value);
+
+    void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
+
+    void Delete(ReadOnlySpan<byte> key);
+
+    /// <summary>Throws the exception of an earlier failed read, which the state machine may have caught.</summary>
+    void ThrowIfFailed()
+    {
+    }
+}
+
+/// <summary>Shows an overlay's entries in place of those below, and hides removed keys. It disposes both cursors.</summary>
+internal sealed class MergedCursor(IEntryCursor overlay, IEntryCursor below) : IEntryCursor
+{
+    private IEntryCursor _current = null!;
+    private bool _hidesBelow;
+
+    public bool IsValid => _current.IsValid;
+
+    public ReadOnlySpan<byte> Key => _current.Key;
+
+    public ReadOnlySpan<byte> Value => _current.Value;
+
+    public void Seek(ReadOnlySpan<byte> key)
+    {
+        overlay.Seek(key);
+        below.Seek(key);
+        Settle();
+    }
+
+    public void Next()
+    {
+        Step();
+        Settle();
+    }
+
+    public void Dispose()
+    {
+        overlay.Dispose();
+        below.Dispose();
+    }
+
+    private void Step()
+    {
+        _current.Next();
+        if (_hidesBelow)
+            below.Next();
+    }
+
+    private void Settle()
+    {
+        while (true)
+        {
+            var order = !overlay.IsValid ? 1 : !below.IsValid ? -1 : overlay.Key.SequenceCompareTo(below.Key);
+            (_current, _hidesBelow) = (order > 0 ? below : overlay, order == 0);
+            if (order > 0 || !overlay.IsRemoval)
+                return;
+            Step();
+        }
+    }
+}

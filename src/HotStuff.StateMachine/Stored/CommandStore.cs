@@ -1,0 +1,121 @@
+namespace HotStuff.StateMachine;
+
+/// <summary>The store as one command or query sees it. Changes wait in an overlay until the command has succeeded.</summary>
+internal sealed class CommandStore(EntryStore store) : IStateStore
+{
+    private Use _use;
+    private EntryTable? _changes;
+
+    // All scans share one cursor, which ends with the command. An abandoned scan would otherwise hold files of the database.
+    private IEntryCursor? _cursor;
+
+    // The key that the cursor is at, as the array that its scan remembers. Null after a change.
+    private byte[]? _position;
+
+    private enum Use
+    {
+        None,
+        Query,
+        Command,
+    }
+
+    private IEntries Entries => _use != Use.None
+        ? store.Entries
+        : throw new InvalidOperationException("The state can be used only during a command or a query.");
+
+    private EntryTable Changes
+    {
+        get
+        {
+            if (_use != Use.Command)
+                throw new InvalidOperationException("The state can be changed only during a command.");
+            if (_changes is null)
+                CloseCursor();
+            _position = null;
+            return _changes ??= new EntryTable();
+        }
+    }
+
+    public void Begin(bool isCommand) => _use = _use == Use.None
+        ? isCommand ? Use.Command : Use.Query
+        : throw new InvalidOperationException("Another command or query is using the state.");
+
+    public void Commit()
+    {
+        CloseCursor();
+        if (_changes is null)
+            return;
+        using var change = _changes.OpenCursor();
+        for (change.Seek([]); change.IsValid; change.Next())
+        {
+            if (change.IsRemoval)
+                store.Delete(change.Key);
+            else
+                store.Put(change.Key, change.Value);
+        }
+    }
+
+    public void End()
+    {
+        Undo();
+        _use = Use.None;
+    }
+
+    public byte[]? Find(ReadOnlySpan<byte> key)
+    {
+        if (_changes is not null && _changes.TryFind(key, out var change))
+            return change.IsRemoval ? null : change.Value.ToArray();
+        return EntryStore.IsKey(key) && Entries.TryGet(key, out var value) ? value.ToArray() : null;
+    }
+
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        if (!EntryStore.IsKey(key))
+            throw new ArgumentException($"The key has {key.Length} bytes; allowed are 1 to {IStateStore.MaxKeyBytes}.", nameof(key));
+        if (value.Length > IStateStore.MaxValueBytes)
+            throw new ArgumentException($"The value has {value.Length} bytes; allowed are {IStateStore.MaxValueBytes}.", nameof(value));
+        Changes.Put(key, value);
+    }
+
+    public void Delete(ReadOnlySpan<byte> key)
+    {
+        var changes = Changes;
+        if (EntryStore.IsKey(key))
+            changes.PutRemoval(key);
+    }
+
+    public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(ReadOnlySpan<byte> first, ReadOnlySpan<byte> limit) =>
+        Enumerate(first.ToArray(), limit.ToArray());
+
+    public void Undo()
+    {
+        CloseCursor();
+        _changes = null;
+    }
+
+    private IEnumerable<KeyValuePair<byte[], byte[]>> Enumerate(byte[] first, byte[] limit)
+    {
+        byte[]? last = null;
+        while (true)
+        {
+            var cursor = _cursor ??= _changes is null
+                ? Entries.OpenCursor()
+                : new MergedCursor(_changes.OpenCursor(), Entries.OpenCursor());
+            if (last is not null && last == _position)
+                cursor.Next();
+            else
+                cursor.Seek(last is null ? first : [.. last, 0]);
+            _position = null;
+            if (!cursor.IsValid || (limit.Length > 0 && cursor.Key.SequenceCompareTo(limit) >= 0))
+                yield break;
+            _position = last = cursor.Key.ToArray();
+            yield return new KeyValuePair<byte[], byte[]>(cursor.Key.ToArray(), cursor.Value.ToArray());
+        }
+    }
+
+    private void CloseCursor()
+    {
+        _cursor?.Dispose();
+        (_cursor, _position) = (null, null);
+    }
+}

@@ -1,0 +1,87 @@
+using System.Buffers;
+using HotStuff.Consensus;
+
+namespace HotStuff.StateMachine;
+
+/// <summary>A state machine that has all of its state in an <see cref="EntryStore"/>, so a replica may keep it on disk.</summary>
+internal interface IStoredMachine
+{
+    EntryStore Store { get; }
+
+    /// <inheritdoc cref="StoredStateMachine.AddKeysToRead"/>
+    void AddKeysToRead(ReadOnlySpan<byte> command, ICollection<byte[]> keys);
+}
+
+/// <summary>A state machine's entries, with their snapshots and digest. They are in memory until a replica moves them.</summary>
+internal sealed class EntryStore(ISnapshotFormat format)
+{
+    private Digest? _digest;
+
+    public ISnapshotFormat Format => format;
+
+    /// <summary>Change them only through <see cref="Put"/> and <see cref="Delete"/>.</summary>
+    public IEntries Entries
+    {
+        get;
+        set => (field, _digest) = (value, null);
+    } = new MemoryEntries();
+
+    /// <summary>Makes the entries of a restored snapshot. If the enumeration throws, it leaves the present ones intact.</summary>
+    public Func<IEnumerable<SnapshotEntry>, IEntries> Load { get; set; } = MemoryEntries.Of;
+
+    public static bool IsKey(ReadOnlySpan<byte> bytes) => bytes.Length is > 0 and <= IStateStore.MaxKeyBytes;
+
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        _digest = null;
+        Entries.Put(key, value);
+    }
+
+    public void Delete(ReadOnlySpan<byte> key)
+    {
+        _digest = null;
+        Entries.Delete(key);
+    }
+
+    public void Snapshot(IBufferWriter<byte> destination)
+    {
+        using var snapshot = new EntrySnapshot(Entries, format);
+        while (snapshot.WriteNext(destination, int.MaxValue))
+        {
+        }
+    }
+
+    // A replica takes the snapshots of a state on disk from its files instead.
+    public IStateSnapshot BeginSnapshot() =>
+        Entries is MemoryEntries memory ? new EntrySnapshot(memory.Freeze(), format) : new WrittenSnapshot(Snapshot);
+
+    public void Restore(ReadOnlySpan<byte> snapshot)
+    {
+        using var stream = new MemoryStream(snapshot.ToArray());
+        Restore(stream);
+    }
+
+    public void Restore(Stream snapshot)
+    {
+        ArgumentNullException.ThrowIfNull(snapshot);
+        Entries = Load(Checked(format.ReadEntries(snapshot, isWhole: true)));
+    }
+
+    public Digest Digest() => _digest ??= SnapshotDigest.Of(Snapshot);
+
+    private static IEnumerable<SnapshotEntry> Checked(IEnumerable<SnapshotEntry> entries)
+    {
+        var (previous, count) = (ReadOnlyMemory<byte>.Empty, 0L);
+        foreach (var entry in entries)
+        {
+            if (!IsKey(entry.Key.Span) || previous.Span.SequenceCompareTo(entry.Key.Span) >= 0
+                || entry.Value.Length > IStateStore.MaxValueBytes)
+            {
+                throw new InvalidDataException($"Entry {count} in the snapshot is out of order, or its key or value has a wrong length.");
+            }
+
+            (previous, count) = (entry.Key, count + 1);
+            yield return entry;
+        }
+    }
+}

@@ -1,0 +1,108 @@
+using System.Buffers;
+using HotStuff.Consensus;
+
+namespace HotStuff.StateMachine;
+
+/// <summary>
+/// A state machine that keeps all of its state in <see cref="State"/>, and none in fields. Each replica chooses memory or disk for it.
+/// Snapshots, digests and checkpoints of pages come with it.
+/// </summary>
+/// <remarks>
+/// The rules of <see cref="IStateMachine"/> hold. A subclass that also declares <see cref="IProvableState"/> lets clients read any entry
+/// with a proof.
+/// </remarks>
+public abstract class StoredStateMachine : IStateMachine, IStoredMachine
+{
+    private readonly EntryStore _store;
+    private readonly CommandStore _state;
+
+    /// <summary>Creates an empty state.</summary>
+    protected StoredStateMachine()
+        : this(KeyValueFormat.Instance)
+    {
+    }
+
+    /// <summary>Creates an empty state that keeps the snapshot format of an existing chain.</summary>
+    protected StoredStateMachine(ISnapshotFormat format)
+    {
+        ArgumentNullException.ThrowIfNull(format);
+        _store = new EntryStore(format);
+        _state = new CommandStore(_store);
+    }
+
+    /// <inheritdoc/>
+    public virtual int LatestVersion => 1;
+
+    EntryStore IStoredMachine.Store => _store;
+
+    /// <summary>The entries, during <see cref="OnCommand"/> and <see cref="OnQuery"/>.</summary>
+    protected IStateStore State => _state;
+
+    /// <inheritdoc/>
+    public void Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result)
+    {
+        _state.Begin(isCommand: true);
+        try
+        {
+            OnCommand(context, command, result);
+            _state.Commit();
+        }
+        finally
+        {
+            _state.End();
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result)
+    {
+        _state.Begin(isCommand: false);
+        try
+        {
+            OnQuery(query, result);
+        }
+        finally
+        {
+            _state.End();
+        }
+    }
+
+    /// <inheritdoc/>
+    public virtual string? WhyDenied(ClientGrant grant, ReadOnlySpan<byte> command, bool isQuery)
+    {
+        ArgumentNullException.ThrowIfNull(grant);
+        return grant.WhyLacksRight(isQuery);
+    }
+
+    /// <inheritdoc/>
+    public void Snapshot(IBufferWriter<byte> destination) => _store.Snapshot(destination);
+
+    /// <inheritdoc/>
+    public IStateSnapshot BeginSnapshot() => _store.BeginSnapshot();
+
+    /// <inheritdoc/>
+    public void Restore(ReadOnlySpan<byte> snapshot) => _store.Restore(snapshot);
+
+    /// <inheritdoc/>
+    public void Restore(Stream snapshot) => _store.Restore(snapshot);
+
+    /// <inheritdoc/>
+    public Digest Digest() => _store.Digest();
+
+    /// <inheritdoc cref="IProvableState.ReadEntries"/>
+    public IEnumerable<SnapshotEntry> ReadEntries(Stream snapshot, bool isWhole) => _store.Format.ReadEntries(snapshot, isWhole);
+
+    void IStoredMachine.AddKeysToRead(ReadOnlySpan<byte> command, ICollection<byte[]> keys) => AddKeysToRead(command, keys);
+
+    /// <summary>Applies one command and writes its result. After an exception none of its changes stay, and the replica stops.</summary>
+    protected abstract void OnCommand(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result);
+
+    /// <summary>Answers a query.</summary>
+    protected abstract void OnQuery(ReadOnlySpan<byte> query, IBufferWriter<byte> result);
+
+    /// <summary>Names keys that a command will probably read, so that a replica on disk reads them during the vote.</summary>
+    /// <remarks>It runs on other threads, and must use only its arguments. Wrong keys and exceptions cost only time.</remarks>
+    protected virtual void AddKeysToRead(ReadOnlySpan<byte> command, ICollection<byte[]> keys)
+    {
+    }
+}
