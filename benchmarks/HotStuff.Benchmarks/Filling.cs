@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using HotStuff.Client;
 using HotStuff.StateMachine;
@@ -5,57 +6,76 @@ using HotStuff.StateMachine;
 namespace HotStuff.Benchmarks;
 
 /// <summary>
-/// Fills the key-value store of a running cluster, for measurements of large states: <c>fill GENESIS ENTRIES BYTES</c> writes so many
-/// entries with random values of so many bytes.
+/// Loads the key-value store of a running cluster, for measurements of large states. <c>fill GENESIS ENTRIES BYTES</c> writes so many
+/// entries with random values of so many bytes. <c>change GENESIS ENTRIES BYTES RATE SECONDS</c> then writes and reads random ones of them
+/// in turn, so many a second; its latencies count from the time at which a command is due.
 /// </summary>
-internal sealed class Filling(int entries) : IResultSink
+internal sealed class Filling(long commands) : IResultSink
 {
     private const int Batch = 100;
 
     private readonly TaskCompletionSource _all = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly long[] _byMillisecond = new long[60_000];
     private long _answered;
     private long _failed;
 
     public static async Task<int> RunAsync(string[] arguments)
     {
-        var (count, bytes) = (int.Parse(arguments[1], CultureInfo.InvariantCulture), int.Parse(arguments[2], CultureInfo.InvariantCulture));
-        var started = TimeProvider.System.GetTimestamp();
+        var numbers = Array.ConvertAll(arguments[1..], text => int.Parse(text, CultureInfo.InvariantCulture));
+        var (entries, bytes, rate) = (numbers[0], numbers[1], numbers.ElementAtOrDefault(2));
+        var count = rate == 0 ? entries : (long)rate * numbers[3];
         var filling = new Filling(count);
-        await using (var client = await HotStuffClient.ConnectAsync(arguments[0]))
+        await using var client = await HotStuffClient.ConnectAsync(arguments[0]);
+        var started = Stopwatch.GetTimestamp();
+        for (var first = 0L; first < count; first += Batch)
         {
-            for (var first = 0; first < count; first += Batch)
-                await client.SubmitManyAsync(Puts(first, Math.Min(Batch, count - first), bytes), filling);
-            await filling._all.Task;
+            var due = rate == 0 ? Stopwatch.GetTimestamp() : started + (first * Stopwatch.Frequency / rate);
+            while (Stopwatch.GetTimestamp() < due)
+                await Task.Delay(1);
+            var batch = new ReadOnlyMemory<byte>[Math.Min(Batch, count - first)];
+            for (var i = 0; i < batch.Length; i++)
+                batch[i] = CommandOf(rate == 0 ? first + i : Random.Shared.Next(entries), rate == 0 || i % 2 == 0 ? bytes : null);
+            await client.SubmitManyAsync(batch, filling, due);
         }
 
-        var seconds = TimeProvider.System.GetElapsedTime(started).TotalSeconds;
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{count} entries in {seconds:0} s, {filling._failed} failed"));
+        await filling._all.Task;
+        Console.WriteLine(string.Create(
+            CultureInfo.InvariantCulture,
+            $"{count} commands in {Stopwatch.GetElapsedTime(started).TotalSeconds:0} s, {filling._failed} failed; latency: median "
+            + $"{filling.Percentile(0.5)} ms, 99 % {filling.Percentile(0.99)} ms, longest {filling.Percentile(1)} ms"));
         return filling._failed == 0 ? 0 : 1;
     }
 
     /// <inheritdoc/>
     public void OnResults(ReadOnlySpan<CommandOutcome> outcomes)
     {
+        var now = Stopwatch.GetTimestamp();
         foreach (var outcome in outcomes)
         {
+            var waited = (int)Stopwatch.GetElapsedTime(outcome.Tag, now).TotalMilliseconds;
+            Interlocked.Increment(ref _byMillisecond[Math.Min(waited, _byMillisecond.Length - 1)]);
             if (outcome.Failure != ClientFailure.None)
                 Interlocked.Increment(ref _failed);
         }
 
-        if (Interlocked.Add(ref _answered, outcomes.Length) == entries)
+        if (Interlocked.Add(ref _answered, outcomes.Length) == commands)
             _all.SetResult();
     }
 
-    private static ReadOnlyMemory<byte>[] Puts(int first, int count, int bytes)
+    /// <summary>A put of so many bytes; a get without them.</summary>
+    private static byte[] CommandOf(long entry, int? bytes)
     {
-        var puts = new ReadOnlyMemory<byte>[count];
-        for (var i = 0; i < count; i++)
-        {
-            var value = new byte[bytes];
-            Random.Shared.NextBytes(value);
-            puts[i] = KeyValueCommand.Put(System.Text.Encoding.ASCII.GetBytes((first + i).ToString(CultureInfo.InvariantCulture)), value);
-        }
+        var key = System.Text.Encoding.ASCII.GetBytes(entry.ToString(CultureInfo.InvariantCulture));
+        if (bytes is not { } length)
+            return KeyValueCommand.Get(key);
+        var value = new byte[length];
+        Random.Shared.NextBytes(value);
+        return KeyValueCommand.Put(key, value);
+    }
 
-        return puts;
+    private int Percentile(double share)
+    {
+        var below = 0L;
+        return 1 + Array.FindIndex(_byMillisecond, count => (below += count) >= share * commands);
     }
 }

@@ -1,8 +1,10 @@
 using BenchmarkDotNet.Running;
 using HotStuff.Benchmarks;
 
-if (args is ["fill", _, _, _])
+if (args is ["fill", _, _, _] or ["change", _, _, _, _, _])
     return await Filling.RunAsync(args[1..]);
+if (args is ["state", "memory" or "disk", _, _])
+    return LargeState.Run(args[1..]);
 if (args is ["prove", _, _])
     return Proving.Run(args[1..]);
 BenchmarkSwitcher.FromAssembly(typeof(Program).Assembly).Run(args);

@@ -33,7 +33,8 @@ function chainIdOf(genesis) {
     ...limits.map(name => int(genesis.limits[name], 4)),
     int(genesis.validators.length, 4),
     ...genesis.validators.flatMap(validator => [field(hex(validator.identityKey)), field(hex(validator.shareKey))]),
-    ...(genesis.commitments ?? []).map(commitment => field(hex(commitment))));
+    ...(genesis.commitments ?? []).map(commitment => field(hex(commitment))),
+    ...genesis.checkpoints === undefined ? [] : [field(Buffer.from(genesis.checkpoints))]);
 }
 
 // f of 3f+1 validators may be Byzantine; of 5f-1 where blocks commit after one round of votes.
@@ -69,6 +70,9 @@ const entryShape = (entry, name) => {
 const valueShape = object({
   ...common, block: digest, count: integer, key: bytes, entries: listOf(entryShape), signatures: listOf(object(signed)),
 });
+const signedValueShape = (proof, name) => object({
+  ...common, block: digest, key: bytes, ...proof.value === undefined ? {} : { value: bytes }, signatures: listOf(object(signed)),
+})(proof, name);
 
 // A quorum of an epoch signed how it ended, and with that who the next validators are.
 function follow(chain, epoch, number, handover) {
@@ -150,10 +154,20 @@ function checkValue(chain, epoch, proof) {
   return `key ${key} had ${value === undefined ? 'no value' : `the value ${value}`} at height ${proof.height}`;
 }
 
+// With checkpoints of pages, the replicas sign the value itself.
+function checkSignedValue(chain, epoch, proof) {
+  const { key, value } = proof;
+  const shown = value === undefined ? [Buffer.of(0)] : [Buffer.of(1), sha256(hex(value))];
+  const numbers = [int(proof.epoch, 8), int(proof.height, 8)];
+  requireSigners(epoch, proof, () => [tag('hotstuff/value/1'), chain, ...numbers, hex(proof.block), sha256(hex(key)), ...shown]);
+  return `key ${key} had ${value === undefined ? 'no value' : `the value ${value}`} at height ${proof.height}`;
+}
+
 try {
   const [proof, genesis] = process.argv.slice(2, 4).map(file => JSON.parse(readFileSync(file, 'utf8')));
   const chain = chainIdOf(genesis);
-  const [check, hasShape] = { command: [checkCommand, receiptShape], value: [checkValue, valueShape] }[proof.proves] ?? [];
+  const value = proof.entries === undefined ? [checkSignedValue, signedValueShape] : [checkValue, valueShape];
+  const [check, hasShape] = { command: [checkCommand, receiptShape], value }[proof.proves] ?? [];
   require(proof.version === 1 && check, 'the file is neither a receipt nor a proof of version 1');
   hasShape(proof, 'the file');
   require(proof.chainId === chain.toString('hex'), 'it is of another chain than the genesis file');

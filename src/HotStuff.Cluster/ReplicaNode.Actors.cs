@@ -4,6 +4,7 @@ using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
+using HotStuff.States;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
@@ -26,6 +27,8 @@ public sealed partial class ReplicaNode
             Clock = TimeProvider.System,
         };
 
+        _stored = state.Stored is null ? null : OpenStoredState(state, settings);
+        var served = new ServedCheckpoints(TimeProvider.System);
         var traces = CommandTraces.Create(settings.Traces, _self);
         var watch = _system.ActorOf(NodeWatch.Props(End), "watch");
         _system.EventStream.Subscribe(watch, typeof(Error));
@@ -54,6 +57,8 @@ public sealed partial class ReplicaNode
             committee, present.Signer, verifier, _store, genesis.Limits, peers)
         {
             LimitsIn = _epochs.Known.LimitsIn,
+            Stored = _stored,
+            Served = served,
         }).WithDispatcher(ConsensusSystem.WriterDispatcher));
         var executor = Start("executor", ExecutorActor.Props(new ExecutorActor.Setup(
             state, genesis.ChainId, _store, gateway, snapshots, traces)
@@ -61,10 +66,13 @@ public sealed partial class ReplicaNode
             Counters = _counters,
             HasPeers = committee.Size > 1,
             Height = _executed,
-        }).WithDispatcher(ConsensusSystem.ExecutorDispatcher));
+            Stored = _stored,
+        }).WithDispatcher(settings.State.IsOnDisk ? ConsensusSystem.DiskExecutorDispatcher : ConsensusSystem.ExecutorDispatcher));
         var proofs = Start("proofs", ProofActor.Props(new ProofActor.Setup(
-            stateMachine as IProvableState, genesis.ChainId, committee.Epoch, present.Signer, _store.Snapshots, _epochs.Known.LimitsIn))
-            .WithDispatcher(ConsensusSystem.WriterDispatcher));
+            stateMachine as IProvableState, genesis.ChainId, committee.Epoch, present.Signer, _store.Snapshots, _epochs.Known.LimitsIn)
+        {
+            Checkpoints = _stored?.Checkpoints,
+        }).WithDispatcher(ConsensusSystem.WriterDispatcher));
         gateway.Tell(new GatewayActor.ExecutorReady(executor) { Proofs = proofs });
         var pacemaker = Start("pacemaker", PacemakerActor.Props().WithDispatcher(ConsensusSystem.ConsensusDispatcher));
         var sync = Start("sync", SyncActor.Props(new SyncActor.Setup(
@@ -72,6 +80,8 @@ public sealed partial class ReplicaNode
         {
             VerifierOf = _epochs.Known.VerifierOf,
             LimitsIn = _epochs.Known.LimitsIn,
+            Checkpoints = _stored?.Checkpoints,
+            Served = served,
         })
             .WithMailbox(ConsensusSystem.Mailbox));
         executor.Tell(new ExecutorActor.SyncReady(sync));
@@ -105,6 +115,7 @@ public sealed partial class ReplicaNode
                 next => OnInvited(next, peers)),
             Misbehave = misbehave,
             Recorder = _recorder,
+            Stored = _stored,
         })
             .WithDispatcher(ConsensusSystem.ConsensusDispatcher)
             .WithMailbox(ConsensusSystem.Mailbox));
@@ -118,6 +129,17 @@ public sealed partial class ReplicaNode
             watch.Tell(new NodeWatch.Guard(actor));
             return actor;
         }
+    }
+
+    private StoredState OpenStoredState(ReplicatedState state, NodeSettings settings)
+    {
+        IStateDisk disk = settings.Durability == Durability.Memory
+            ? new MemoryDisk()
+            : new RocksDisk(Path.GetFullPath(Path.Combine(settings.DataDirectory, "state")), settings.State.CacheBytes);
+        return new StoredState(new StoredState.Setup(state, Genesis.ChainId, _store, disk, settings.State.IsOnDisk)
+        {
+            Passes = settings.State.Passes ?? (_ => { }),
+        });
     }
 
     private void OnEpoch(PresentEpoch present, IActorRef peers)

@@ -59,6 +59,7 @@ public sealed partial class ReplicaNode
 
     private ValueTask CloseStoreAsync()
     {
+        _stored?.Dispose();
         _store.Dispose();
         _recorder?.Dispose();
         return ValueTask.CompletedTask;

@@ -4,6 +4,7 @@ using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
+using HotStuff.States;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
@@ -35,6 +36,7 @@ public sealed partial class ReplicaNode : IAsyncDisposable
     private Task _background = Task.CompletedTask;
     private ClientListener? _listener;
     private StepRecorder? _recorder;
+    private StoredState? _stored;
     private int _stopping;
     private volatile bool _saysItStops;
 
@@ -102,6 +104,10 @@ public sealed partial class ReplicaNode : IAsyncDisposable
     {
         if (settings.Protocol is { } protocol && protocol != genesis.Protocol)
             throw new SettingsException($"hotstuff.protocol is '{protocol}'; allowed on this chain: {genesis.Protocol}, any");
+        if (settings.State.IsOnDisk && stateMachine is not IStoredMachine)
+            throw SettingsReader.Refused("state.store", "disk", $"memory, because {stateMachine.GetType().Name} is no StoredStateMachine");
+        if (settings.State.IsOnDisk && settings.Durability == Durability.Memory)
+            throw SettingsReader.Refused("state.store", "disk", "memory, because durability is memory");
         var next = settings.NextEpochFile is { } file ? NextEpoch.Load(file) : null;
         if (settings.MovedTo is null && genesis.Committee.Contains(signer.Replica))
             RequireKnownAddress(settings.Consensus, AddressOf(genesis.Validators[signer.Replica.Index]));

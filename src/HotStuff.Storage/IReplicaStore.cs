@@ -97,6 +97,11 @@ public interface IReplicaStore : ISafetyStore, IBlockStore, IEvidenceStore, IDis
     {
     }
 
+    /// <summary>Makes all earlier writes as durable as <see cref="Persist"/>.</summary>
+    void Flush()
+    {
+    }
+
     /// <summary>Snapshots, as durable as <see cref="Persist"/>.</summary>
     ISnapshotStore Snapshots { get; }
 }
@@ -131,6 +136,9 @@ public sealed class StoreException : HotStuffException
 
     /// <summary>Whether the directory is wrong or inaccessible, rather than corrupt.</summary>
     public bool IsWrongDirectory { get; init; }
+
+    /// <summary>Whether only the entries of the state are damaged, which the next start repairs.</summary>
+    internal bool IsDamagedState { get; init; }
 }
 
 /// <summary>Opens stores by <see cref="Durability"/>.</summary>

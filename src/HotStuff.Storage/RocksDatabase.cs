@@ -132,6 +132,20 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         }
     }
 
+    /// <summary>Flushes all earlier writes. Other writes may run meanwhile.</summary>
+    public void Flush()
+    {
+        using var call = Enter();
+        try
+        {
+            FlushLog();
+        }
+        catch (RocksDbSharpException e)
+        {
+            throw StoreErrors.Unwritable(Path, e);
+        }
+    }
+
     /// <summary>Keys in a half-open range; a null end is unbounded.</summary>
     public List<byte[]> Keys(byte[] first, byte[]? end, int max, ColumnFamilyHandle family) => Iterate(family, iterator =>
     {
@@ -166,10 +180,10 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
     /// <summary>Deletes files entirely below <paramref name="end"/>. Flushes first, so no index refers to them after power loss.</summary>
     public void DropFilesBelow(ReadOnlySpan<byte> end, ColumnFamilyHandle family)
     {
+        Flush();
         using var call = Enter();
         try
         {
-            FlushLog();
             var limit = end.ToArray();
             Native.Instance.rocksdb_delete_file_in_range_cf(_database.Handle, family.Handle, [], 0, limit, (nuint)limit.Length);
         }

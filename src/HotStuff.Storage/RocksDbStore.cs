@@ -106,6 +106,13 @@ public sealed class RocksDbStore : IReplicaStore
     }
 
     /// <inheritdoc/>
+    public void Flush()
+    {
+        if (_flushes)
+            _database.Flush();
+    }
+
+    /// <inheritdoc/>
     public void TrustRecord(bool isLatest)
     {
         lock (_writing)

@@ -23,6 +23,7 @@ public class ArchitectureTests
         ["HotStuff.Configuration"] = ["HotStuff.Consensus", "HotStuff.Curves", "HotStuff.Signatures"],
         ["HotStuff.Crypto"] = ["HotStuff.Consensus", "HotStuff.Curves", "HotStuff.Bls12381", "HotStuff.Signatures", "HotStuff.Configuration"],
         ["HotStuff.StateMachine"] = ["HotStuff.Consensus"],
+        ["HotStuff.States"] = ["HotStuff.StateMachine", "HotStuff.Storage"],
         ["HotStuff.ClientProtocol"] = ["HotStuff.Consensus", "HotStuff.Crypto", "HotStuff.StateMachine"],
         ["HotStuff.Client"] = ["HotStuff.Consensus", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.ClientProtocol"],
         ["HotStuff.Simulation"] = ["HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine"],
@@ -30,6 +31,7 @@ public class ArchitectureTests
         ["HotStuff.Cluster"] =
         [
             "HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.ClientProtocol", "HotStuff.Client", "HotStuff.Network",
+            "HotStuff.States",
         ],
         ["HotStuff.Operator"] = ["HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Client", "HotStuff.Cluster"],
         ["HotStuff.Web"] = ["HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Client", "HotStuff.Cluster"],

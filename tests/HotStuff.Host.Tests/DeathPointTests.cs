@@ -10,7 +10,7 @@ public sealed class DeathPointTests
     [Fact]
     public void A_store_dies_at_the_write_that_was_said_once_and_with_everything_done_that_comes_before_it()
     {
-        foreach (var point in Enum.GetValues<PersistencePoint>())
+        foreach (var point in Enum.GetValues<PersistencePoint>().Where(point => point < PersistencePoint.BeforeBatch))
         {
             var deaths = new List<(bool Persisted, long Committed)>();
             using var inner = new MemoryStore(Chain);

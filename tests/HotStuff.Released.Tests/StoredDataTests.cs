@@ -18,11 +18,15 @@ public sealed class StoredDataTests : IAsyncLifetime
     private readonly List<ReplicaSigner> _signers = [];
     private readonly List<ReplicaNode> _nodes = [];
 
+    // The first so many replicas move their states to the disk.
+    private int _onDisk;
+
     [Theory]
-    [InlineData("chained-ed25519")]
-    [InlineData("hotstuff2-bls")]
-    public async Task A_chain_of_the_release_opens_whole_and_goes_on(string name)
+    [InlineData("chained-ed25519", 0)]
+    [InlineData("hotstuff2-bls", 2)]
+    public async Task A_chain_of_the_release_opens_whole_in_memory_and_on_disk_and_goes_on(string name, int onDisk)
     {
+        _onDisk = onDisk;
         var archive = Path.Combine(AppContext.BaseDirectory, "Data", $"{name}.tar.gz");
         await using (var content = new GZipStream(File.OpenRead(archive), CompressionMode.Decompress))
             await TarFile.ExtractToDirectoryAsync(content, _files.Path, overwriteFiles: false);
@@ -116,10 +120,10 @@ public sealed class StoredDataTests : IAsyncLifetime
     }
 
     // Nobody operates these replicas, and the cluster for operators stores nothing.
-    private static NodeSettings SettingsOf(ClusterDirectory directory, ReplicaId id)
+    private NodeSettings SettingsOf(ClusterDirectory directory, ReplicaId id)
     {
         var settings = directory.NodeSettings(id);
-        return settings with { Ops = settings.Ops with { Enabled = false } };
+        return settings with { Ops = settings.Ops with { Enabled = false }, State = new StateSettings(IsOnDisk: id.Index < _onDisk) };
     }
 
     private async Task<ReplicaNode> StartAsync(ClusterDirectory directory, Genesis genesis, ReplicaId id)

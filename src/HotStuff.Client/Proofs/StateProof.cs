@@ -37,12 +37,11 @@ public sealed class StateProof
     {
         ArgumentNullException.ThrowIfNull(genesis);
         if (ProofChecks.FindEpoch(genesis, Content.Chain, Content.Epoch, Content.Handovers, out problem) is not { } epoch
-            || Content.FindRoot(out problem) is not { } root)
+            || Content.FindStatement(out problem) is not { } statement)
         {
             return null;
         }
 
-        var statement = Content.StatementOf(root);
         problem = ProofChecks.SignersProblem(
             epoch,
             [.. Content.Signatures.Select(signed => (signed.Replica, statement, signed.Signature))],
@@ -92,9 +91,13 @@ internal static class StateProofFile
     {
         var json = ProofFile.Begin(Proves, proof.Chain, proof.Epoch, proof.Height);
         json["block"] = proof.Block.Hash.ToString();
-        json["count"] = proof.Count;
+        if (!proof.IsValueSigned)
+            json["count"] = proof.Count;
         json["key"] = ProofFile.Hex(proof.Key);
-        json["entries"] = new JsonArray([.. proof.Entries.Select(Encode)]);
+        if (!proof.IsValueSigned)
+            json["entries"] = new JsonArray([.. proof.Entries.Select(Encode)]);
+        else if (proof.SignedValue is { } value)
+            json["value"] = ProofFile.Hex(value);
         json["signatures"] = new JsonArray(
             [.. proof.Signatures.Select(signed => (JsonNode)ProofFile.Signed(signed.Replica, signed.Signature))]);
         return ProofFile.End(json, proof.Handovers);
@@ -105,15 +108,18 @@ internal static class StateProofFile
     {
         var fields = JsonFields.Parse(file, content);
         var (chain, epoch, height) = ProofFile.ReadBegin(fields, Proves);
+        var hasTree = fields.Has("entries");
         var proof = new StateProofContent
         {
             Chain = chain,
             Epoch = epoch,
             Height = height,
             Block = new BlockId(new Digest(fields.Bytes("block", Digest.Size))),
-            Count = fields.Integer("count", 0, int.MaxValue),
+            Count = hasTree ? fields.Integer("count", 0, int.MaxValue) : 0,
             Key = fields.Bytes("key"),
-            Entries = [.. fields.Objects("entries", 0, MaxEntries).Select(Decode)],
+            Entries = hasTree ? [.. fields.Objects("entries", 0, MaxEntries).Select(Decode)] : [],
+            IsValueSigned = !hasTree,
+            SignedValue = hasTree || !fields.Has("value") ? default(ReadOnlyMemory<byte>?) : fields.Bytes("value"),
             Signatures = [.. fields.Objects("signatures", 0, Committee.MaxSize).Select(DecodeSigned)],
             Handovers = ProofFile.Handovers(fields),
         };

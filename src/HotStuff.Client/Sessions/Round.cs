@@ -105,7 +105,7 @@ internal sealed class QueryRound(EpochLinks replicas, Height atLeast) : Round<Qu
 internal sealed class ProofRound(EpochLinks replicas, ReadOnlyMemory<byte> key, Height atLeast)
     : Round<QueryReply, StateProofContent>(replicas)
 {
-    private readonly List<(Digest Root, StateProofContent Proof)> _proofs = [];
+    private readonly List<(byte[] Statement, StateProofContent Proof)> _proofs = [];
     private int _lacking;
     private int _denied;
 
@@ -138,18 +138,17 @@ internal sealed class ProofRound(EpochLinks replicas, ReadOnlyMemory<byte> key, 
     {
         if (KeyProofValues.Read(Replicas.Committee.Chain, replica, key, received) is not { } proof
             || proof.Epoch != Replicas.Epoch
-            || proof.FindRoot(out _) is not { } root
-            || !Replicas.Configuration.Identities.Verify(replica, proof.StatementOf(root), proof.Signatures[0].Signature))
+            || proof.FindStatement(out _) is not { } statement
+            || !Replicas.Configuration.Identities.Verify(replica, statement, proof.Signatures[0].Signature))
         {
             return;
         }
 
-        var same = _proofs.FindAll(other => other.Root == root
-            && (other.Proof.Height, other.Proof.Block, other.Proof.Count) == (proof.Height, proof.Block, proof.Count));
+        var same = _proofs.FindAll(other => other.Statement.AsSpan().SequenceEqual(statement));
         if (same.Exists(other => other.Proof.Signatures[0].Replica == replica))
             return;
-        _proofs.Add((root, proof));
-        same.Add((root, proof));
+        _proofs.Add((statement, proof));
+        same.Add((statement, proof));
         if (same.Count < Replicas.Committee.OneHonest)
             return;
         var signatures = same.Select(one => one.Proof.Signatures[0]).OrderBy(signed => signed.Replica);

@@ -18,21 +18,36 @@ internal sealed record StateProofContent
     public required BlockId Block { get; init; }
 
     /// <summary>Total entries in the state.</summary>
-    public required int Count { get; init; }
+    public int Count { get; init; }
 
     public required ReadOnlyMemory<byte> Key { get; init; }
 
     /// <summary>The key's entry, or its neighbours if absent.</summary>
-    public required ImmutableArray<EntryProof> Entries { get; init; }
+    public ImmutableArray<EntryProof> Entries { get; init; } = [];
+
+    /// <summary>Whether the replicas sign the value itself, as for checkpoints of pages. There are no entries then.</summary>
+    public bool IsValueSigned { get; init; }
+
+    /// <summary>The value if <see cref="IsValueSigned"/>; null for an absent key.</summary>
+    public ReadOnlyMemory<byte>? SignedValue { get; init; }
 
     public ImmutableArray<(ReplicaId Replica, Signature Signature)> Signatures { get; init; } = [];
 
     public ImmutableArray<Handover> Handovers { get; init; } = [];
 
-    public ReadOnlyMemory<byte>? Value => Entries is [{ Value: { } value }] ? value : default(ReadOnlyMemory<byte>?);
+    public ReadOnlyMemory<byte>? Value => Entries is [{ Value: { } value }] ? value : SignedValue;
+
+    /// <summary>Returns the statement that the replicas must have signed, or null with a problem.</summary>
+    public byte[]? FindStatement(out string problem)
+    {
+        problem = "";
+        if (!IsValueSigned)
+            return FindRoot(out problem) is { } root ? SignedBytes.Entries(Chain, Epoch, Height, Block, Count, root) : null;
+        return SignedBytes.Value(Chain, Epoch, Height, Block, Digest.Of(Key.Span), SignedValue is { } value ? Digest.Of(value.Span) : null);
+    }
 
     /// <summary>Returns the Merkle root under which the entries prove the value or its absence, or null with a problem.</summary>
-    public Digest? FindRoot(out string problem)
+    private Digest? FindRoot(out string problem)
     {
         var isShown = Value is not null ? Entries[0].Key.Span.SequenceEqual(Key.Span) : IsBetweenNeighbours();
         problem = Value is not null
@@ -48,8 +63,6 @@ internal sealed record StateProofContent
         problem = "";
         return root;
     }
-
-    public byte[] StatementOf(Digest root) => SignedBytes.Entries(Chain, Epoch, Height, Block, Count, root);
 
     private bool IsBetweenNeighbours() => Entries switch
     {

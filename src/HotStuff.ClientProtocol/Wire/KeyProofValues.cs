@@ -22,11 +22,22 @@ internal static class KeyProofValues
             Signature = UnsafeByteOperations.UnsafeWrap(signature.Bytes),
         };
 
+    /// <summary>Signs a value of a checkpoint of pages.</summary>
+    public static KeyProof ToWire(StateProofContent value, IReplicaSigner signer)
+    {
+        var wire = ToWire(value.Epoch, value.Height, value.Block, 0, [], signer.Sign(value.FindStatement(out _)));
+        wire.SignedValue = new SignedValue();
+        if (value.SignedValue is { } present)
+            wire.SignedValue.Value = UnsafeByteOperations.UnsafeWrap(present);
+        return wire;
+    }
+
     /// <summary>Decodes a proof without verifying it.</summary>
     public static StateProofContent? Read(ChainId chain, ReplicaId replica, ReadOnlyMemory<byte> key, KeyProof proof)
     {
         var entries = proof.Entries.Select(Read).ToList();
         return WireValues.Digest(proof.Block) is { } block && proof.Count <= int.MaxValue && !entries.Contains(null)
+            && (proof.SignedValue is null || entries.Count == 0)
             ? new StateProofContent
             {
                 Chain = chain,
@@ -36,6 +47,8 @@ internal static class KeyProofValues
                 Count = (int)proof.Count,
                 Key = key,
                 Entries = [.. entries.OfType<EntryProof>()],
+                IsValueSigned = proof.SignedValue is not null,
+                SignedValue = proof.SignedValue is { HasValue: true } signed ? signed.Value.Memory : default(ReadOnlyMemory<byte>?),
                 Signatures = [(replica, new Signature(proof.Signature.Memory))],
             }
             : null;

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
@@ -5,26 +6,70 @@ using HotStuff.StateMachine;
 namespace HotStuff.Cluster;
 
 /// <summary>Executes committed blocks in order on the executor's thread. It pauses while the gateway has a backlog of results.</summary>
-internal sealed class BlockQueue(ExecutorActor.Setup setup, ResultBacklog backlog, Action<Block> takeSnapshot)
+/// <remarks>
+/// An executor that is slower than the other replicas would fill its memory with blocks. Far behind, it therefore reads them from the
+/// store, a few in each turn. <paramref name="takeTurn"/> schedules <see cref="Continue"/> through the executor's mailbox.
+/// </remarks>
+internal sealed class BlockQueue(ExecutorActor.Setup setup, ResultBacklog backlog, Action<Block> takeSnapshot, Action takeTurn)
 {
     // Bytes of results after which a batch goes to the gateway.
     private const long LongResults = 1024 * 1024;
 
+    private const int FarBehind = 128;
+    private const int BlocksInTurn = 4;
+
     private readonly Queue<Block> _blocks = new();
 
-    public void Add(IEnumerable<Block> committed)
+    // The last block that is committed and was not queued.
+    private Height _skipped;
+    private bool _hasTurn;
+
+    private Height Queued => new(setup.State.Height.Number + _blocks.Count);
+
+    public void Add(ImmutableArray<Block> committed)
     {
         foreach (var block in committed)
-            _blocks.Enqueue(block);
+        {
+            // It was replayed from the store, or a fetched snapshot covers it.
+            if (block.Height <= Queued)
+                continue;
+            if (_skipped > Queued || setup.Store.CommittedHeight.Number - setup.State.Height.Number > FarBehind)
+                _skipped = block.Height;
+            else
+                _blocks.Enqueue(block);
+        }
     }
 
     /// <summary>Drops the queued blocks when a snapshot covers them.</summary>
-    public void Clear() => _blocks.Clear();
+    public void Clear()
+    {
+        _blocks.Clear();
+        _skipped = Height.Genesis;
+    }
 
     public void Execute()
     {
         while (_blocks.Count > 0 && !backlog.IsFull)
             ExecuteBatch();
+        if (_hasTurn || _skipped <= Queued || backlog.IsFull)
+            return;
+        _hasTurn = true;
+        takeTurn();
+    }
+
+    public void Continue()
+    {
+        _hasTurn = false;
+        while (_blocks.Count < BlocksInTurn && _skipped > Queued)
+        {
+            // A fetched snapshot has replaced the blocks, and the executor is about to learn of it.
+            if (setup.Store.FindCommitted(Queued.Next) is not { } next)
+                return;
+            setup.Stored?.ReadAhead(next);
+            _blocks.Enqueue(next);
+        }
+
+        Execute();
     }
 
     private void ExecuteBatch()
@@ -39,6 +84,7 @@ internal sealed class BlockQueue(ExecutorActor.Setup setup, ResultBacklog backlo
             bytes += executed.Sum(segment => (long)segment.Encoded.Length);
             if (setup.State.IsSnapshotDue)
                 takeSnapshot(block);
+            setup.Stored?.AfterBlock(block);
         }
 
         setup.Height?.Value = setup.State.Height;

@@ -45,6 +45,9 @@ public sealed partial class ConsensusActor
         internal Func<Replica, EffectFilter>? Misbehave { get; init; }
 
         internal StepRecorder? Recorder { get; init; }
+
+        /// <summary>Reads the keys of blocks during their vote.</summary>
+        internal States.StoredState? Stored { get; init; }
     }
 }
 

@@ -190,6 +190,8 @@ public sealed partial class ConsensusActor : UntypedActor
         _operated.Observe(happened, effects);
         foreach (var effect in effects)
         {
+            if (effect is Effect.Persist { Block: { } voted })
+                _setup.Stored?.ReadAhead(voted);
             if (_group is null || _group.MayDo(effect))
                 _interpreter.Run(effect);
         }

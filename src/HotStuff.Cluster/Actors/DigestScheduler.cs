@@ -1,14 +1,13 @@
 using Akka.Actor;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster;
 
 /// <summary>
 /// Computes state digests on the executor's thread. Any client can request this pass over the whole state, so passes get at most a quarter
-/// of the time. One pass answers all waiting requests.
+/// of the time. One pass answers all waiting requests. A large state on disk has no digest.
 /// </summary>
-internal sealed class DigestScheduler(ReplicatedState state, TimeProvider time, Action<TimeSpan> callLater)
+internal sealed class DigestScheduler(ExecutorActor.Setup setup, Action<TimeSpan> callLater)
 {
     // The pause after a pass, as a multiple of its duration.
     private const int PauseFactor = 3;
@@ -23,7 +22,7 @@ internal sealed class DigestScheduler(ReplicatedState state, TimeProvider time, 
         _waiting.Add((inquiry, asker));
         if (_waiting.Count > 1)
             return;
-        var left = (_cost * PauseFactor) - time.GetElapsedTime(_ended);
+        var left = (_cost * PauseFactor) - setup.Time.GetElapsedTime(_ended);
         if (_cost == TimeSpan.Zero || left <= TimeSpan.Zero)
             Answer();
         else
@@ -32,10 +31,10 @@ internal sealed class DigestScheduler(ReplicatedState state, TimeProvider time, 
 
     public void Answer()
     {
-        var started = time.GetTimestamp();
-        var digest = state.Digest();
-        _ended = time.GetTimestamp();
-        _cost = time.GetElapsedTime(started, _ended);
+        var started = setup.Time.GetTimestamp();
+        Digest? digest = setup.Stored is { HasDigest: false } ? null : setup.State.Digest();
+        _ended = setup.Time.GetTimestamp();
+        _cost = setup.Time.GetElapsedTime(started, _ended);
         foreach (var (inquiry, asker) in _waiting)
             asker.Tell(Complete(inquiry, digest));
         _waiting.Clear();
@@ -44,9 +43,9 @@ internal sealed class DigestScheduler(ReplicatedState state, TimeProvider time, 
     /// <summary>Adds the executor's figures to an inquiry.</summary>
     public StatusInquiry Complete(StatusInquiry inquiry, Digest? digest) => inquiry with
     {
-        Executed = state.Height,
-        CommandsExecuted = state.CommandsExecuted,
-        DuplicatesSuppressed = state.DuplicatesSuppressed,
+        Executed = setup.State.Height,
+        CommandsExecuted = setup.State.CommandsExecuted,
+        DuplicatesSuppressed = setup.State.DuplicatesSuppressed,
         Digest = digest,
     };
 }

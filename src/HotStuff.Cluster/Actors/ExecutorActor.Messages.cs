@@ -27,6 +27,9 @@ public sealed partial class ExecutorActor
 
         internal ExecutedHeight? Height { get; init; }
 
+        /// <summary>Null unless the state machine keeps its state in entries.</summary>
+        internal States.StoredState? Stored { get; init; }
+
         internal TimeProvider Time { get; init; } = TimeProvider.System;
     }
 
@@ -73,6 +76,10 @@ public sealed partial class ExecutorActor
     public sealed record Highest(ClientId Client, long Sequence);
 
     private sealed record AskAgain;
+
+    private sealed record ExecuteMore;
+
+    private sealed record StateFailed;
 
     private sealed record AnswerDigests;
 

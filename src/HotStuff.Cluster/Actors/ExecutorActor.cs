@@ -28,12 +28,13 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         _setup = setup;
         _committed = committed;
-        _blocks = new BlockQueue(setup, _backlog, TakeSnapshot);
         _recovery = new StateRecovery(setup, _log);
         var (self, turn) = (Self, new AnswerQuery());
+        _blocks = new BlockQueue(setup, _backlog, TakeSnapshot, () => self.Tell(new ExecuteMore()));
+        setup.Stored?.Failed = () => self.Tell(new StateFailed());
         _queries = new QueryScheduler(setup.State, _log, setup.Counters, _backlog, () => self.Tell(turn));
         _digests = new DigestScheduler(
-            setup.State, setup.Time, after => Timers!.StartSingleTimer(nameof(AnswerDigests), new AnswerDigests(), after));
+            setup, after => Timers!.StartSingleTimer(nameof(AnswerDigests), new AnswerDigests(), after));
     }
 
     /// <inheritdoc/>
@@ -69,9 +70,15 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             case Effect.Commit when _recovery.IsMissing:
                 break;
             case Effect.Commit commit:
-                // Skip blocks that were replayed from the store or are covered by a fetched snapshot.
-                _blocks.Add(commit.Blocks.Where(block => block.Height > State.Height));
+                _blocks.Add(commit.Blocks);
                 Execute();
+                break;
+            case ExecuteMore:
+                _blocks.Continue();
+                _queries.OnExecuted();
+                break;
+            case StateFailed:
+                _setup.Stored!.ThrowIfFailed();
                 break;
             case SyncReady ready:
                 _sync = ready.Sync;
@@ -152,7 +159,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         if (_snapshot is { } underWay && SnapshotRank.Of(underWay.Block.Id) >= SnapshotRank.Of(block.Id))
             return;
         EndSnapshot();
-        _snapshot = new SnapshotInProgress(block, State.BeginSnapshot(), _setup.Snapshots);
+        _snapshot = new SnapshotInProgress(block, _setup);
         _snapshot.Begin(Self);
     }
 

@@ -20,6 +20,10 @@ public sealed partial class SnapshotActor
         Committee Committee, IReplicaSigner Signer, MessageVerifier Verifier, IReplicaStore Store, ProtocolLimits Limits, IActorRef Peers)
     {
         internal Func<Epoch, ProtocolLimits> LimitsIn { get; init; } = _ => Limits;
+
+        internal States.StoredState? Stored { get; init; }
+
+        internal ServedCheckpoints? Served { get; init; }
     }
 
     /// <summary>

@@ -197,6 +197,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
             + "Snapshots are not certified any more. Mend the state machine, stop all replicas, and start them with the new program: "
             + "they execute again from the last certified snapshot",
             own.Height.Number);
+        _setup.Stored?.Distrust();
         _setup.Store.Snapshots.Remove(own.Digest);
         if (_own?.Statement.Height == own.Height)
             _own = null;
@@ -210,11 +211,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
             throw Diverged(certificate.Height);
         _setup.Store.Snapshots.Certify(certificate);
         if (_last is { } before)
-        {
-            _setup.Store.Prune(before.Height);
-            _setup.Store.Snapshots.Prune(before.Height);
-        }
-
+            Prune(before.Height);
         _log.Info(
             "the snapshot at height {0} is certified; the oldest block is that of height {1}",
             certificate.Height.Number,
@@ -224,6 +221,16 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
             _own = null;
         _shares.Prune(certificate.Height);
         _differing.Clear();
+    }
+
+    private void Prune(Height below)
+    {
+        var served = _setup.Served?.Keep() ?? [];
+        _setup.Store.Prune(served.Append(below).Min());
+        _setup.Store.Snapshots.Prune(served.Append(below).Min());
+        foreach (var between in _setup.Store.Snapshots.All.Where(snapshot => snapshot.Height < below && !served.Contains(snapshot.Height)))
+            _setup.Store.Snapshots.Remove(between.Manifest.Digest);
+        _setup.Stored?.Prune();
     }
 
     private StoredSnapshot? Find(Height height) => _setup.Store.Snapshots.All.FirstOrDefault(snapshot => snapshot.Height == height);

@@ -8,19 +8,38 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Streams a snapshot to the <see cref="SnapshotActor"/> between blocks, at the disk's pace. One buffer is filled while the other is
-/// written. Reusing them avoids gigabytes of garbage.
+/// Streams a snapshot to the <see cref="SnapshotActor"/> at the disk's pace: between blocks, or on the checkpoint thread if the state has a
+/// database. One buffer is filled while the other is written. Reusing them avoids gigabytes of garbage.
 /// </summary>
-internal sealed class SnapshotInProgress(Block block, IStateSnapshot state, IActorRef target)
+[System.Diagnostics.CodeAnalysis.SuppressMessage(
+    "Design", "CA1001:Types that own disposable fields should be disposable", Justification = "It ends in End.")]
+internal sealed class SnapshotInProgress
 {
     // Filling a piece delays commands by half a millisecond.
     private const int PieceBytes = 256 * 1024;
 
     private readonly ArrayBufferWriter<byte>[] _buffers = [new(PieceBytes), new(PieceBytes)];
-    private int _pieces;
-    private bool _isWritten;
+    private readonly CancellationTokenSource _ended = new();
+    private readonly IStateSnapshot _state;
+    private readonly IActorRef _target;
+    private readonly Action<Action> _run;
 
-    public Block Block => block;
+    // A snapshot from a database ends early when it is replaced, or when the index that it builds on is gone.
+    private readonly bool _mayGiveUp;
+    private int _pieces;
+    private bool _isOver;
+
+    public SnapshotInProgress(Block block, ExecutorActor.Setup setup)
+    {
+        Block = block;
+        _target = setup.Snapshots;
+        (_state, _run) = setup.Stored is { TakesSnapshots: true } stored
+            ? (stored.BeginSnapshot(_ended.Token), new Action<Action>(stored.CheckpointThread.Run))
+            : (setup.State.BeginSnapshot(), job => job());
+        _mayGiveUp = setup.Stored is { TakesSnapshots: true };
+    }
+
+    public Block Block { get; }
 
     public void Begin(IActorRef self)
     {
@@ -29,17 +48,30 @@ internal sealed class SnapshotInProgress(Block block, IStateSnapshot state, IAct
     }
 
     /// <summary>Sends the next piece, if any. The buffer's previous piece must have been acknowledged.</summary>
-    public void WriteNext(IActorRef self)
+    public void WriteNext(IActorRef self) => _run(() =>
     {
-        if (_isWritten)
+        if (_isOver || _ended.IsCancellationRequested)
             return;
         var piece = _buffers[_pieces++ % _buffers.Length];
         piece.ResetWrittenCount();
-        _isWritten = !state.WriteNext(piece, PieceBytes);
-        target.Tell(new SnapshotActor.Piece(block, new ReadOnlySequence<byte>(piece.WrittenMemory), _isWritten), self);
-    }
+        // After an exception the snapshot would lack entries.
+        _isOver = true;
+        try
+        {
+            _isOver = !_state.WriteNext(piece, PieceBytes);
+            _target.Tell(new SnapshotActor.Piece(Block, new ReadOnlySequence<byte>(piece.WrittenMemory), _isOver), self);
+        }
+        catch (Exception exception) when (_mayGiveUp && exception is OperationCanceledException or InvalidDataException)
+        {
+            self.Tell(new SnapshotActor.PieceTaken(Block.Id, IsOver: true), ActorRefs.NoSender);
+        }
+    });
 
-    public void End() => state.Dispose();
+    public void End()
+    {
+        _ended.Cancel();
+        _run(_state.Dispose);
+    }
 }
 
 /// <summary>Writes snapshot pieces to disk and removes excess uncertified snapshots.</summary>

@@ -17,18 +17,18 @@ internal sealed class StateRecovery(ExecutorActor.Setup setup, ILoggingAdapter l
     /// <summary>Whether the state is missing. Nothing can be executed then.</summary>
     public bool IsMissing { get; private set; }
 
-    /// <summary>Restores the state at the start, from the store's newest snapshot and the blocks above it up to a height.</summary>
+    /// <summary>Restores the state at the start, from its database or the newest snapshot, and the blocks up to a height.</summary>
     /// <exception cref="StoreException">The state is missing, and there are no peers.</exception>
     public void Start(Height committed)
     {
-        foreach (var snapshot in setup.Store.Snapshots.All.Where(snapshot => snapshot.Height <= committed).Reverse())
-        {
-            if (TryRestore(snapshot))
-                break;
-        }
-
+        if (setup.Stored is { } stored)
+            stored.Start(RestoreNewest);
+        else
+            RestoreNewest();
         if (!TryReplay(committed))
             MarkMissing();
+
+        void RestoreNewest() => _ = setup.Store.Snapshots.All.Where(snapshot => snapshot.Height <= committed).Reverse().Any(TryRestore);
     }
 
     /// <summary>Restores the state from a fetched snapshot.</summary>
@@ -59,9 +59,11 @@ internal sealed class StateRecovery(ExecutorActor.Setup setup, ILoggingAdapter l
         {
             if (setup.Store.FindCommitted(setup.State.Height.Next) is not { } next)
                 return false;
+            setup.Stored?.ReadAhead(next);
             setup.State.Execute(next);
             if (setup.State.IsSnapshotDue)
                 setup.State.MarkSnapshot();
+            setup.Stored?.AfterBlock(next);
         }
 
         if (committed > Height.Genesis)
@@ -98,6 +100,8 @@ internal sealed class StateRecovery(ExecutorActor.Setup setup, ILoggingAdapter l
         {
             if (contents is null)
                 return false;
+            if (setup.Stored is { } stored)
+                return stored.TryRestore(snapshot.Manifest, contents);
             setup.State.Restore(contents, setup.Chain);
             return true;
         }

@@ -5,13 +5,14 @@ using HotStuff.ClientProtocol;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
+using HotStuff.States;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
 /// <summary>
 /// Proves the values of keys at the latest checkpoints. It reads snapshots from disk, so it does not delay execution. Merkle trees are
-/// built only on demand.
+/// built only on demand. Checkpoints of pages need none: the replica reads the key and signs its value.
 /// </summary>
 internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
 {
@@ -31,7 +32,11 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
         Epoch Epoch,
         IReplicaSigner Signer,
         ISnapshotStore Snapshots,
-        Func<Epoch, ProtocolLimits> LimitsIn);
+        Func<Epoch, ProtocolLimits> LimitsIn)
+    {
+        /// <summary>The entries of checkpoints of pages; null if the state machine has none.</summary>
+        public Checkpoints? Checkpoints { get; init; }
+    }
 
     /// <summary>Requests proofs for a key. The reply is <see cref="ExecutorActor.Answered"/> with <see cref="KeyProofs"/>.</summary>
     public sealed record Ask(object Asker, long Id, ReadOnlyMemory<byte> Key, int Checkpoints) : IClientTraffic;
@@ -70,20 +75,41 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
         if (latest.Exists(manifest => manifest.Digest == _unreadable))
             return new KeyProofs { Lack = KeyProofs.Types.Lack.Entries };
 
-        var missing = latest.Find(manifest => !_trees.Exists(tree => tree.Manifest.Digest == manifest.Digest));
-        if (_building is null && missing is not null)
+        var paged = latest.FindAll(manifest => _setup.Checkpoints?.Has(manifest) == true);
+        var missing = latest.Except(paged).FirstOrDefault(manifest => !_trees.Exists(tree => tree.Manifest.Digest == manifest.Digest));
+        // The index of a checkpoint that is being fetched has no entries to read.
+        if (_building is null && missing is not null && _setup.Checkpoints?.IsPaged(missing) != true)
             Begin(missing, state);
         var proofs = new KeyProofs();
-        foreach (var tree in _trees.ToList())
+        if (paged.Count == latest.Count)
+            _trees.Clear();
+        var byTrees = _trees.ToList().Select(tree => Try(tree.Manifest, () => tree.Prove(key, _setup)));
+        foreach (var proof in paged.Select(manifest => SignValue(manifest, key)).Concat(byTrees).OfType<KeyProof>())
         {
-            if (Try(tree.Manifest, () => tree.Prove(key, _setup)) is { } proof
-                && proofs.CalculateSize() + proof.CalculateSize() < ClientConnection.MaxRepliesBytes)
-            {
+            if (proofs.CalculateSize() + proof.CalculateSize() < ClientConnection.MaxRepliesBytes)
                 proofs.Proofs.Add(proof);
-            }
         }
 
         return proofs;
+    }
+
+    private KeyProof? SignValue(SnapshotManifest manifest, ReadOnlyMemory<byte> key)
+    {
+        byte[] value = [];
+        var read = _setup.Checkpoints!.Read<int?>(manifest, all => EntryStore.IsKey(key.Span) ? all.Read(key.Span, ref value) : -1);
+        if (read is not { } length)
+            return null;
+        var signed = new StateProofContent
+        {
+            Chain = _setup.Chain,
+            Epoch = _setup.Epoch,
+            Height = manifest.Height,
+            Block = manifest.Block,
+            Key = key,
+            IsValueSigned = true,
+            SignedValue = length < 0 ? default(ReadOnlyMemory<byte>?) : value.AsMemory(0, length),
+        };
+        return KeyProofValues.ToWire(signed, _setup.Signer);
     }
 
     private void Begin(SnapshotManifest manifest, IProvableState state)
@@ -147,43 +173,4 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
     }
 
     private sealed record ReadMore;
-}
-
-/// <summary>The Merkle tree over the entries of a checkpoint, and the snapshot that has them.</summary>
-internal sealed class CheckpointTree(SnapshotManifest manifest, EntryTree tree)
-{
-    private (Epoch Epoch, Signature Signature)? _signed;
-
-    public SnapshotManifest Manifest => manifest;
-
-    /// <exception cref="InvalidDataException">The snapshot is unreadable or pruned.</exception>
-    public static EntryTreeBuilder Begin(SnapshotManifest manifest, IProvableState state, ProofActor.Setup setup)
-    {
-        using var whole = Open(setup.Snapshots, manifest, 0);
-        var start = ReplicatedState.FindMachine(whole, setup.Chain, setup.LimitsIn);
-        return new EntryTreeBuilder(state, Open(setup.Snapshots, manifest, start), start);
-    }
-
-    /// <summary>Proves a key, signed by this replica.</summary>
-    /// <exception cref="InvalidDataException">The snapshot cannot be read any more.</exception>
-    public KeyProof Prove(ReadOnlyMemory<byte> key, ProofActor.Setup setup)
-    {
-        var entries = tree.Prove(key, start => Open(setup.Snapshots, manifest, start));
-        return KeyProofValues.ToWire(setup.Epoch, manifest.Height, manifest.Block, tree.Count, entries, Sign(setup));
-    }
-
-    private static SnapshotStream Open(ISnapshotStore snapshots, SnapshotManifest manifest, long start) =>
-        snapshots.Open(manifest.Digest, start) ?? throw new InvalidDataException($"{manifest} is not here any more.");
-
-    private Signature Sign(ProofActor.Setup setup)
-    {
-        // A signer process that is away returns no signature.
-        if (_signed is not { } signed || signed.Epoch != setup.Epoch || signed.Signature == Signature.None)
-        {
-            var statement = SignedBytes.Entries(setup.Chain, setup.Epoch, manifest.Height, manifest.Block, tree.Count, tree.Root);
-            _signed = signed = (setup.Epoch, setup.Signer.Sign(statement));
-        }
-
-        return signed.Signature;
-    }
 }

@@ -36,6 +36,8 @@ public static class ConsensusSystem
     /// <summary>The dispatcher of the state machine.</summary>
     public const string ExecutorDispatcher = "hotstuff.executor-dispatcher";
 
+    internal const string DiskExecutorDispatcher = "hotstuff.disk-executor-dispatcher";
+
     /// <summary>The mailbox of actors that peers and clients can fill, see <see cref="ConsensusMailbox"/>.</summary>
     public const string Mailbox = "hotstuff.consensus-mailbox";
 

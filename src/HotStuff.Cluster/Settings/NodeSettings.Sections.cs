@@ -116,6 +116,15 @@ public sealed record BoundsSettings(int MempoolCommands, long MempoolBytes, int 
 /// <param name="ParallelRequests">Limit of concurrent range or snapshot requests.</param>
 public sealed record SyncSettings(int MaxResponseBytes, TimeSpan RequestTimeout, int MaxBlocks, int ParallelRequests = 4);
 
+/// <summary>The place of the state's entries.</summary>
+/// <param name="IsOnDisk">Whether they are on disk, and not in memory.</param>
+/// <param name="CacheBytes">Memory for data that was read from the disk.</param>
+public sealed record StateSettings(bool IsOnDisk = false, long CacheBytes = 512 * 1024 * 1024)
+{
+    /// <summary>Lets a test end the process at a write of the state.</summary>
+    internal Action<States.StatePoint>? Passes { get; init; }
+}
+
 /// <summary>The file that the log goes to.</summary>
 /// <param name="Path">The file; null: the console.</param>
 /// <param name="MaxBytes">The size at which the file is rotated.</param>

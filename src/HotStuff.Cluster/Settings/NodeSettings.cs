@@ -37,6 +37,9 @@ public sealed record NodeSettings
     /// <summary>The durability of writes.</summary>
     public required Durability Durability { get; init; }
 
+    /// <summary>The place of the state's entries.</summary>
+    public StateSettings State { get; init; } = new();
+
     /// <summary>The least severe lines to log: <c>debug</c>, <c>info</c>, <c>warning</c>, <c>error</c> or <c>off</c>.</summary>
     public required string LogLevel { get; init; }
 
@@ -118,6 +121,7 @@ public sealed record NodeSettings
         DataDirectory = read.File("data-directory"),
         RecordFile = read.OptionalFile("record-file"),
         Durability = Enum.Parse<Durability>(read.OneOf("durability", "fsync", "os", "memory"), ignoreCase: true),
+        State = new StateSettings(read.OneOf("state.store", "memory", "disk") == "disk", read.Bytes("state.cache", "8 MiB", "1024 GiB")),
         LogLevel = read.OneOf("log-level", "debug", "info", "warning", "error", "off"),
         LogFile = new LogFileSettings(
             read.OptionalFile("log-file.path"),

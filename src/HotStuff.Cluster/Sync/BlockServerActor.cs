@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Akka.Actor;
 using HotStuff.Consensus;
+using HotStuff.States;
 
 namespace HotStuff.Cluster;
 
@@ -156,11 +157,20 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
 
     private SnapshotResponse Answer(SnapshotRequest request, UInt128 token)
     {
+        var stored = _setup.Store.Snapshots.All.FirstOrDefault(snapshot => snapshot.Manifest.Digest == request.Snapshot);
+        if (stored?.Manifest is not { } asked)
+            return new SnapshotResponse(token, _setup.Self, request.Request, default, 0);
+        if (stored.Certificate is { } certificate && _setup.Checkpoints?.Has(asked) == true)
+            _setup.Served?.Note(asked, _setup.LimitsIn(certificate.Statement.Epoch));
+        if (!request.Pages.IsEmpty)
+        {
+            var entries = _setup.Checkpoints?.Read(asked, all => PageRequest.Answer(all, request.Pages.Span, asked.ChunkBytes));
+            return new SnapshotResponse(token, _setup.Self, request.Request, entries ?? default, 0);
+        }
+
         if (!request.OfManifest)
             return new SnapshotResponse(
                 token, _setup.Self, request.Request, _setup.Store.Snapshots.ReadChunk(request.Snapshot, request.Piece), 0);
-        if (_setup.Store.Snapshots.All.FirstOrDefault(snapshot => snapshot.Manifest.Digest == request.Snapshot)?.Manifest is not { } asked)
-            return new SnapshotResponse(token, _setup.Self, request.Request, default, 0);
         var (manifest, size) = (asked.Encode(), asked.ChunkBytes);
         var start = (long)request.Piece * size;
         var piece = start < manifest.Length ? manifest.AsMemory((int)start, (int)Math.Min(size, manifest.Length - start)) : default;

@@ -11,9 +11,9 @@ namespace HotStuff.Cluster;
 /// A fetch descends from a certified head, and each block is proven by the hash in its child. Blocks go into the store, not into memory.
 /// Once the gap is closed, the protocol gets them in chunks, oldest first. Large gaps are filled from several peers
 /// (<see cref="RangeFetch"/>), and pruned blocks by a snapshot (<see cref="SnapshotFetch"/>). A fetch gives up after asking every peer,
-/// because the protocol retries.
+/// because the protocol retries. <paramref name="takeTurn"/> schedules <see cref="OnTurn"/> through the actor's mailbox.
 /// </remarks>
-internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILoggingAdapter log) : IDisposable
+internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILoggingAdapter log, Action takeTurn) : IDisposable
 {
     private BlockFetch? _fetch;
     private RangeFetch? _ranges;
@@ -129,7 +129,7 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
 
             log.Info("the blocks below height {0} are gone: fetching the snapshot", certificate.Value.Height.Number);
             var limits = setup.LimitsIn(certificate.Value.Statement.Epoch);
-            AskPieces(_snapshot = new SnapshotFetch(certificate, response.From, setup.Store, setup.Chain, limits));
+            AskPieces(_snapshot = new SnapshotFetch(certificate, response.From, setup, limits));
         }
         else if (response.Blocks.IsEmpty || fetch.IsForState)
         {
@@ -207,19 +207,24 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
         while (requests.Best() is { } best && snapshot.Next(best, setup.Settings.ParallelRequests) is var (peer, piece))
         {
             requests.Ask(peer, piece, number => WireEncoder.Encode(new SnapshotRequest(
-                peer.Own, setup.Self, number, snapshot.Snapshot, piece.OfManifest, piece.Index)));
+                peer.Own, setup.Self, number, snapshot.Snapshot, piece.OfManifest, piece.Index)
+            {
+                Pages = piece.Pages?.Request,
+            }));
         }
 
         // The peer that named the checkpoint may be the only one that ever had its snapshot.
         if (snapshot.IsHopeless)
             requests.HasNot(snapshot.NamedBy);
-        if (snapshot.IsHopeless || snapshot.IsIdle)
+        if (snapshot is { IsHopeless: false, IsIdle: true, IsCopying: true })
+            takeTurn();
+        else if (snapshot.IsHopeless || snapshot.IsIdle)
             End();
     }
 
     public void OnResponse(object? purpose, SnapshotResponse response)
     {
-        if (purpose is not SnapshotFetch.Piece piece || _fetch is not { } fetch || _snapshot is not { } snapshot)
+        if (purpose is not SnapshotFetch.Piece piece || _snapshot is not { } snapshot)
             return;
         if (!snapshot.Take(piece, response.Piece.Span, response.Total))
         {
@@ -229,10 +234,19 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
                 requests.Lied(response.From);
         }
 
-        if (snapshot.Complete() is { } root)
+        OnTurn();
+    }
+
+    /// <summary>Goes on with a snapshot.</summary>
+    public void OnTurn()
+    {
+        if (_fetch is not { } fetch || _snapshot is not { } snapshot)
+            return;
+        if (snapshot.Advance() is { } root)
         {
             setup.Counters.FetchedSnapshot();
-            log.Info("fetched the snapshot at height {0}", snapshot.Height.Number);
+            var copied = snapshot.CopiedBytes == 0 ? "" : $"; {snapshot.CopiedBytes} bytes of its entries were here already";
+            log.Info("fetched the snapshot at height {0}{1}", snapshot.Height.Number, copied);
             if (!fetch.IsForState)
                 _given = snapshot.Height;
             fetch.Client.Tell(new ReplicaEvent.CheckpointFetched(root));

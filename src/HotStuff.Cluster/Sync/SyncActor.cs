@@ -48,6 +48,11 @@ public sealed class SyncActor : UntypedActor, IWithTimers
         public Func<Epoch, MessageVerifier?>? VerifierOf { get; init; }
 
         internal Func<Epoch, ProtocolLimits> LimitsIn { get; init; } = _ => Limits;
+
+        /// <summary>Null unless the state machine keeps its state in entries.</summary>
+        internal States.Checkpoints? Checkpoints { get; init; }
+
+        internal ServedCheckpoints? Served { get; init; }
     }
 
     /// <summary>Props of the actor.</summary>
@@ -60,7 +65,8 @@ public sealed class SyncActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         _requests = new SyncRequests(_setup, Timers, Context.System.Scheduler);
-        _fetching = new Fetching(_setup, _requests, Context.GetLogger());
+        var self = Self;
+        _fetching = new Fetching(_setup, _requests, Context.GetLogger(), () => self.Tell(new CopyPages()));
         _setup.Peers.Tell(new PeersActor.Subscribe(Self));
     }
 
@@ -93,6 +99,9 @@ public sealed class SyncActor : UntypedActor, IWithTimers
             case SyncRequests.Expired expired:
                 _fetching.OnExpired(_requests.Take(expired));
                 break;
+            case CopyPages:
+                _fetching.OnTurn();
+                break;
             case ChunkTaken:
                 _fetching.OnChunkTaken();
                 break;
@@ -114,6 +123,8 @@ public sealed class SyncActor : UntypedActor, IWithTimers
     /// </summary>
     /// <param name="Missing">A block that the snapshot has, and that is not in the store.</param>
     internal sealed record FetchState(BlockId Missing);
+
+    private sealed record CopyPages;
 
     /// <summary>The protocol has taken a chunk of blocks.</summary>
     public sealed class ChunkTaken

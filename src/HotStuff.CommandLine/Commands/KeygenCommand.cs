@@ -43,6 +43,7 @@ internal sealed class KeygenCommand : HostCommand
         DefaultLimits.SnapshotBytes,
         64 * 1024,
         1024 * 1024 * 1024);
+    private readonly Option<string?> _checkpoints = ChangedLimits.CheckpointsOption();
     private readonly Option<string?> _authorities = NewOption.OptionalText(
         "--authorities",
         "Public keys of those who decide what clients may do, separated by commas; without it clients may do everything",
@@ -77,8 +78,8 @@ internal sealed class KeygenCommand : HostCommand
     {
         foreach (var option in (Option[])[
             _chain, _replicas, _signatures, _protocol, _leaders, _out, _hosts, _basePort, _batch, _blockBytes, _commandBytes, _window,
-            _sessions, _snapshotBlocks, _snapshotBytes, _authorities, _force, _distributed, _replica, _exchange, _without, _wait,
-            _epoch, _key])
+            _sessions, _snapshotBlocks, _snapshotBytes, _checkpoints, _authorities, _force, _distributed, _replica, _exchange, _without,
+            _wait, _epoch, _key])
         {
             Options.Add(option);
         }
@@ -226,6 +227,7 @@ internal sealed class KeygenCommand : HostCommand
         MaxSessions = Given(arguments, _sessions, agreed?.MaxSessions),
         SnapshotBlocks = Given(arguments, _snapshotBlocks, agreed?.SnapshotBlocks),
         SnapshotBytes = Given(arguments, _snapshotBytes, agreed?.SnapshotBytes),
+        PagedCheckpoints = ChangedLimits.ArePaged(arguments, _checkpoints) ?? agreed?.PagedCheckpoints ?? false,
         Authorities = PublicKeys.ReadAuthorities(_authorities.Name, arguments.GetValue(_authorities)) ?? agreed?.Authorities,
     };
 

@@ -27,6 +27,9 @@ internal sealed class NodeCommand : HostCommand
 
     private readonly Option<string?> _data = NewOption.OptionalText(
         "--data", "Where blocks and the safety record are kept (hotstuff.data-directory)", "DIR");
+    private readonly Option<string?> _state = NewOption.OptionalChoice(
+        "--state", "Where the entries of the state are kept (hotstuff.state.store)", "PLACE", "memory", "disk");
+
     private readonly Option<string?> _record = NewOption.OptionalText(
         "--record", "Writes the replica's steps to a file, for hotstuff replay (hotstuff.record-file)", "FILE");
 
@@ -41,7 +44,7 @@ internal sealed class NodeCommand : HostCommand
             "node", "Runs one replica until SIGTERM or Ctrl-C. Every HOCON key can also be set by an environment variable (HOTSTUFF__...).")
     {
         _extension = extension;
-        foreach (var option in (Option[])[_config, _genesis, _key, _signer, _epoch, _movedTo, _data, _record])
+        foreach (var option in (Option[])[_config, _genesis, _key, _signer, _epoch, _movedTo, _data, _state, _record])
             Options.Add(option);
         // For the commands that start replicas.
         foreach (var option in (Option[])[_logFile, _parentPipe, _ownSession, .. extension?.Options ?? []])
@@ -120,6 +123,7 @@ internal sealed class NodeCommand : HostCommand
         Set("hotstuff.next-epoch-file", _epoch);
         Set("hotstuff.moved-to", _movedTo);
         Set("hotstuff.data-directory", _data);
+        Set("hotstuff.state.store", _state);
         Set("hotstuff.record-file", _record);
         Set("hotstuff.log-file.path", _logFile);
         return keys;

@@ -91,7 +91,7 @@ internal static class CeremonyMessageFile
             ["identityKey"] = enrolment.IdentityKey,
             ["encryptionKey"] = enrolment.EncryptionKey,
         };
-        GenesisFile.AddClients(json, enrolment.Terms.Limits);
+        GenesisFile.AddChoices(json, enrolment.Terms.Limits);
         GenesisFile.AddAddress(json, enrolment.Address);
         if (enrolment.Terms.Next is { } next)
             json["next"] = next.Encode();

@@ -169,7 +169,7 @@ internal sealed class JsonFields(string file, string prefix, JsonElement element
         }
     }
 
-    private bool Has(string key)
+    public bool Has(string key)
     {
         var isPresent = element.TryGetProperty(key, out _);
         if (!isPresent)

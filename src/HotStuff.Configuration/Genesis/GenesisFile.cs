@@ -11,6 +11,11 @@ internal static class GenesisFile
     /// <summary>Value of <c>clients</c> that admits any signing key. Without the entry, commands are unsigned.</summary>
     internal const string OpenToClients = "open";
 
+    /// <summary>Value of <c>checkpoints</c>. Without the entry, snapshots are <see cref="Whole"/>.</summary>
+    internal const string Pages = "pages";
+
+    internal const string Whole = "whole";
+
     private static readonly JsonSerializerOptions Indented =
         new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -31,7 +36,7 @@ internal static class GenesisFile
         json["leaders"] = terms.Leaders;
         json["signatures"] = terms.Signatures;
         json["limits"] = Encode(terms.Limits);
-        AddClients(json, terms.Limits);
+        AddChoices(json, terms.Limits);
         if (isLater)
         {
             json["stateMachineVersion"] = terms.StateMachineVersion;
@@ -92,8 +97,11 @@ internal static class GenesisFile
         ["snapshotBytes"] = limits.SnapshotBytes,
     };
 
-    internal static void AddClients(JsonObject json, ProtocolLimits limits)
+    /// <summary>Adds <c>checkpoints</c> and <c>clients</c>, unless they are as in the first release, which refuses unknown keys.</summary>
+    internal static void AddChoices(JsonObject json, ProtocolLimits limits)
     {
+        if (limits.PagedCheckpoints)
+            json["checkpoints"] = Pages;
         if (limits.Authorities is { } authorities)
             json["clients"] = new JsonObject { ["authorities"] = Texts(authorities.Keys) };
         else if (limits.SignedCommands)
@@ -144,7 +152,7 @@ internal static class GenesisFile
         int Port(string key) => fields.Integer(key, 1, 65535);
     }
 
-    /// <summary>Decodes the keys <c>limits</c> and <c>clients</c>.</summary>
+    /// <summary>Decodes the keys <c>limits</c>, <c>checkpoints</c> and <c>clients</c>.</summary>
     internal static ProtocolLimits DecodeLimits(JsonFields terms)
     {
         var fields = terms.Object("limits");
@@ -157,6 +165,12 @@ internal static class GenesisFile
             MaxSessions = Limit("maxSessions"),
             SnapshotBlocks = Limit("snapshotBlocks"),
             SnapshotBytes = Limit("snapshotBytes"),
+            PagedCheckpoints = terms.OptionalText("checkpoints") switch
+            {
+                null => false,
+                Pages => true,
+                var other => throw terms.Problem("checkpoints", $"\"{GivenText.Shown(other)}\"", $"{Pages}, or no such key for whole ones"),
+            },
         };
         fields.NoOthers();
         return WithClients(limits, terms);

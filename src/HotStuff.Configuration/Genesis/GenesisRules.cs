@@ -121,7 +121,7 @@ internal static class GenesisRules
             .. genesis.Limits.SignedCommands ? [GenesisFile.OpenToClients] : (string[])[]
         ];
         var authorities = genesis.Limits.Authorities?.Keys ?? [];
-        var size = 64 + (authorities.Length * (2 + Ed25519PublicKeys.KeySize)) + names.Sum(name => 2 + name.Length)
+        var size = 80 + (authorities.Length * (2 + Ed25519PublicKeys.KeySize)) + names.Sum(name => 2 + name.Length)
             + genesis.Validators.Sum(v => 4 + ((v.IdentityKey.Length + v.ShareKey.Length) / 2))
             + genesis.Commitments.Sum(commitment => 2 + (commitment.Length / 2));
         var buffer = new byte[size];
@@ -149,6 +149,9 @@ internal static class GenesisRules
 
         foreach (var commitment in genesis.Commitments)
             WriteBytes(ref writer, Convert.FromHexString(commitment));
+        // No commitment is so short.
+        if (genesis.Limits.PagedCheckpoints)
+            WriteBytes(ref writer, Encoding.ASCII.GetBytes(GenesisFile.Pages));
 
         return new ChainId(Digest.Of(buffer.AsSpan(0, writer.Length)));
     }

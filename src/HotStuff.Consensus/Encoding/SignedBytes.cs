@@ -149,6 +149,20 @@ public static class SignedBytes
         return writer.Written.ToArray();
     }
 
+    /// <summary>The digests of a key and of its value, if it has one, after a checkpointed block, in the signer's current epoch.</summary>
+    internal static byte[] Value(ChainId chain, Epoch epoch, Height height, BlockId block, Digest key, Digest? value)
+    {
+        var writer = Begin(stackalloc byte[MaxSize], "hotstuff/value/1"u8, chain);
+        writer.Int64(epoch.Number);
+        writer.Int64(height.Number);
+        writer.Digest(block.Hash);
+        writer.Digest(key);
+        writer.Byte(value is null ? (byte)0 : (byte)1);
+        if (value is { } present)
+            writer.Digest(present);
+        return writer.Written.ToArray();
+    }
+
     /// <summary>A client batch; <paramref name="body"/> is its <see cref="CommandSegment.BodyDigest"/>.</summary>
     public static byte[] Commands(ChainId chain, ClientId client, long firstSequence, int count, Height validUntil, Digest body)
     {

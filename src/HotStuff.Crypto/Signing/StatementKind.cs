@@ -57,6 +57,7 @@ internal sealed record StatementKind(string Name, string Tag, SigningKey Key, Si
         new("reply", "hotstuff/reply/1", SigningKey.Identity, SigningPolicy.Free),
         new("reply", "hotstuff/reply/2", SigningKey.Identity, SigningPolicy.Free),
         new("state at a checkpoint", "hotstuff/entries/1", SigningKey.Identity, SigningPolicy.Free),
+        new("value at a checkpoint", "hotstuff/value/1", SigningKey.Identity, SigningPolicy.Free),
         Answer,
         // Handshakes only confirm that the node represents the replica, and are bound to one nonce.
         new("handshake", "hotstuff/hello/1", SigningKey.Identity, SigningPolicy.Free),

@@ -19,6 +19,9 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
     // Put is called only for fetched blocks, all in one call.
     private const int LastPut = 1;
 
+    // Each checkpoint writes a batch.
+    private const int LastBatch = 3;
+
     // Relative frequencies.
     private static readonly ImmutableArray<(string Kind, int Weight)> Weights =
     [
@@ -42,6 +45,9 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
     private const int PowerShare = 4;
 
     public ulong Seed => seed;
+
+    /// <summary>Whether all replicas write their state to a database, which adds death points and a kind of damage.</summary>
+    public bool HasDatabases { get; init; }
 
     public static IReadOnlyList<string> Kinds { get; } = [.. Weights.Select(entry => entry.Kind), Reconfigure, Power];
 
@@ -69,7 +75,7 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
             "kill" => new KillAction(Victims(dice), dice.Between(TimeSpan.Zero, LongestDown)),
             "freeze" => new FreezeAction(Victims(dice), dice.Between(ShortestFreeze, LongestFreeze)),
             "die" => new DieAction(Victim(dice), Death(dice)),
-            "damage" => new DamageAction(Victim(dice), dice.Pick(Enum.GetValues<DiskDamage>()), dice.Next()),
+            "damage" => new DamageAction(Victim(dice), Pick(dice, withDatabase: DiskDamage.FlipState), dice.Next()),
             "blackout" => new BlackoutAction([.. committee.Members], dice.Between(TimeSpan.Zero, LongestDown)),
             "fill" => new FillAction(Victim(dice)),
             "isolate" => new IsolateAction(Victim(dice), dice.Between(ShortestCut, LongestCut)),
@@ -85,11 +91,17 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
         return chosen.First(entry => (at -= entry.Weight) < 0).Kind;
     }
 
-    private static DeathPoint Death(Dice dice)
+    private DeathPoint Death(Dice dice)
     {
-        var point = dice.Pick(Enum.GetValues<PersistencePoint>());
-        return new DeathPoint(point, dice.Between(1, point == PersistencePoint.BeforePut ? LastPut : LastWrite));
+        var point = Pick(dice, withDatabase: PersistencePoint.BeforeBatch);
+        var last = point == PersistencePoint.BeforePut ? LastPut : point >= PersistencePoint.BeforeBatch ? LastBatch : LastWrite;
+        return new DeathPoint(point, dice.Between(1, last));
     }
+
+    /// <summary>The values from <paramref name="withDatabase"/> on need a database.</summary>
+    private T Pick<T>(Dice dice, T withDatabase)
+        where T : struct, Enum =>
+        dice.Pick(Enum.GetValues<T>().Where(value => HasDatabases || value.CompareTo(withDatabase) < 0).ToArray());
 
     private ReplicaId Victim(Dice dice) => new(dice.Below(committee.Size));
 
@@ -114,6 +126,7 @@ internal abstract record ChaosAction(string Kind, ImmutableArray<ReplicaId> Vict
         DamageAction { Damage: DiskDamage.FlipLogTail } => $"kill {Names} and flip bytes at the end of its log",
         DamageAction { Damage: DiskDamage.CutLogTail } => $"kill {Names} and cut the end off its log",
         DamageAction { Damage: DiskDamage.FlipSnapshot } => $"kill {Names} and flip bytes of a snapshot",
+        DamageAction { Damage: DiskDamage.FlipState } => $"kill {Names} and flip bytes of its state",
         DamageAction => $"kill {Names} and empty its disk",
         ReplaceAction replace => $"replace {Names} and kill {replace.Killed}",
         FillAction => $"fill the disk of {Names}",
@@ -165,4 +178,5 @@ internal enum DiskDamage
     CutLogTail,
     FlipSnapshot,
     Empty,
+    FlipState,
 }

@@ -285,6 +285,7 @@ internal static class DiskFaults
         DiskDamage.FlipLogTail => Newest(directory, "*.log") is { } log ? Flip(log, dice, Tail) : null,
         DiskDamage.CutLogTail => Newest(directory, "*.log") is { } log ? Cut(log, dice) : null,
         DiskDamage.FlipSnapshot => Newest(Path.Combine(directory, "snapshots"), "*") is { } file ? Flip(file, dice, int.MaxValue) : null,
+        DiskDamage.FlipState => FlipState(Path.Combine(directory, "state")),
         _ => Empty(directory),
     };
 
@@ -316,6 +317,19 @@ internal static class DiskFaults
         }
 
         return string.Create(CultureInfo.InvariantCulture, $"{flips} of {stream.Length} bytes of {file.Name} flipped");
+    }
+
+    /// <summary>Damages the first block of every table, so that the next start notices it. Checkpoints share these files.</summary>
+    private static string? FlipState(string directory)
+    {
+        var tables = Directory.Exists(directory) ? Directory.GetFiles(directory, "*.sst", SearchOption.AllDirectories) : [];
+        foreach (var table in tables)
+        {
+            using var stream = File.OpenWrite(table);
+            stream.Write("damaged"u8);
+        }
+
+        return tables.Length == 0 ? null : "all tables of its state and its checkpoints damaged";
     }
 
     private static string Cut(FileInfo file, Dice dice)

@@ -12,7 +12,7 @@ internal sealed class ChaosCommand : HostCommand
 
     private static readonly TimeSpan ReadyBound = TimeSpan.FromSeconds(60);
 
-    private readonly ClusterOptions _cluster = new(SnapshotBlocks);
+    private readonly ClusterOptions _cluster = new(SnapshotBlocks, restarts: true);
     private readonly Option<int> _rounds = NewOption.Integer("--rounds", "How many rounds", 50, 1, 1_000_000);
     private readonly Option<int> _seed = NewOption.Integer("--seed", "Decides what is done in which round", 1, 0, int.MaxValue);
     private readonly Option<int> _checkEvery = NewOption.Integer(
@@ -43,6 +43,7 @@ internal sealed class ChaosCommand : HostCommand
         "hotstuff chaos",
         "hotstuff chaos --rounds 1000 --seed 7 --dir ./chaos --json chaos.json",
         "hotstuff chaos --faults die,damage --seed 3",
+        "hotstuff chaos --state alternating --checkpoints pages",
         "hotstuff chaos --misbehave rewrite-commands",
         "hotstuff chaos --network --faults isolate,split,weather,kill",
         "hotstuff chaos --replicas 7 --protocol hotstuff2 --signatures bls --durability os",
@@ -71,7 +72,10 @@ internal sealed class ChaosCommand : HostCommand
         var seed = (ulong)arguments.GetValue(_seed);
         await using var load = new ChaosLoad(
             await Sessions.ConnectAsync(arguments.GetValue(_clients), _ => ChaosLoad.Options(cluster.Genesis), cancellationToken), seed);
-        var schedule = new ChaosSchedule(seed, cluster.Genesis.Committee, Faults(arguments, spec));
+        var schedule = new ChaosSchedule(seed, cluster.Genesis.Committee, Faults(arguments, spec))
+        {
+            HasDatabases = spec.State == "disk" || spec.Limits.PagedCheckpoints,
+        };
         var run = new ChaosRun(cluster, load, schedule, lab?.Switch, cancellationToken);
         string? failure = null;
         try
@@ -119,7 +123,7 @@ internal sealed class ChaosCommand : HostCommand
     {
         var given = ((Option[])[
                 _faults, _cluster.Protocol, _cluster.Signatures, _cluster.Leaders, _cluster.Durability, _cluster.SnapshotBlocks,
-                _cluster.Batch, _cluster.Timeout, _clients, _checkEvery, _misbehave])
+                _cluster.Checkpoints, _cluster.State, _cluster.Batch, _cluster.Timeout, _clients, _checkEvery, _misbehave])
             .Where(arguments.IsGiven)
             .Select(option => $" {option.Name} {arguments.GetResult(option)!.Tokens[0].Value}");
         return $"hotstuff chaos --replicas {spec.Replicas} --seed {arguments.GetValue(_seed)} --rounds {arguments.GetValue(_rounds)}"

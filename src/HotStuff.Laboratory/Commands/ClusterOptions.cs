@@ -7,7 +7,8 @@ namespace HotStuff.Laboratory;
 
 /// <summary>The options of commands that make a new cluster.</summary>
 /// <param name="snapshotBlocks">Overrides the default snapshot interval.</param>
-internal sealed class ClusterOptions(int? snapshotBlocks = null)
+/// <param name="restarts">Whether replicas are restarted, so that they can change the place of their state.</param>
+internal sealed class ClusterOptions(int? snapshotBlocks = null, bool restarts = false)
 {
     private static readonly ProtocolLimits DefaultLimits = new();
 
@@ -32,6 +33,14 @@ internal sealed class ClusterOptions(int? snapshotBlocks = null)
         16,
         1_000_000_000);
 
+    public Option<string?> Checkpoints { get; } = ChangedLimits.CheckpointsOption();
+
+    public Option<string> State { get; } = NewOption.Choice(
+        "--state",
+        "Where replicas keep their entries",
+        "memory",
+        ["memory", "disk", .. restarts ? [ClusterSpec.Alternating] : (string[])[]]);
+
     public Option<int?> BasePort { get; } =
         NewOption.OptionalInteger("--base-port", "Moves all ports: the first of 500", 1024, PortPlan.MaxBasePort);
 
@@ -46,7 +55,8 @@ internal sealed class ClusterOptions(int? snapshotBlocks = null)
     public Option<int?> Timeout { get; } =
         NewOption.OptionalMilliseconds("--timeout", "How long a view may last, in milliseconds", 1, 600_000);
 
-    public IReadOnlyList<Option> All => [Replicas, Signatures, Protocol, Leaders, Batch, SnapshotBlocks, Durability, Timeout, BasePort];
+    public IReadOnlyList<Option> All =>
+        [Replicas, Signatures, Protocol, Leaders, Batch, SnapshotBlocks, Checkpoints, State, Durability, Timeout, BasePort];
 
     public void AddTo(Command command)
     {
@@ -63,7 +73,15 @@ internal sealed class ClusterOptions(int? snapshotBlocks = null)
         Signatures = arguments.GetRequiredValue(Signatures),
         Protocol = arguments.GetRequiredValue(Protocol),
         Leaders = CommonOptions.ElectionOf(arguments, Leaders, arguments.GetRequiredValue(Protocol)),
-        Limits = DefaultLimits with { MaxBlockCommands = arguments.GetValue(Batch), SnapshotBlocks = arguments.GetValue(SnapshotBlocks) },
+        Limits = DefaultLimits with
+        {
+            MaxBlockCommands = arguments.GetValue(Batch),
+            SnapshotBlocks = arguments.GetValue(SnapshotBlocks),
+            PagedCheckpoints = ChangedLimits.ArePaged(arguments, Checkpoints) ?? false,
+        },
+        State = arguments.GetRequiredValue(State) is var state and not "memory" && arguments.GetValue(Durability) == "memory"
+            ? throw ProblemException.Usage($"--state is '{state}'; it needs --durability fsync or os")
+            : arguments.GetRequiredValue(State),
         BasePort = arguments.GetValue(BasePort),
         Durability = arguments.GetRequiredValue(Durability),
         TimeoutMs = arguments.GetValue(Timeout),

@@ -22,8 +22,11 @@ internal sealed class NodeFaults : INodeExtension
         var misbehaviour = arguments.GetValue(_misbehave);
         if (misbehaviour is not null)
             log.Warning("this replica is Byzantine on purpose: {Behaviour:l}", misbehaviour);
+        var pass = arguments.GetValue(_dieAt)?.Watch(OwnProcess.Kill);
+        var state = setup.Settings.State with { Passes = point => pass?.Invoke(PersistencePoint.BeforeBatch + (int)point) };
         return setup with
         {
+            Settings = setup.Settings with { State = state },
             Misbehave = misbehaviour is null ? null : replica => Filter(misbehaviour, setup.Settings, setup.Identity, replica),
             Wrap = arguments.GetValue(_dieAt) is { } death ? store => new MortalStore(store, death, OwnProcess.Kill) : null,
         };

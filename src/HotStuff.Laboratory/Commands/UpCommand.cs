@@ -77,8 +77,10 @@ internal sealed class UpCommand : HostCommand
         Refuse(_cluster.Leaders, arguments.GetRequiredValue(_cluster.Leaders), genesis.Leaders);
         Refuse(_cluster.Batch, arguments.GetValue(_cluster.Batch), genesis.Limits.MaxBlockCommands);
         Refuse(_cluster.SnapshotBlocks, arguments.GetValue(_cluster.SnapshotBlocks), genesis.Limits.SnapshotBlocks);
+        var checkpoints = genesis.Limits.PagedCheckpoints ? GenesisFile.Pages : GenesisFile.Whole;
+        Refuse(_cluster.Checkpoints, arguments.GetValue(_cluster.Checkpoints), checkpoints);
         Refuse(_cluster.BasePort, arguments.GetValue(_cluster.BasePort), (int?)genesis.Validators[0].Address.Ports.Ops);
-        foreach (var option in (Option[])[_cluster.Durability, _cluster.Timeout, _authorities])
+        foreach (var option in (Option[])[_cluster.Durability, _cluster.State, _cluster.Timeout, _authorities])
         {
             if (arguments.IsGiven(option))
             {

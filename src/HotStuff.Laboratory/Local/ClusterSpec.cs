@@ -7,6 +7,9 @@ namespace HotStuff.Laboratory;
 /// <summary>The parameters of a new local cluster.</summary>
 internal sealed record ClusterSpec
 {
+    /// <summary>Each replica changes between memory and disk whenever it starts.</summary>
+    public const string Alternating = "alternating";
+
     public required int Replicas { get; init; }
 
     public required string Signatures { get; init; }
@@ -24,6 +27,9 @@ internal sealed record ClusterSpec
     public Func<int, string>? Hosts { get; init; }
 
     public required string Durability { get; init; }
+
+    /// <summary>Where replicas keep their entries: memory, disk, or <see cref="Alternating"/>.</summary>
+    public string State { get; init; } = "memory";
 
     /// <summary>The base view timeout; null for the node's default.</summary>
     public int? TimeoutMs { get; init; }
@@ -61,6 +67,7 @@ internal sealed record ClusterSpec
         "# Settings of all replicas in this directory; hotstuff settings lists them all.",
         "hotstuff {",
         $"  durability = {Durability}",
+        .. State == "disk" ? (string[])["  state.store = disk"] : [],
         .. TimeoutMs is { } timeout ? (string[])[string.Create(CultureInfo.InvariantCulture, $"  view-timeout.base = {timeout} ms")] : [],
         // Timers that wait for messages in flight must grow with the delay.
         .. DelayMs == 0

@@ -13,6 +13,11 @@ internal enum PersistencePoint
     BeforeCommit,
     AfterCommit,
     BeforePut,
+
+    // The points of a state with a database, in the order of StatePoint.
+    BeforeBatch,
+    AfterBatch,
+    AfterLink,
 }
 
 /// <summary>A crash point: the n-th time since its start, counted from 1, that a replica reaches a persistence point.</summary>
@@ -31,6 +36,17 @@ internal sealed record DeathPoint(PersistencePoint Point, int Number)
             : null;
     }
 
+    /// <summary>Returns an action that each persistence point calls. <paramref name="die"/> must not return.</summary>
+    public Action<PersistencePoint> Watch(Action die)
+    {
+        var left = Number;
+        return point =>
+        {
+            if (point == Point && Interlocked.Decrement(ref left) == 0)
+                die();
+        };
+    }
+
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{NameOf(Point)}:{Number}");
 
     private static string NameOf(PersistencePoint point) => JsonNamingPolicy.KebabCaseLower.ConvertName(point.ToString());
@@ -42,7 +58,7 @@ internal sealed record DeathPoint(PersistencePoint Point, int Number)
 /// </summary>
 internal sealed class MortalStore(IReplicaStore store, DeathPoint death, Action die) : IReplicaStore
 {
-    private int _left = death.Number;
+    private readonly Action<PersistencePoint> _pass = death.Watch(die);
 
     public Height CommittedHeight => store.CommittedHeight;
 
@@ -60,9 +76,9 @@ internal sealed class MortalStore(IReplicaStore store, DeathPoint death, Action 
 
     public void Persist(SafetyRecord record, params ReadOnlySpan<Block> blocks)
     {
-        Pass(PersistencePoint.BeforePersist);
+        _pass(PersistencePoint.BeforePersist);
         store.Persist(record, blocks);
-        Pass(PersistencePoint.AfterPersist);
+        _pass(PersistencePoint.AfterPersist);
     }
 
     public QuorumCertificate? LastCertificate => store.LastCertificate;
@@ -71,16 +87,18 @@ internal sealed class MortalStore(IReplicaStore store, DeathPoint death, Action 
 
     public void Commit(IReadOnlyList<Block> blocks, QuorumCertificate? certificate)
     {
-        Pass(PersistencePoint.BeforeCommit);
+        _pass(PersistencePoint.BeforeCommit);
         store.Commit(blocks, certificate);
-        Pass(PersistencePoint.AfterCommit);
+        _pass(PersistencePoint.AfterCommit);
     }
 
     public void Put(IReadOnlyList<Block> blocks)
     {
-        Pass(PersistencePoint.BeforePut);
+        _pass(PersistencePoint.BeforePut);
         store.Put(blocks);
     }
+
+    public void Flush() => store.Flush();
 
     public SafetyRecord? LoadRecord() => store.LoadRecord();
 
@@ -99,10 +117,4 @@ internal sealed class MortalStore(IReplicaStore store, DeathPoint death, Action 
     public bool Keep(Evidence evidence) => store.Keep(evidence);
 
     public void Dispose() => store.Dispose();
-
-    private void Pass(PersistencePoint point)
-    {
-        if (point == death.Point && Interlocked.Decrement(ref _left) == 0)
-            die();
-    }
 }

@@ -13,6 +13,7 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
 
     private readonly ReplicaProcess?[] _replicas = new ReplicaProcess?[spec.Replicas];
     private readonly ReplicaProcess?[] _signers = new ReplicaProcess?[spec.Replicas];
+    private readonly int[] _starts = new int[spec.Replicas];
     private readonly ReplicaId[] _holders = [.. Enumerable.Range(0, spec.Replicas).Select(index => new ReplicaId(index))];
 
     public ClusterDirectory Directory { get; } = spec.CreateDirectory(path);
@@ -57,10 +58,12 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
             _signers[id.Index] ??= ReplicaProcess.Start(id, _replicas.Length, Directory.SignerArguments(id));
         string[] misbehaviour = Traitor == id ? ["--misbehave", Misbehaviour!] : [];
         string[] record = Steps is { } folder ? ["--record", folder.FileOf(HolderOf(id))] : [];
+        var place = (id.Index + _starts[id.Index]++) % 2 == 0 ? "memory" : "disk";
+        string[] state = spec.State == ClusterSpec.Alternating ? ["--state", place] : [];
         _replicas[id.Index] = ReplicaProcess.Start(
             HolderOf(id),
             _replicas.Length,
-            [.. Directory.NodeArguments(HolderOf(id), spec.Signers), .. record, .. misbehaviour, .. further],
+            [.. Directory.NodeArguments(HolderOf(id), spec.Signers), .. record, .. misbehaviour, .. state, .. further],
             Launcher?.Invoke(id));
     }
 

@@ -88,8 +88,14 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null
             && (HasOthers ? reachable.GroupBy(status => status.Executed).All(AreSame) : AreSame(reachable));
     }
 
+    // A large state on disk has no digest. A replica has a certified checkpoint only if its state was that of a quorum.
     private static bool AreSame(IEnumerable<NodeStatus> replicas) =>
-        replicas.Select(replica => replica.StateDigest).Distinct().ToArray() is [not null];
+        replicas.Select(replica => replica.StateDigest).Distinct().ToArray() switch
+        {
+            [not null] => true,
+            [null] or [null, not null] or [not null, null] => replicas.DistinctBy(replica => replica.Checkpoint).Count() == 1,
+            _ => false,
+        };
 
     private bool IsSettled(IReadOnlyList<NodeStatus?> answers)
     {

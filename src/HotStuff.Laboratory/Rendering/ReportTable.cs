@@ -55,7 +55,8 @@ internal static class ReportTable
                 $"{node.FlushesPerS:N0}",
                 $"{node.ViewsPerS:N0}",
                 $"{node.Height}",
-                node.StateDigest?[..16] ?? (node.Id >= report.Replicas - report.Crashed ? "never started" : "[yellow]does not answer[/]"));
+                node.StateDigest?[..16] ?? (node.Height is not null ? "too large"
+                    : node.Id >= report.Replicas - report.Crashed ? "never started" : "[yellow]does not answer[/]"));
         }
 
         Terminal.Output.Write(nodes);

@@ -144,7 +144,11 @@ public sealed record CheckpointNotice(UInt128 Token, ReplicaId From, Unverified<
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotRequest(UInt128 Token, ReplicaId From, long Request, Digest Snapshot, bool OfManifest, int Piece)
-    : TokenMessage(Token, From);
+    : TokenMessage(Token, From)
+{
+    /// <summary>An untrusted request for entries of a checkpoint of pages, in place of a piece; usually empty.</summary>
+    internal ReadOnlyMemory<byte> Pages { get; init; }
+}
 
 /// <summary>
 /// Answers a <see cref="SnapshotRequest"/> with untrusted bytes, or none if the piece is unavailable. <paramref name="Total"/> is the

@@ -144,10 +144,16 @@ internal partial struct WireCodec
         Snapshot = Write(request.Snapshot),
         Manifest = request.OfManifest,
         Piece = (uint)request.Piece,
+        Pages = Wrap(request.Pages),
     };
 
-    private SnapshotRequest Read(Wire.SnapshotRequest wire) =>
-        new(Token(wire.Token), Replica(wire.From), Number(wire.Request), Digest(wire.Snapshot), wire.Manifest, NonNegative(wire.Piece));
+    // Requests wait in a queue that counts them, so their size needs a bound: 64 keys of 1 KiB.
+    private SnapshotRequest? Read(Wire.SnapshotRequest wire) => wire.Pages.Length > 72 * 1024
+        ? null
+        : new(Token(wire.Token), Replica(wire.From), Number(wire.Request), Digest(wire.Snapshot), wire.Manifest, NonNegative(wire.Piece))
+        {
+            Pages = wire.Pages.IsEmpty ? default : wire.Pages.ToByteArray(),
+        };
 
     public static Wire.SnapshotResponse Write(SnapshotResponse response) => new()
     {

@@ -74,7 +74,7 @@ public sealed class ProofActorTests : ActorTests
         var proof = Ask(actor).Proofs.Single();
         var read = KeyProofValues.Read(next.ChainId, signer.Replica, "height"u8.ToArray(), proof)!;
         Assert.Equal(1UL, proof.Epoch);
-        Assert.True(next.Identities.Verify(signer.Replica, read.StatementOf(read.FindRoot(out _)!.Value), read.Signatures[0].Signature));
+        Assert.True(next.Identities.Verify(signer.Replica, read.FindStatement(out _)!, read.Signatures[0].Signature));
     }
 
     [Fact]

@@ -26,11 +26,24 @@ internal sealed class ChangedLimits
     private readonly Option<int?> _snapshotBytes = NewOption.OptionalBytes(
         "--snapshot-bytes", "After how many bytes of commands a snapshot is taken, if that comes first", 64 * 1024, 1024 * 1024 * 1024);
 
+    private readonly Option<string?> _checkpoints = CheckpointsOption();
+
     private readonly Option<string?> _authorities = NewOption.OptionalText(
         "--authorities", "Public keys of those who decide what clients may do, separated by commas", "KEY,KEY");
 
     public IReadOnlyList<Option> All =>
-        [_batch, _blockBytes, _commandBytes, _window, _sessions, _snapshotBlocks, _snapshotBytes, _authorities];
+        [_batch, _blockBytes, _commandBytes, _window, _sessions, _snapshotBlocks, _snapshotBytes, _checkpoints, _authorities];
+
+    public static Option<string?> CheckpointsOption() => NewOption.OptionalChoice(
+        "--checkpoints",
+        "What a snapshot holds: the whole state, as new chains do, or digests of pages, which cost as much as the changes",
+        "KIND",
+        GenesisFile.Whole,
+        GenesisFile.Pages);
+
+    /// <summary>The value of a <see cref="CheckpointsOption"/>; null if it is not given.</summary>
+    public static bool? ArePaged(ParseResult arguments, Option<string?> checkpoints) =>
+        arguments.GetValue(checkpoints) is { } kind ? kind == GenesisFile.Pages : null;
 
     /// <summary>Lists the limits that differ from the genesis file.</summary>
     public static string Describe(ProtocolLimits present, ProtocolLimits first)
@@ -50,6 +63,7 @@ internal sealed class ChangedLimits
         MaxSessions = arguments.GetValue(_sessions) ?? present.MaxSessions,
         SnapshotBlocks = arguments.GetValue(_snapshotBlocks) ?? present.SnapshotBlocks,
         SnapshotBytes = arguments.GetValue(_snapshotBytes) ?? present.SnapshotBytes,
+        PagedCheckpoints = ArePaged(arguments, _checkpoints) ?? present.PagedCheckpoints,
         Authorities = PublicKeys.ReadAuthorities(_authorities.Name, arguments.GetValue(_authorities)) ?? present.Authorities,
     };
 }

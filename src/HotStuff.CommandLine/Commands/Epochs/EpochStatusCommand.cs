@@ -40,6 +40,8 @@ internal sealed class EpochStatusCommand : HostCommand
             $"epoch {report.Epoch}: {report.Protocol}, {report.Signatures}, version {report.StateMachineVersion} of the state machine");
         if (ChangedLimits.Describe(status.Configuration.Limits, first) is { Length: > 0 } changed)
             Terminal.Output.MarkupLineInterpolated($"limits: {changed}");
+        if (status.Configuration.Limits.PagedCheckpoints)
+            Terminal.Output.MarkupLine("checkpoints: pages");
         if (status.Configuration.Limits.Authorities is { } authorities)
             Terminal.Output.MarkupLineInterpolated($"clients need a grant of an authority: {authorities}");
         var table = new FoldedTable("replica", "clients", "epoch", "height", "checkpoint");

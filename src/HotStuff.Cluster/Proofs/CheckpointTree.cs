@@ -1,0 +1,45 @@
+using HotStuff.ClientProtocol;
+using HotStuff.Consensus;
+using HotStuff.StateMachine;
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster;
+
+/// <summary>The Merkle tree over the entries of a checkpoint, and the snapshot that has them.</summary>
+internal sealed class CheckpointTree(SnapshotManifest manifest, EntryTree tree)
+{
+    private (Epoch Epoch, Signature Signature)? _signed;
+
+    public SnapshotManifest Manifest => manifest;
+
+    /// <exception cref="InvalidDataException">The snapshot is unreadable or pruned.</exception>
+    public static EntryTreeBuilder Begin(SnapshotManifest manifest, IProvableState state, ProofActor.Setup setup)
+    {
+        using var whole = Open(setup.Snapshots, manifest, 0);
+        var start = ReplicatedState.FindMachine(whole, setup.Chain, setup.LimitsIn);
+        return new EntryTreeBuilder(state, Open(setup.Snapshots, manifest, start), start);
+    }
+
+    /// <summary>Proves a key, signed by this replica.</summary>
+    /// <exception cref="InvalidDataException">The snapshot cannot be read any more.</exception>
+    public KeyProof Prove(ReadOnlyMemory<byte> key, ProofActor.Setup setup)
+    {
+        var entries = tree.Prove(key, start => Open(setup.Snapshots, manifest, start));
+        return KeyProofValues.ToWire(setup.Epoch, manifest.Height, manifest.Block, tree.Count, entries, Sign(setup));
+    }
+
+    private static SnapshotStream Open(ISnapshotStore snapshots, SnapshotManifest manifest, long start) =>
+        snapshots.Open(manifest.Digest, start) ?? throw new InvalidDataException($"{manifest} is not here any more.");
+
+    private Signature Sign(ProofActor.Setup setup)
+    {
+        // A signer process that is away returns no signature.
+        if (_signed is not { } signed || signed.Epoch != setup.Epoch || signed.Signature == Signature.None)
+        {
+            var statement = SignedBytes.Entries(setup.Chain, setup.Epoch, manifest.Height, manifest.Block, tree.Count, tree.Root);
+            _signed = signed = (setup.Epoch, setup.Signer.Sign(statement));
+        }
+
+        return signed.Signature;
+    }
+}

@@ -1,0 +1,231 @@
+using System.Globalization;
+
+namespace HotStuff.States;
+
+/// <summary>
+/// The entries of checkpoints of pages. The snapshot has the index, and a database that is named after its block has the entries. The
+/// database is complete before the snapshot exists, unless it is being fetched. Thread-safe.
+/// </summary>
+internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, ChainId chain, Func<Epoch, ProtocolLimits> limitsIn)
+    : IDisposable
+{
+    private const string Prefix = "checkpoint-";
+    private const string Fetching = "fetching";
+
+    // Sources of pages for a fetch: the furthest interrupted fetch, and the replica's own last entries.
+    private const string Interrupted = "source-interrupted";
+    private const string Own = "source-own";
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, IEntryDatabase> _open = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _reserved = new(StringComparer.Ordinal);
+    private volatile bool _isFetching;
+    private bool _isClosed;
+
+    /// <summary>Whether a database must survive a start.</summary>
+    public static bool IsKept(string name) =>
+        name is Fetching or Interrupted or Own || (name.StartsWith(Prefix, StringComparison.Ordinal) && !name.Contains('.'));
+
+    public static string NameOf(Height height, BlockId block) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Prefix}{height.Number:d19}-{block.Hash.ToString()[..16]}");
+
+    /// <summary>Whether the snapshot is here, and has an index of pages.</summary>
+    public bool IsPaged(SnapshotManifest manifest)
+    {
+        using var snapshot = snapshots.Open(manifest.Digest);
+        try
+        {
+            return snapshot is not null && ReplicatedState.IsPaged(snapshot);
+        }
+        catch (InvalidDataException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Whether the entries of the snapshot are here.</summary>
+    public bool Has(SnapshotManifest manifest) => disk.Has(NameOf(manifest));
+
+    /// <summary>Enumerating throws <see cref="InvalidDataException"/> if the snapshot is damaged or gone.</summary>
+    public IEnumerable<Page> PagesOf(SnapshotManifest manifest)
+    {
+        using var whole = Open(0);
+        using var index = Open(ReplicatedState.FindMachine(whole, chain, limitsIn));
+        foreach (var page in Page.ReadAll(index))
+            yield return page;
+
+        Stream Open(long start) => snapshots.Open(manifest.Digest, start) ?? throw new InvalidDataException($"{manifest} is not here.");
+    }
+
+    /// <summary>Reads a checkpoint's entries; the default if they are absent or unreadable. Damage removes the checkpoint.</summary>
+    public T? Read<T>(SnapshotManifest manifest, Func<IEntryDatabase, T> read)
+    {
+        lock (_gate)
+        {
+            try
+            {
+                return Find(NameOf(manifest)) is { } database ? read(database) : default;
+            }
+            catch (StoreException exception)
+            {
+                if (exception.IsDamagedState)
+                    Retire(manifest);
+                return default;
+            }
+        }
+    }
+
+    /// <summary>Copies a checkpoint's entries to a free name; false if they are absent or damaged.</summary>
+    /// <param name="manifest">The checkpoint.</param>
+    /// <param name="name">The copy.</param>
+    /// <param name="verify">The index, if all entries must be compared with it first.</param>
+    public bool TryLink(SnapshotManifest manifest, string name, IEnumerable<Page>? verify)
+    {
+        lock (_gate)
+        {
+            try
+            {
+                if (Find(NameOf(manifest)) is not { } database)
+                    return false;
+                using var finder = new PageFinder(database);
+                if (verify is null || verify.All(page => !finder.Find(page).IsEmpty))
+                {
+                    database.Link(name);
+                    return true;
+                }
+            }
+            catch (StoreException exception) when (exception.IsDamagedState)
+            {
+                // The same as wrong entries.
+            }
+
+            Retire(manifest);
+            return false;
+        }
+    }
+
+    /// <summary>Removes a damaged checkpoint. Its entries stay as a source for the fetch that repairs it.</summary>
+    public void Retire(SnapshotManifest manifest)
+    {
+        lock (_gate)
+        {
+            snapshots.Remove(manifest.Digest);
+            Close(NameOf(manifest));
+            if (Has(manifest) && !_isFetching && !disk.Has(Own))
+                disk.Rename(NameOf(manifest), Own);
+        }
+    }
+
+    /// <summary>Keeps a database from being pruned while its snapshot is written.</summary>
+    public void Reserve(string name, bool isReserved)
+    {
+        lock (_gate)
+            _ = isReserved ? _reserved.Add(name) : _reserved.Remove(name);
+    }
+
+    /// <summary>Deletes the entries of an earlier checkpoint of the same block.</summary>
+    public void Free(string name)
+    {
+        lock (_gate)
+        {
+            Close(name);
+            disk.Delete(name);
+        }
+    }
+
+    /// <summary>Deletes the entries of snapshots that are gone. Only one thread calls it.</summary>
+    public void Prune()
+    {
+        const string Pruned = "pruned";
+        while (true)
+        {
+            lock (_gate)
+            {
+                var kept = snapshots.All.Select(snapshot => NameOf(snapshot.Manifest)).Concat(_reserved);
+                var all = disk.Names.Where(name => IsKept(name) && name.StartsWith(Prefix, StringComparison.Ordinal));
+                if (all.Except(kept, StringComparer.Ordinal).FirstOrDefault() is not { } unused)
+                    return;
+                Close(unused);
+                disk.Replace(unused, Pruned);
+            }
+
+            // Deleting large files is slow, so it holds no lock.
+            disk.Delete(Pruned);
+        }
+    }
+
+    /// <summary>Deletes the remains of fetches, once the state is whole without them.</summary>
+    public void DropSources()
+    {
+        lock (_gate)
+        {
+            foreach (var name in _isFetching ? [] : (string[])[Fetching, Interrupted, Own])
+                disk.Delete(name);
+        }
+    }
+
+    /// <summary>Begins to fetch the entries of a snapshot that is here. An earlier fetch must be disposed.</summary>
+    public PageFetch Fetch(SnapshotManifest manifest)
+    {
+        lock (_gate)
+        {
+            if (SizeOf(Fetching) > SizeOf(Interrupted))
+                disk.Replace(Fetching, Interrupted);
+            disk.Delete(Fetching);
+            if (!disk.Has(Own) && snapshots.All.LastOrDefault(snapshot => Has(snapshot.Manifest)) is { } newest)
+                TryLink(newest.Manifest, Own, verify: null);
+            var target = disk.Open(Fetching);
+            _isFetching = true;
+            return new PageFetch(PagesOf(manifest), target, [.. TryOpen(Interrupted), .. TryOpen(Own)], manifest.ChunkBytes, () =>
+            {
+                lock (_gate)
+                {
+                    Free(NameOf(manifest));
+                    disk.Rename(Fetching, NameOf(manifest));
+                }
+            })
+            {
+                Closed = () => _isFetching = false,
+            };
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _isClosed = true;
+            foreach (var name in _open.Keys.ToList())
+                Close(name);
+        }
+    }
+
+    private static string NameOf(SnapshotManifest manifest) => NameOf(manifest.Height, manifest.Block);
+
+    private IEntryDatabase? Find(string name) =>
+        _open.GetValueOrDefault(name) ?? (!_isClosed && disk.Has(name) ? _open[name] = disk.OpenToRead(name) : null);
+
+    private void Close(string name)
+    {
+        if (_open.Remove(name, out var database))
+            database.Dispose();
+    }
+
+    private IEntryDatabase[] TryOpen(string name)
+    {
+        try
+        {
+            return disk.Has(name) ? [disk.OpenToRead(name)] : [];
+        }
+        catch (StoreException)
+        {
+            return [];
+        }
+    }
+
+    private long SizeOf(string name)
+    {
+        using var database = TryOpen(name).FirstOrDefault();
+        return database?.Bytes ?? 0;
+    }
+}

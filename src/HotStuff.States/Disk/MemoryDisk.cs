@@ -1,0 +1,123 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+
+namespace HotStuff.States;
+
+/// <summary>Databases in memory, for replicas without a data directory. Copies share an immutable tree.</summary>
+internal sealed class MemoryDisk : IStateDisk
+{
+    private static readonly Contents Empty = new(
+        ImmutableSortedSet.Create<Entry>(Comparer<Entry>.Create((one, other) => one.Key.AsSpan().SequenceCompareTo(other.Key))), null);
+
+    private readonly ConcurrentDictionary<string, Contents> _databases = new(StringComparer.Ordinal);
+
+    public IReadOnlyList<string> Names => [.. _databases.Keys.Order(StringComparer.Ordinal)];
+
+    public bool IsSuspect { get; set; }
+
+    public IEntryDatabase Open(string name) => new Database(this, name, _databases.GetOrAdd(name, Empty));
+
+    public IEntryDatabase OpenToRead(string name) => new Database(this, name, _databases[name]);
+
+    public void Rename(string name, string newName)
+    {
+        Add(newName, _databases[name]);
+        Delete(name);
+    }
+
+    public void Delete(string name) => _databases.TryRemove(name, out _);
+
+    private void Add(string name, Contents contents)
+    {
+        if (!_databases.TryAdd(name, contents))
+            throw new InvalidOperationException($"The database {name} exists.");
+    }
+
+    private sealed record Entry(byte[] Key, byte[] Value);
+
+    private sealed record Contents(ImmutableSortedSet<Entry> Entries, byte[]? Progress);
+
+    private sealed class Database(MemoryDisk disk, string ownName, Contents contents) : IEntryDatabase
+    {
+        private volatile Contents _contents = contents;
+
+        public long Count => _contents.Entries.Count;
+
+        public long Bytes => _contents.Entries.Sum(entry => (long)entry.Key.Length + entry.Value.Length);
+
+        public double Backlog => 0;
+
+        public int Read(ReadOnlySpan<byte> key, ref byte[] buffer)
+        {
+            if (!_contents.Entries.TryGetValue(new Entry(key.ToArray(), []), out var entry))
+                return -1;
+            buffer = [.. entry.Value];
+            return buffer.Length;
+        }
+
+        public byte[]? ReadProgress() => _contents.Progress;
+
+        public IEntryCursor OpenCursor() => OpenPass(CancellationToken.None);
+
+        public IEntryCursor OpenPass(CancellationToken cancellation) => new Cursor(_contents.Entries, cancellation);
+
+        public IEntryBatch Begin(ReadOnlySpan<byte> progress)
+        {
+            var kept = progress.IsEmpty ? _contents.Progress : progress.ToArray();
+            return new Batch(_contents.Entries.ToBuilder(), entries => disk._databases[ownName] = _contents = new Contents(entries, kept));
+        }
+
+        public void Link(string name) => disk.Add(name, _contents);
+
+        public void Dispose()
+        {
+        }
+    }
+
+    private sealed class Batch(ImmutableSortedSet<Entry>.Builder entries, Action<ImmutableSortedSet<Entry>> commit) : IEntryBatch
+    {
+        public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+        {
+            Delete(key);
+            entries.Add(new Entry(key.ToArray(), value.ToArray()));
+        }
+
+        public void Delete(ReadOnlySpan<byte> key) => entries.Remove(new Entry(key.ToArray(), []));
+
+        public void Commit() => commit(entries.ToImmutable());
+
+        public void Dispose()
+        {
+        }
+    }
+
+    private sealed class Cursor(ImmutableSortedSet<Entry> entries, CancellationToken cancellation) : IEntryCursor
+    {
+        private int _index;
+        private Entry? _entry;
+
+        public bool IsValid => _entry is not null;
+
+        public ReadOnlySpan<byte> Key => _entry!.Key;
+
+        public ReadOnlySpan<byte> Value => _entry!.Value;
+
+        public void Seek(ReadOnlySpan<byte> key)
+        {
+            var index = entries.IndexOf(new Entry(key.ToArray(), []));
+            MoveTo(index >= 0 ? index : ~index);
+        }
+
+        public void Next() => MoveTo(_index + 1);
+
+        public void Dispose()
+        {
+        }
+
+        private void MoveTo(int index)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            (_index, _entry) = (index, index < entries.Count ? entries[index] : null);
+        }
+    }
+}

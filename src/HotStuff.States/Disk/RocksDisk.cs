@@ -1,0 +1,133 @@
+using RocksDbSharp;
+
+namespace HotStuff.States;
+
+/// <summary>A directory with a RocksDB in each subdirectory. They share one cache. The directory is made when first needed.</summary>
+internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
+{
+    private const ulong MiB = 1024 * 1024;
+    private const string SuspectFile = "suspect";
+
+    // A deletion begins with a rename, so no database is ever there in part.
+    private const string Deleted = ".deleted";
+
+    private readonly Lazy<Cache> _cache = new(() => Cache.CreateLru((ulong)cacheBytes));
+
+    public IReadOnlyList<string> Names => Try<string[]>(() =>
+        Directory.Exists(directory) ? [.. Directory.GetDirectories(directory).Select(path => Path.GetFileName(path))] : []);
+
+    public bool IsSuspect
+    {
+        get => File.Exists(PathOf(SuspectFile));
+        set => Change(() =>
+        {
+            if (value && Directory.Exists(directory))
+                File.WriteAllBytes(PathOf(SuspectFile), []);
+            else if (IsSuspect)
+                File.Delete(PathOf(SuspectFile));
+        });
+    }
+
+    public IEntryDatabase Open(string name)
+    {
+        Change(() => Directory.CreateDirectory(PathOf(name)));
+        return Try(() => new RocksEntries(this, name, RocksDb.Open(Options(mostFiles: 256), PathOf(name))));
+    }
+
+    public IEntryDatabase OpenToRead(string name) => Try(() =>
+        new RocksEntries(this, name, RocksDb.OpenReadOnly(Options(mostFiles: 64), PathOf(name), errorIfLogFileExists: false)));
+
+    public void Rename(string name, string newName) => Change(() => Directory.Move(PathOf(name), PathOf(newName)));
+
+    public void Delete(string name)
+    {
+        var deleted = PathOf(name + Deleted);
+        if (!Directory.Exists(PathOf(name)))
+            return;
+        Change(() =>
+        {
+            if (Directory.Exists(deleted))
+                Directory.Delete(deleted, recursive: true);
+            Directory.Move(PathOf(name), deleted);
+        });
+        Try(() =>
+        {
+            Directory.Delete(deleted, recursive: true);
+            return true;
+        });
+    }
+
+    public string PathOf(string name) => Path.Combine(directory, name);
+
+    /// <summary>Changes the directory durably.</summary>
+    public void Change(Action change) => Try(() =>
+    {
+        change();
+        if (Directory.Exists(directory))
+            DurableFile.FlushDirectory(directory);
+        return true;
+    });
+
+    /// <summary>The format of the files that batches and compactions write.</summary>
+    public T WithTables<T>(T options)
+        where T : Options<T>
+    {
+        var tables = new BlockBasedTableOptions()
+            .SetBlockCache(_cache.Value)
+            .SetFilterPolicy(BloomFilterPolicy.Create(10, false))
+            // Indexes and filters grow with the state, so they live in the cache, in small parts.
+            .SetIndexType(BlockBasedTableIndexType.TwoLevelIndex)
+            .SetCacheIndexAndFilterBlocks(true)
+            .SetPinL0FilterAndIndexBlocksInCache(true);
+        Native.Instance.rocksdb_block_based_options_set_partition_filters(tables.Handle, 1);
+        // Compression would take CPU from the protocol.
+        return options.SetCompression(Compression.No).SetBlockBasedTableFactory(tables);
+    }
+
+    public StoreException Failure(Exception cause, bool isRead)
+    {
+        var reason = cause.Message.ReplaceLineEndings(" ").Trim();
+        return isRead || reason.Contains("Corruption", StringComparison.Ordinal)
+            || reason.Contains("No such file", StringComparison.Ordinal)
+            ? StateErrors.Damaged($"The state in {directory}", reason, cause)
+            : StoreErrors.Unwritable(directory, cause);
+    }
+
+    private DbOptions Options(int mostFiles) => WithTables(new DbOptions())
+        .SetCreateIfMissing(true)
+        .SetParanoidChecks(true)
+        .SetMaxOpenFiles(mostFiles)
+        .SetMaxBackgroundCompactions(1)
+        .SetLevel0FileNumCompactionTrigger(RocksEntries.FilesToMerge)
+        // One large flush at the end of a file would hold up the flushes of votes.
+        .SetBytesPerSync(1 * MiB)
+        .SetMaxManifestFileSize(1 * MiB)
+        .SetInfoLogLevel(InfoLogLevel.Warn)
+        .SetMaxLogFileSize(4 * MiB)
+        .SetKeepLogFileNum(2)
+        .SetStatsDumpPeriodSec(0);
+
+    private T Try<T>(Func<T> action)
+    {
+        try
+        {
+            return action();
+        }
+        catch (Exception e) when (e is RocksDbSharpException or IOException or UnauthorizedAccessException)
+        {
+            throw Failure(e, isRead: false);
+        }
+    }
+}
+
+/// <summary>Errors about damaged entries. Unlike a damaged store, they need no operator but for a new start.</summary>
+internal static class StateErrors
+{
+    public static StoreException Damaged(string what, string how, Exception? cause = null) => new(
+        $"{what} is damaged ({how}): check the disk and start again: "
+        + "the replica goes back to its last checkpoint, and fetches damaged pages from the others.",
+        cause!)
+    {
+        IsDamagedState = true,
+    };
+}

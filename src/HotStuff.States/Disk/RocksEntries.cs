@@ -1,0 +1,229 @@
+using System.Globalization;
+using RocksDbSharp;
+
+namespace HotStuff.States;
+
+/// <summary>Entries in a RocksDB. The key 0 has the progress, and an entry's key follows the byte 1.</summary>
+/// <remarks>
+/// Batches are sorted already, so each becomes a table file that RocksDB ingests. That is atomic, and needs neither a log nor a memtable.
+/// </remarks>
+internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb database) : IEntryDatabase
+{
+    /// <summary>Files in level 0 at which RocksDB merges them.</summary>
+    public const int FilesToMerge = 4;
+
+    // A read looks at the filter of each file in level 0, and a seek reads a block of each.
+    private const int UsualFiles = 12;
+    private const int MostFiles = 36;
+
+    private const byte ProgressKey = 0;
+    private const byte EntryPrefix = 1;
+    private const int KeyBytes = 1 + IStateStore.MaxKeyBytes + 1;
+
+    private static readonly ReadOptions Cached = new();
+    private static readonly ReadOptions Uncached = new ReadOptions().SetFillCache(false);
+    private static readonly IngestExternalFileOptions Moved = new IngestExternalFileOptions().SetMoveFiles(true);
+    private static readonly EnvOptions SteadyWrites = NewSteadyWrites();
+
+    private readonly RocksDisk _disk = disk;
+    private readonly RocksDb _database = database;
+    private readonly ColumnFamilyOptions _tables = disk.WithTables(new ColumnFamilyOptions());
+
+    public long Count => OpenPass(CancellationToken.None).CountAll();
+
+    public long Bytes => Property("rocksdb.live-sst-files-size");
+
+    // After a failed compaction the files stay. The next batch reports the failure.
+    public double Backlog => Property("rocksdb.background-errors") > 0
+        ? 0
+        : Math.Max(0, Property("rocksdb.num-files-at-level0") - UsualFiles) / (double)(MostFiles - UsualFiles);
+
+    // A closed handle would crash the process.
+    private IntPtr Handle => _database.Handle != IntPtr.Zero ? _database.Handle : throw new ObjectDisposedException(name);
+
+    public int Read(ReadOnlySpan<byte> key, ref byte[] buffer) => ReadRaw(Prefixed(key, stackalloc byte[1 + key.Length]), ref buffer);
+
+    public byte[]? ReadProgress()
+    {
+        byte[] progress = [];
+        return ReadRaw([ProgressKey], ref progress) is >= 0 and var length ? progress[..length] : null;
+    }
+
+    public IEntryCursor OpenCursor() => new Cursor(this, Cached, CancellationToken.None);
+
+    public IEntryCursor OpenPass(CancellationToken cancellation) => new Cursor(this, Uncached, cancellation);
+
+    public IEntryBatch Begin(ReadOnlySpan<byte> progress)
+    {
+        var batch = new Batch(this, Path.Combine(_disk.PathOf(name), "batch.new"));
+        try
+        {
+            batch.Open(progress);
+            return batch;
+        }
+        catch
+        {
+            batch.Dispose();
+            throw;
+        }
+    }
+
+    public void Link(string name) => _disk.Change(() =>
+    {
+        using var checkpoint = _database.Checkpoint();
+        checkpoint.Save(_disk.PathOf(name), 0);
+    });
+
+    public void Dispose()
+    {
+        if (_database.Handle == IntPtr.Zero)
+            return;
+        Native.Instance.rocksdb_cancel_all_background_work(Handle, 1);
+        _database.Dispose();
+    }
+
+    private static EnvOptions NewSteadyWrites()
+    {
+        var options = new EnvOptions();
+        Native.Instance.rocksdb_envoptions_set_bytes_per_sync(options.Handle, 1024 * 1024);
+        return options;
+    }
+
+    // A seek beyond the longest key ends at the same entry without its further bytes.
+    private static Span<byte> Prefixed(ReadOnlySpan<byte> key, Span<byte> buffer)
+    {
+        var length = Math.Min(key.Length, buffer.Length - 1);
+        buffer[0] = EntryPrefix;
+        key[..length].CopyTo(buffer[1..]);
+        return buffer[..(1 + length)];
+    }
+
+    private long Property(string property) => long.Parse(_database.GetProperty(property) ?? "0", CultureInfo.InvariantCulture);
+
+    private int ReadRaw(ReadOnlySpan<byte> key, ref byte[] buffer)
+    {
+        IntPtr pinned, error;
+        fixed (byte* first = key)
+            pinned = Native.Instance.rocksdb_get_pinned(Handle, Cached.Handle, first, (nuint)key.Length, out error);
+        Check(error, isRead: true);
+        if (pinned == IntPtr.Zero)
+            return -1;
+        var start = Native.Instance.rocksdb_pinnableslice_value(pinned, out var length);
+        if (buffer.Length < (int)length)
+            buffer = new byte[Math.Max((int)length, 2 * buffer.Length)];
+        new ReadOnlySpan<byte>((void*)start, (int)length).CopyTo(buffer);
+        Native.Instance.rocksdb_pinnableslice_destroy(pinned);
+        return (int)length;
+    }
+
+    private void Check(IntPtr error, bool isRead = false)
+    {
+        if (error != IntPtr.Zero)
+            throw _disk.Failure(new RocksDbException(error), isRead);
+    }
+
+    private sealed class Cursor(RocksEntries owner, ReadOptions options, CancellationToken cancellation) : IEntryCursor
+    {
+        private IntPtr _iterator = Native.Instance.rocksdb_create_iterator(owner.Handle, options.Handle);
+        private byte* _key;
+        private byte* _value;
+        private int _keyLength;
+        private int _valueLength;
+
+        public bool IsValid { get; private set; }
+
+        public ReadOnlySpan<byte> Key => new(_key, _keyLength);
+
+        public ReadOnlySpan<byte> Value => new(_value, _valueLength);
+
+        public void Seek(ReadOnlySpan<byte> key)
+        {
+            ObjectDisposedException.ThrowIf(_iterator == IntPtr.Zero, this);
+            var prefixed = Prefixed(key, stackalloc byte[Math.Min(1 + key.Length, KeyBytes)]);
+            fixed (byte* first = prefixed)
+                Native.Instance.rocksdb_iter_seek(_iterator, first, (nuint)prefixed.Length);
+            Load();
+        }
+
+        public void Next()
+        {
+            if (!IsValid)
+                return;
+            Native.Instance.rocksdb_iter_next(_iterator);
+            Load();
+        }
+
+        public void Dispose()
+        {
+            if (_iterator != IntPtr.Zero)
+                Native.Instance.rocksdb_iter_destroy(_iterator);
+            (_iterator, IsValid, _keyLength, _valueLength) = (IntPtr.Zero, false, 0, 0);
+        }
+
+        private void Load()
+        {
+            IsValid = Native.Instance.rocksdb_iter_valid(_iterator) != 0;
+            if (IsValid)
+            {
+                _key = (byte*)Native.Instance.rocksdb_iter_key(_iterator, out var keyLength) + 1;
+                _value = (byte*)Native.Instance.rocksdb_iter_value(_iterator, out var valueLength);
+                (_keyLength, _valueLength) = ((int)keyLength - 1, (int)valueLength);
+            }
+            else
+            {
+                (_keyLength, _valueLength) = (0, 0);
+                // Iterators end silently at a corrupt file.
+                Native.Instance.rocksdb_iter_get_error(_iterator, out var error);
+                owner.Check(error, isRead: true);
+            }
+
+            cancellation.ThrowIfCancellationRequested();
+        }
+    }
+
+    private sealed class Batch(RocksEntries owner, string path) : IEntryBatch
+    {
+        private readonly SstFileWriter _file = new(SteadyWrites, owner._tables);
+        private readonly byte[] _key = new byte[KeyBytes];
+
+        public void Open(ReadOnlySpan<byte> progress)
+        {
+            // A crash during ingestion leaves a second name of a live file. Writing to it would destroy that file.
+            owner._disk.Change(() => File.Delete(path));
+            Native.Instance.rocksdb_sstfilewriter_open(_file.Handle, path, out var error);
+            owner.Check(error);
+            if (!progress.IsEmpty)
+                PutRaw([ProgressKey], progress);
+        }
+
+        public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => PutRaw(Prefixed(key, _key), value);
+
+        public void Delete(ReadOnlySpan<byte> key)
+        {
+            Native.Instance.rocksdb_sstfilewriter_delete(_file.Handle, _key, (nuint)Prefixed(key, _key).Length, out var error);
+            owner.Check(error);
+        }
+
+        public void Commit()
+        {
+            Native.Instance.rocksdb_sstfilewriter_finish(_file.Handle, out var error);
+            owner.Check(error);
+            Native.Instance.rocksdb_ingest_external_file(owner.Handle, (string[])[path], 1, Moved.Handle, out error);
+            owner.Check(error);
+        }
+
+        public void Dispose() => _file.Dispose();
+
+        private void PutRaw(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+        {
+            IntPtr error;
+            fixed (byte* keyStart = key, valueStart = value)
+            {
+                Native.Instance.rocksdb_sstfilewriter_put(
+                    _file.Handle, keyStart, (nuint)key.Length, valueStart, (nuint)value.Length, out error);
+            }
+
+            owner.Check(error);
+        }
+    }
+}

@@ -1,0 +1,160 @@
+using System.Runtime.ExceptionServices;
+
+namespace HotStuff.States;
+
+/// <summary>The entries of a database, with the changes that it does not have yet. Used on the executor's thread.</summary>
+/// <param name="database">The entries of the last written batch.</param>
+/// <param name="copy">All entries in memory, which then answer reads; null for a state on disk.</param>
+/// <param name="failed">Gets the exception of a failed read.</param>
+internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? copy, Action<Exception> failed) : IEntries
+{
+    // Overlays that the writer has, oldest first.
+    private readonly List<Overlay> _frozen = [];
+    private EntryTable _changes = new();
+    private byte[] _value = [];
+    private ExceptionDispatchInfo? _failure;
+
+    public IEntryDatabase Database => database;
+
+    public long Count => copy?.Count ?? OpenCursor().CountAll();
+
+    /// <summary>Memory of the changes since the last <see cref="Freeze"/>.</summary>
+    public long ChangedBytes => _changes.Bytes;
+
+    /// <summary>Keys that were read from the database since the last <see cref="Freeze"/>.</summary>
+    public long Reads { get; private set; }
+
+    /// <summary>An upper bound of the entries' size.</summary>
+    public long Bytes => _changes.Bytes + _frozen.Sum(overlay => overlay.Changes.Bytes) + database.Bytes;
+
+    public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
+    {
+        if (copy is not null)
+            return copy.TryGet(key, out value);
+        for (var i = _frozen.Count; i >= 0; i--)
+        {
+            var table = i == _frozen.Count ? _changes : _frozen[i].Changes;
+            if (!table.TryFind(key, out var change))
+                continue;
+            value = change.Value;
+            return !change.IsRemoval;
+        }
+
+        Reads++;
+        try
+        {
+            var length = database.Read(key, ref _value);
+            value = _value.AsSpan(0, Math.Max(length, 0));
+            return length >= 0;
+        }
+        catch (Exception exception)
+        {
+            Fail(exception);
+            throw;
+        }
+    }
+
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        copy?.Put(key, value);
+        _changes.Put(key, value);
+    }
+
+    public void Delete(ReadOnlySpan<byte> key)
+    {
+        copy?.Delete(key);
+        _changes.PutRemoval(key);
+    }
+
+    public IEntryCursor OpenCursor()
+    {
+        if (copy is not null)
+            return copy.OpenCursor();
+        IEntryCursor cursor = new WatchedCursor(database.OpenCursor(), this);
+        foreach (var overlay in _frozen)
+            cursor = new MergedCursor(overlay.Changes.OpenCursor(), cursor);
+        return new MergedCursor(_changes.OpenCursor(), cursor);
+    }
+
+    public void ThrowIfFailed() => _failure?.Throw();
+
+    /// <summary>Begins a new overlay, and returns the last one for the writer.</summary>
+    public Overlay Freeze()
+    {
+        _frozen.Add(new Overlay(_changes));
+        (_changes, Reads) = (new EntryTable(), 0);
+        return _frozen[^1];
+    }
+
+    /// <summary>Frees the overlays that the database has.</summary>
+    public void DropWritten()
+    {
+        while (_frozen is [{ IsWritten: true }, ..])
+            _frozen.RemoveAt(0);
+    }
+
+    private void Fail(Exception exception)
+    {
+        _failure ??= ExceptionDispatchInfo.Capture(exception);
+        failed(exception);
+    }
+
+    private sealed class WatchedCursor(IEntryCursor cursor, OverlayEntries owner) : IEntryCursor
+    {
+        public bool IsValid => cursor.IsValid;
+
+        public ReadOnlySpan<byte> Key => cursor.Key;
+
+        public ReadOnlySpan<byte> Value => cursor.Value;
+
+        public void Seek(ReadOnlySpan<byte> key) => Move(key, isSeek: true);
+
+        public void Next() => Move([], isSeek: false);
+
+        public void Dispose() => cursor.Dispose();
+
+        private void Move(ReadOnlySpan<byte> key, bool isSeek)
+        {
+            owner.Reads += isSeek ? 1 : 0;
+            try
+            {
+                if (isSeek)
+                    cursor.Seek(key);
+                else
+                    cursor.Next();
+            }
+            catch (Exception exception)
+            {
+                owner.Fail(exception);
+                throw;
+            }
+        }
+    }
+}
+
+/// <summary>Changes that no command touches any more.</summary>
+internal sealed class Overlay(EntryTable changes)
+{
+    private volatile bool _isWritten;
+
+    public EntryTable Changes => changes;
+
+    public bool IsWritten => _isWritten;
+
+    /// <summary>Writes the changes and the progress after them as one batch.</summary>
+    public void WriteTo(IEntryDatabase database, ReadOnlySpan<byte> progress)
+    {
+        using var batch = database.Begin(progress);
+        using var change = changes.OpenCursor();
+        for (change.Seek([]); change.IsValid; change.Next())
+        {
+            if (change.IsRemoval)
+                batch.Delete(change.Key);
+            else
+                batch.Put(change.Key, change.Value);
+        }
+
+        batch.Commit();
+        _isWritten = true;
+    }
+}

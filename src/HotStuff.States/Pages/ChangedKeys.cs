@@ -1,0 +1,82 @@
+using System.Buffers;
+
+namespace HotStuff.States;
+
+/// <summary>The keys of the latest batches, in memory. Without them a checkpoint reads all entries. Thread-safe.</summary>
+internal sealed class ChangedKeys
+{
+    private const long MostBytes = 64 * 1024 * 1024;
+
+    private readonly Lock _gate = new();
+    private readonly List<Run> _runs = [];
+    private Height _since;
+
+    /// <summary>Forgets the changes up to a height.</summary>
+    public void Forget(Height upTo)
+    {
+        lock (_gate)
+        {
+            _runs.RemoveAll(run => run.Height <= upTo);
+            _since = upTo > _since ? upTo : _since;
+        }
+    }
+
+    /// <summary>Begins again with the state at a height.</summary>
+    public void Reset(Height height)
+    {
+        lock (_gate)
+        {
+            _runs.Clear();
+            _since = height;
+        }
+    }
+
+    /// <summary>Notes the batch that ends at a height.</summary>
+    public void Add(Height height, EntryTable changes)
+    {
+        var keys = new ArrayBufferWriter<byte>();
+        using var change = changes.OpenCursor();
+        for (change.Seek([]); change.IsValid; change.Next())
+            KeyValueFields.Write(keys, change.Key);
+        lock (_gate)
+        {
+            if (changes.Count > 0)
+                _runs.Add(new Run(height, changes.Count, keys.WrittenSpan.ToArray()));
+            if (_runs.Sum(run => (long)run.Keys.Length) > MostBytes)
+                Reset(height);
+        }
+    }
+
+    /// <summary>The keys that may differ between two heights, in order; null if they are unknown or more than wanted.</summary>
+    public IEnumerable<byte[]>? Between(Height earlier, Height later, long most)
+    {
+        lock (_gate)
+        {
+            var runs = _runs.FindAll(run => run.Height > earlier && run.Height <= later);
+            return earlier >= _since && runs.Sum(run => (long)run.Count) <= most ? Merge(runs) : null;
+        }
+    }
+
+    private static IEnumerable<byte[]> Merge(List<Run> runs)
+    {
+        var next = new PriorityQueue<ReadOnlyMemory<byte>, byte[]>(Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b)));
+        foreach (var run in runs)
+            Enqueue(run.Keys);
+        byte[] last = [];
+        while (next.TryDequeue(out var rest, out var key))
+        {
+            Enqueue(rest);
+            if (!key.AsSpan().SequenceEqual(last))
+                yield return last = key;
+        }
+
+        void Enqueue(ReadOnlyMemory<byte> keys)
+        {
+            var rest = keys.Span;
+            if (KeyValueFields.TryRead(ref rest, out var first))
+                next.Enqueue(keys[^rest.Length..], first.ToArray());
+        }
+    }
+
+    private sealed record Run(Height Height, int Count, byte[] Keys);
+}

@@ -1,0 +1,116 @@
+using System.Buffers;
+using System.Numerics;
+
+namespace HotStuff.States;
+
+/// <summary>A page in the index of a checkpoint: all entries with a common prefix (docs/states.md, "Pages").</summary>
+/// <remarks>
+/// The bits of a key are a 1 before each byte, and a 0 at its end. A set of entries above <see cref="MaxBytes"/> is cut where two
+/// neighbouring keys have the fewest bits in common. So equal states have equal pages, however they came about.
+/// </remarks>
+/// <param name="Start">The first key, up to the byte that has the first bit behind the prefix.</param>
+/// <param name="Bits">The length of the prefix. For a single entry it is the whole key.</param>
+/// <param name="Length">The bytes of the entries: key length (LEB128), key, value length, value.</param>
+/// <param name="Digest">SHA-256 of these bytes.</param>
+internal sealed record Page(byte[] Start, int Bits, int Length, Digest Digest)
+{
+    /// <summary>The most bytes of a page with several entries. Certified snapshots depend on it.</summary>
+    public const int MaxBytes = 4096;
+
+    /// <summary>The most bytes of a page with one entry.</summary>
+    public const int MaxSingleBytes = IStateStore.MaxKeyBytes + IStateStore.MaxValueBytes + (2 * Varint.MaxSize);
+
+    /// <summary>About the size of a page in the index.</summary>
+    public const int IndexBytes = 42;
+
+    private const int BitsOfByte = 9;
+
+    public static int BitsOf(ReadOnlySpan<byte> key) => (BitsOfByte * key.Length) + 1;
+
+    public static int CommonBits(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second)
+    {
+        var common = first.CommonPrefixLength(second);
+        if (common < first.Length && common < second.Length)
+            return (BitsOfByte * common) + 1 + BitOperations.LeadingZeroCount((uint)(first[common] ^ second[common]) << 24);
+        return first.Length == second.Length ? BitsOf(first) : BitsOfByte * common;
+    }
+
+    public static Page Of(ReadOnlySpan<byte> firstKey, int bits, ReadOnlySpan<byte> entries) =>
+        new(firstKey[..Math.Min(firstKey.Length, (bits / BitsOfByte) + 1)].ToArray(), bits, entries.Length, Digest.Of(entries));
+
+    /// <summary>Reads the pages of an index: length of the start (LEB128), start, bits (2), length (4), digest (32).</summary>
+    /// <exception cref="InvalidDataException">The index is malformed or unreadable.</exception>
+    public static IEnumerable<Page> ReadAll(Stream index)
+    {
+        var reader = new FieldReader(index);
+        while (!reader.IsAtEnd)
+            yield return TryRead(reader) ?? throw new InvalidDataException("A page in the snapshot is malformed.");
+    }
+
+    /// <summary>Appends entries from the cursor on, until they have at least so many bytes or end.</summary>
+    public static void ReadEntries(IEntryCursor cursor, long bytes, IBufferWriter<byte> destination)
+    {
+        for (; bytes > 0 && cursor.IsValid; cursor.Next())
+        {
+            KeyValueFormat.Instance.WriteEntry(cursor.Key, cursor.Value, destination);
+            bytes -= KeyValueFields.SizeOf(cursor.Key) + KeyValueFields.SizeOf(cursor.Value);
+        }
+    }
+
+    /// <summary>Whether the key has the page's prefix.</summary>
+    public bool Covers(ReadOnlySpan<byte> key) => CommonBits(key, Start) >= Bits;
+
+    public bool Has(ReadOnlySpan<byte> entries) => entries.Length == Length && Digest.Of(entries) == Digest;
+
+    /// <summary>Returns the bytes written.</summary>
+    public int Write(IBufferWriter<byte> index)
+    {
+        KeyValueFields.Write(index, Start);
+        var writer = new CanonicalWriter(index.GetSpan(2 + 4 + Digest.Size));
+        writer.UInt16((ushort)Bits);
+        writer.Int32(Length);
+        writer.Digest(Digest);
+        index.Advance(writer.Length);
+        return KeyValueFields.SizeOf(Start) + writer.Length;
+    }
+
+    private static Page? TryRead(FieldReader index)
+    {
+        var start = index.TryReadField();
+        var reader = new CanonicalReader(index.Take(2 + 4 + Digest.Size));
+        var (bits, length, digest) = (reader.UInt16(), reader.Int32(), reader.Digest());
+        return start is not null && EntryStore.IsKey(start) && !reader.Failed && length is > 0 and <= MaxSingleBytes
+            ? new Page(start, bits, length, digest)
+            : null;
+    }
+}
+
+/// <summary>Finds the pages of an index among entries that may be others, or damaged. Pages are asked for in order.</summary>
+internal sealed class PageFinder(IEntryDatabase database) : IDisposable
+{
+    private readonly IEntryCursor _cursor = database.OpenPass(CancellationToken.None);
+    private readonly ArrayBufferWriter<byte> _entries = new();
+    private bool _isInPlace;
+
+    /// <summary>The page's entries, valid until the next call; empty if they differ or cannot be read.</summary>
+    public ReadOnlySpan<byte> Find(Page page)
+    {
+        _entries.ResetWrittenCount();
+        try
+        {
+            if (!_isInPlace || (_cursor.IsValid && _cursor.Key.SequenceCompareTo(page.Start) < 0))
+                _cursor.Seek(page.Start);
+            _isInPlace = true;
+            for (; _cursor.IsValid && page.Covers(_cursor.Key) && _entries.WrittenCount < page.Length; _cursor.Next())
+                KeyValueFormat.Instance.WriteEntry(_cursor.Key, _cursor.Value, _entries);
+        }
+        catch (StoreException)
+        {
+            _isInPlace = false;
+        }
+
+        return page.Has(_entries.WrittenSpan) ? _entries.WrittenSpan : [];
+    }
+
+    public void Dispose() => _cursor.Dispose();
+}

@@ -1,0 +1,65 @@
+using System.Buffers;
+
+namespace HotStuff.States;
+
+/// <summary>
+/// A request for entries of a checkpoint: bytes to skip (4), then for each run of pages the length of its start (LEB128), the start, and
+/// its bytes (4). The answer is the runs' entries after the skipped bytes, cut off at the size of a snapshot's chunk.
+/// </summary>
+internal static class PageRequest
+{
+    /// <summary>Each run costs the server a seek.</summary>
+    public const int MostRuns = 64;
+
+    public static byte[] Encode(IEnumerable<(byte[] Start, int Length)> runs, int skipped)
+    {
+        var request = new ArrayBufferWriter<byte>();
+        WriteNumber(skipped);
+        foreach (var (start, length) in runs)
+        {
+            KeyValueFields.Write(request, start);
+            WriteNumber(length);
+        }
+
+        return request.WrittenSpan.ToArray();
+
+        void WriteNumber(int number)
+        {
+            new CanonicalWriter(request.GetSpan(4)).Int32(number);
+            request.Advance(4);
+        }
+    }
+
+    /// <summary>Answers an untrusted request; with nothing if it is malformed. It reads at most one entry more than it answers.</summary>
+    public static ReadOnlyMemory<byte> Answer(IEntryDatabase checkpoint, ReadOnlySpan<byte> request, int chunkBytes)
+    {
+        var skipped = TryTakeNumber(ref request);
+        using var cursor = checkpoint.OpenPass(CancellationToken.None);
+        var entries = new ArrayBufferWriter<byte>();
+        for (var runs = 0; !request.IsEmpty; runs++)
+        {
+            if (runs == MostRuns || !KeyValueFields.TryRead(ref request, out var start)
+                || TryTakeNumber(ref request) is not (> 0 and var length))
+            {
+                return default;
+            }
+
+            cursor.Seek(start);
+            // Only a single page exceeds an answer.
+            var most = runs == 0 ? Math.Max(chunkBytes, Page.MaxBytes) : chunkBytes - entries.WrittenCount;
+            Page.ReadEntries(cursor, Math.Min(length, most), entries);
+        }
+
+        return skipped >= 0 && skipped < entries.WrittenCount
+            ? entries.WrittenMemory.Slice(skipped, Math.Min(chunkBytes, entries.WrittenCount - skipped))
+            : default;
+    }
+
+    private static int TryTakeNumber(ref ReadOnlySpan<byte> request)
+    {
+        var reader = new CanonicalReader(request);
+        var number = reader.Int32();
+        request = reader.Failed ? [] : request[4..];
+        return reader.Failed ? -1 : number;
+    }
+}

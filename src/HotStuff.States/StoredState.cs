@@ -1,0 +1,355 @@
+using System.Runtime.ExceptionServices;
+
+namespace HotStuff.States;
+
+/// <summary>Keeps the entries of a <see cref="ReplicatedState"/> in a database, and takes its snapshots from copies of that.</summary>
+/// <remarks>
+/// A state on disk always has a database. A state in memory has one only for checkpoints of pages, and reads it only when it starts. Called
+/// on the executor's thread, unless a member says otherwise.
+/// </remarks>
+internal sealed class StoredState : IDisposable
+{
+    private const string Live = "live";
+    private const string Next = "next";
+
+    // A digest takes a pass over all entries, during which commands wait.
+    private const long MostDigestBytes = 32 * 1024 * 1024;
+
+    private readonly Setup _setup;
+    private readonly EntryStore _entries;
+    private readonly ChangedKeys _changedKeys = new();
+    private readonly StateWriter _writer;
+    private readonly ReadAhead? _readAhead;
+    private readonly CancellationTokenSource _ending = new();
+    private OverlayEntries? _overlay;
+    private volatile ExceptionDispatchInfo? _failure;
+    private bool _isSuspect;
+
+    public StoredState(Setup setup)
+    {
+        _setup = setup;
+        _entries = setup.State.Stored!.Store;
+        _writer = new StateWriter(setup, _changedKeys, Fail);
+        _readAhead = setup is { IsOnDisk: true, HasThreads: true } ? new ReadAhead(setup.State.Stored) : null;
+        Checkpoints = new Checkpoints(setup.Disk, setup.Store.Snapshots, setup.Chain, setup.State.LimitsIn);
+        CheckpointThread = new Worker(setup.HasThreads ? "checkpoints" : null, Fail);
+    }
+
+    /// <summary>The dependencies. The state machine must be an <see cref="IStoredMachine"/> in its initial state.</summary>
+    public sealed record Setup(ReplicatedState State, ChainId Chain, IReplicaStore Store, IStateDisk Disk, bool IsOnDisk)
+    {
+        /// <summary>Without threads all work is done at once, so runs can be replayed.</summary>
+        public bool HasThreads { get; init; } = true;
+
+        /// <summary>Bytes of changes that make a batch.</summary>
+        public long BatchBytes { get; init; } = 32 * 1024 * 1024;
+
+        /// <summary>Commands that make a batch. A start executes at most about so many again.</summary>
+        public long BatchCommands { get; init; } = 250_000;
+
+        /// <summary>Lets a test end the process at a write.</summary>
+        public Action<StatePoint> Passes { get; init; } = _ => { };
+    }
+
+    /// <summary>Thread-safe.</summary>
+    public Checkpoints Checkpoints { get; }
+
+    /// <summary>Must run all calls to the snapshots of <see cref="BeginSnapshot"/>.</summary>
+    public Worker CheckpointThread { get; }
+
+    /// <summary>Runs on any thread after a failure, which <see cref="ThrowIfFailed"/> then throws.</summary>
+    public Action? Failed { get; set; }
+
+    /// <summary>Whether a digest of the state would hold up commands only briefly. In memory it is always made.</summary>
+    public bool HasDigest => !_setup.IsOnDisk || _overlay?.Bytes <= MostDigestBytes;
+
+    /// <summary>Whether snapshots come from <see cref="BeginSnapshot"/>.</summary>
+    public bool TakesSnapshots => _overlay is not null || IsPaged;
+
+    private bool IsPaged => _setup.State.Limits.PagedCheckpoints;
+
+    /// <summary>
+    /// Goes on with the last batch, if its block is committed and it is not suspect. Otherwise it calls <paramref name="restore"/>, which
+    /// may <see cref="TryRestore"/> snapshots.
+    /// </summary>
+    public void Start(Action restore)
+    {
+        var disk = _setup.Disk;
+        _isSuspect = disk.IsSuspect;
+        foreach (var name in disk.Names.Where(name => name != Live && !Checkpoints.IsKept(name)))
+            disk.Delete(name);
+        _entries.Load = Load;
+        if (_isSuspect || !TryResume())
+        {
+            DeleteLive();
+            if (_setup.IsOnDisk)
+                AddDatabase();
+            restore();
+        }
+
+        if (_isSuspect)
+            disk.IsSuspect = _isSuspect = false;
+        if (disk.Names.Count > 0)
+            CheckpointThread.Run(Checkpoints.Prune);
+    }
+
+    /// <summary>Restores a snapshot; false if it has an index of pages, and its entries are absent or damaged.</summary>
+    /// <exception cref="InvalidDataException">The snapshot is invalid or unreadable.</exception>
+    public bool TryRestore(SnapshotManifest manifest, Stream snapshot)
+    {
+        var isAbsent = false;
+        try
+        {
+            _setup.State.Restore(snapshot, _setup.Chain, index =>
+            {
+                isAbsent = !TryRestorePages(manifest, index);
+                if (isAbsent)
+                    throw new InvalidDataException($"The entries of {manifest} are not here.");
+            });
+        }
+        catch (InvalidDataException) when (isAbsent)
+        {
+            return false;
+        }
+
+        _changedKeys.Reset(manifest.Height);
+        if (_overlay is not null)
+            _ = _writer.Write(_overlay);
+        return true;
+    }
+
+    /// <summary>Call it after each block, and after its snapshot has begun.</summary>
+    public void AfterBlock(Block block)
+    {
+        ThrowIfFailed();
+        if (IsPaged)
+            AddDatabase();
+        if (_overlay is not null)
+            _writer.AfterBlock(block, _overlay);
+    }
+
+    /// <summary>Reads the keys of a block that will probably be executed. Thread-safe.</summary>
+    public void ReadAhead(Block block) => _readAhead?.Add(block);
+
+    /// <summary>Begins the snapshot after the last block. Reading it throws <see cref="InvalidDataException"/> if it is given up.</summary>
+    public IStateSnapshot BeginSnapshot(CancellationToken cancellation)
+    {
+        AddDatabase();
+        var (last, isPaged) = (_setup.State.Last!, IsPaged);
+        var name = isPaged ? Checkpoints.NameOf(last.Height, last.Id) : $"whole-{last.Height.Number}";
+        var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _ending.Token);
+        Checkpoints.Reserve(name, isReserved: true);
+        var linked = _writer.Write(_overlay!, database =>
+        {
+            Checkpoints.Free(name);
+            database.Link(name);
+            _setup.Passes(StatePoint.AfterLink);
+        });
+        return _setup.State.BeginSnapshot(new CheckpointSnapshot(Open, Begin, End), isPaged);
+
+        IEntryDatabase Open()
+        {
+            linked.GetAwaiter().GetResult();
+            return _setup.Disk.OpenToRead(name);
+        }
+
+        IStateSnapshot Begin(IEntryDatabase copy) => isPaged
+            ? new PageIndexSnapshot(copy, FindEarlier(last.Height), ending.Token)
+            : new EntrySnapshot(new CopiedEntries(copy, ending.Token), _entries.Format);
+
+        void End()
+        {
+            Task.WaitAny([linked], CancellationToken.None);
+            ending.Dispose();
+            Checkpoints.Reserve(name, isReserved: false);
+            if (!isPaged)
+                _setup.Disk.Delete(name);
+            Checkpoints.Prune();
+        }
+    }
+
+    /// <summary>Deletes unused entries, after a checkpoint of this replica was certified. Thread-safe.</summary>
+    public void Prune()
+    {
+        if (_setup.Disk.Names.Count == 0)
+            return;
+        CheckpointThread.Run(Checkpoints.Prune);
+        CheckpointThread.Run(Checkpoints.DropSources);
+    }
+
+    /// <summary>Makes the next start go back to a checkpoint. Thread-safe.</summary>
+    public void Distrust() => _setup.Disk.IsSuspect = true;
+
+    /// <summary>Throws the first failure of a read or of another thread.</summary>
+    public void ThrowIfFailed() => _failure?.Throw();
+
+    /// <summary>Blocks until all batches are written.</summary>
+    public void Drain() => _writer.Drain();
+
+    /// <summary>Call it once no actor runs any more.</summary>
+    public void Dispose()
+    {
+        _ending.Cancel();
+        _writer.Dispose();
+        CheckpointThread.Dispose();
+        _readAhead?.Dispose();
+        Checkpoints.Dispose();
+        _overlay?.Database.Dispose();
+        _ending.Dispose();
+    }
+
+    private bool TryResume()
+    {
+        if (!_setup.Disk.Has(Live))
+            return false;
+        IEntryDatabase? database = null;
+        try
+        {
+            database = _setup.Disk.Open(Live);
+            return _setup.State.TryResume(database.ReadProgress(), _setup.Chain, last =>
+            {
+                if (_setup.Store.FindCommitted(last.Height)?.Id != last.Id
+                    || !(_setup.IsOnDisk || _setup.State.LimitsIn(last.Epoch).PagedCheckpoints))
+                {
+                    return false;
+                }
+
+                _entries.Entries = Use(database, CopyOf(database));
+                _changedKeys.Reset(last.Height);
+                return true;
+            });
+        }
+        catch (StoreException exception) when (exception.IsDamagedState)
+        {
+            Distrust();
+            _isSuspect = true;
+            return false;
+        }
+        finally
+        {
+            if (_overlay is null)
+                database?.Dispose();
+        }
+    }
+
+    private bool TryRestorePages(SnapshotManifest manifest, Stream index)
+    {
+        _setup.Disk.Delete(Next);
+        if (!Checkpoints.TryLink(manifest, Next, _isSuspect ? Page.ReadAll(index) : null))
+            return false;
+        MemoryEntries? copy;
+        try
+        {
+            using var linked = _setup.Disk.OpenToRead(Next);
+            copy = CopyOf(linked);
+        }
+        catch (StoreException exception) when (exception.IsDamagedState)
+        {
+            Checkpoints.Retire(manifest);
+            return false;
+        }
+
+        _entries.Entries = Install(copy);
+        return true;
+    }
+
+    private IEntries Load(IEnumerable<SnapshotEntry> entries)
+    {
+        if (_setup.IsOnDisk)
+        {
+            Fill(loader =>
+            {
+                foreach (var entry in entries)
+                    loader.Add(entry.Key.Span, entry.Value.Span);
+            });
+            return Install(copy: null);
+        }
+
+        var loaded = MemoryEntries.Of(entries);
+        DeleteLive();
+        return loaded;
+    }
+
+    /// <summary>Writes a state in memory to a new database. Commands wait meanwhile.</summary>
+    private void AddDatabase()
+    {
+        if (_entries.Entries is not MemoryEntries memory)
+            return;
+        Fill(loader =>
+        {
+            using var entry = memory.OpenCursor();
+            for (entry.Seek([]); entry.IsValid; entry.Next())
+                loader.Add(entry.Key, entry.Value);
+        });
+        _entries.Entries = Install(_setup.IsOnDisk ? null : memory);
+        _changedKeys.Reset(_setup.State.Height);
+    }
+
+    private void Fill(Action<EntryLoader> add)
+    {
+        _setup.Disk.Delete(Next);
+        using var database = _setup.Disk.Open(Next);
+        using var loader = new EntryLoader(database);
+        add(loader);
+        loader.Commit();
+    }
+
+    private OverlayEntries Install(MemoryEntries? copy)
+    {
+        DeleteLive();
+        _setup.Disk.Rename(Next, Live);
+        return Use(_setup.Disk.Open(Live), copy);
+    }
+
+    private OverlayEntries Use(IEntryDatabase database, MemoryEntries? copy)
+    {
+        _readAhead?.Use(database);
+        return _overlay = new OverlayEntries(database, copy, Fail);
+    }
+
+    private void DeleteLive()
+    {
+        _writer.Drain();
+        _readAhead?.Use(null);
+        _overlay?.Database.Dispose();
+        _overlay = null;
+        _setup.Disk.Delete(Live);
+    }
+
+    private MemoryEntries? CopyOf(IEntryDatabase database)
+    {
+        if (_setup.IsOnDisk)
+            return null;
+        var copy = new MemoryEntries();
+        using var entry = database.OpenPass(CancellationToken.None);
+        for (entry.Seek([]); entry.IsValid; entry.Next())
+            copy.Put(entry.Key, entry.Value);
+        return copy;
+    }
+
+    /// <summary>The newest index below a height, with the keys changed since; null if a full pass is necessary or cheaper.</summary>
+    private (IEnumerable<Page>, IEnumerable<byte[]>)? FindEarlier(Height height)
+    {
+        if (_setup.Store.Snapshots.All.LastOrDefault(snapshot => snapshot.Height < height)?.Manifest is not { } earlier)
+            return null;
+        var changed = _changedKeys.Between(earlier.Height, height, most: earlier.Size / Page.IndexBytes);
+        _changedKeys.Forget(earlier.Height);
+        return changed is not null && Checkpoints.IsPaged(earlier) ? (Checkpoints.PagesOf(earlier), changed) : null;
+    }
+
+    private void Fail(Exception exception)
+    {
+        _failure ??= ExceptionDispatchInfo.Capture(exception);
+        try
+        {
+            if (exception is StoreException { IsDamagedState: true })
+                Distrust();
+        }
+        catch (StoreException)
+        {
+            // The damage shows again after the next start.
+        }
+
+        Failed?.Invoke();
+    }
+}

@@ -1,0 +1,101 @@
+using HotStuff.StateMachine;
+using HotStuff.States;
+
+namespace HotStuff.Storage.Tests;
+
+/// <summary>A disk that reports each change before it happens, and each read, so a test can count them or make them fail.</summary>
+internal sealed class WatchedDisk(IStateDisk disk) : IStateDisk
+{
+    public Action Changes { get; set; } = () => { };
+
+    /// <summary>Gets the name of the database.</summary>
+    public Action<string> Reads { get; set; } = _ => { };
+
+    public IReadOnlyList<string> Names => disk.Names;
+
+    public bool IsSuspect
+    {
+        get => disk.IsSuspect;
+        set => Change(() => disk.IsSuspect = value);
+    }
+
+    public IEntryDatabase Open(string name)
+    {
+        Changes();
+        return new Database(this, name, disk.Open(name));
+    }
+
+    public IEntryDatabase OpenToRead(string name) => new Database(this, name, disk.OpenToRead(name));
+
+    public void Rename(string name, string newName) => Change(() => disk.Rename(name, newName));
+
+    public void Delete(string name) => Change(() => disk.Delete(name));
+
+    private void Change(Action change)
+    {
+        Changes();
+        change();
+    }
+
+    private sealed class Database(WatchedDisk disk, string ownName, IEntryDatabase database) : IEntryDatabase
+    {
+        public long Count => database.Count;
+
+        public long Bytes => database.Bytes;
+
+        public double Backlog => database.Backlog;
+
+        public int Read(ReadOnlySpan<byte> key, ref byte[] buffer)
+        {
+            disk.Reads(ownName);
+            return database.Read(key, ref buffer);
+        }
+
+        public byte[]? ReadProgress() => database.ReadProgress();
+
+        public IEntryCursor OpenCursor() => new Cursor(database.OpenCursor(), () => disk.Reads(ownName));
+
+        public IEntryCursor OpenPass(CancellationToken cancellation) =>
+            new Cursor(database.OpenPass(cancellation), () => disk.Reads(ownName));
+
+        public IEntryBatch Begin(ReadOnlySpan<byte> progress) => new Batch(disk, database.Begin(progress));
+
+        public void Link(string name) => disk.Change(() => database.Link(name));
+
+        public void Dispose() => database.Dispose();
+    }
+
+    private sealed class Batch(WatchedDisk disk, IEntryBatch batch) : IEntryBatch
+    {
+        public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => batch.Put(key, value);
+
+        public void Delete(ReadOnlySpan<byte> key) => batch.Delete(key);
+
+        public void Commit() => disk.Change(batch.Commit);
+
+        public void Dispose() => batch.Dispose();
+    }
+
+    private sealed class Cursor(IEntryCursor cursor, Action read) : IEntryCursor
+    {
+        public bool IsValid => cursor.IsValid;
+
+        public ReadOnlySpan<byte> Key => cursor.Key;
+
+        public ReadOnlySpan<byte> Value => cursor.Value;
+
+        public void Seek(ReadOnlySpan<byte> key)
+        {
+            read();
+            cursor.Seek(key);
+        }
+
+        public void Next()
+        {
+            read();
+            cursor.Next();
+        }
+
+        public void Dispose() => cursor.Dispose();
+    }
+}
