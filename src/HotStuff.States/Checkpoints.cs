@@ -78,7 +78,7 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
     /// <summary>Copies a checkpoint's entries to a free name; false if they are absent or damaged.</summary>
     /// <param name="manifest">The checkpoint.</param>
     /// <param name="name">The copy.</param>
-    /// <param name="verify">The index, if all entries must be compared with it first.</param>
+    /// <param name="verify">The index, if the files are suspect. The copy then shares none of them.</param>
     public bool TryLink(SnapshotManifest manifest, string name, IEnumerable<Page>? verify)
     {
         lock (_gate)
@@ -87,12 +87,10 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
             {
                 if (Find(NameOf(manifest)) is not { } database)
                     return false;
-                using var finder = new PageFinder(database);
-                if (verify is null || verify.All(page => !finder.Find(page).IsEmpty))
-                {
+                if (verify is null)
                     database.Link(name);
+                if (verify is null || TryCopy(database, name, verify))
                     return true;
-                }
             }
             catch (StoreException exception) when (exception.IsDamagedState)
             {
@@ -201,6 +199,23 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
     }
 
     private static string NameOf(SnapshotManifest manifest) => NameOf(manifest.Height, manifest.Block);
+
+    // Files can be damaged outside of all pages, and the next compaction would fail on them.
+    private bool TryCopy(IEntryDatabase database, string name, IEnumerable<Page> pages)
+    {
+        using var finder = new PageFinder(database);
+        using var copy = disk.Open(name);
+        using var loader = new EntryLoader(copy);
+        foreach (var page in pages)
+        {
+            if (finder.Find(page) is not { IsEmpty: false } entries)
+                return false;
+            loader.AddPage(entries);
+        }
+
+        loader.Commit();
+        return true;
+    }
 
     private IEntryDatabase? Find(string name) =>
         _open.GetValueOrDefault(name) ?? (!_isClosed && disk.Has(name) ? _open[name] = disk.OpenToRead(name) : null);

@@ -74,6 +74,13 @@ internal sealed class EntryLoader(IEntryDatabase database) : IDisposable
             Commit();
     }
 
+    /// <summary>Adds the verified entries of a <see cref="Page"/>.</summary>
+    public void AddPage(ReadOnlySpan<byte> entries)
+    {
+        while (KeyValueFields.TryRead(ref entries, out var key) && KeyValueFields.TryRead(ref entries, out var value))
+            Add(key, value);
+    }
+
     public void Commit()
     {
         _batch?.Commit();

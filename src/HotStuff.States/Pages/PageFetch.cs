@@ -93,10 +93,6 @@ internal sealed class PageFetch : IDisposable
     private void Write(PageGroup group)
     {
         foreach (var page in group.Entries)
-        {
-            var rest = page.Span;
-            while (KeyValueFields.TryRead(ref rest, out var key) && KeyValueFields.TryRead(ref rest, out var value))
-                _loader.Add(key, value);
-        }
+            _loader.AddPage(page.Span);
     }
 }

@@ -147,6 +147,30 @@ public sealed class StoredStateTests : IDisposable
     }
 
     [Fact]
+    public void After_damage_outside_of_all_pages_the_state_shares_no_file_with_its_checkpoint()
+    {
+        using var replica = new StateReplica(Rocks(), StateReplica.Paged);
+        replica.Start(isOnDisk: true);
+        // The results make the progress so long that it has the first block of each table to itself.
+        replica.Commit(Enumerable.Repeat(KeyValueCommand.Increment("n"u8, 1), 3_000));
+        replica.Checkpoint();
+        replica.Dispose();
+        foreach (var table in Directory.GetFiles(_directory.File("state/live"), "*.sst"))
+        {
+            using var file = File.OpenWrite(table);
+            file.Write("damaged"u8);
+        }
+
+        using var restarted = new StateReplica(Rocks(), StateReplica.Paged) { Store = replica.Store };
+        restarted.Start(isOnDisk: true);
+
+        Assert.Equal(0, restarted.Replayed);
+        Assert.Equal("3000"u8.ToArray(), Get(restarted, "n"u8));
+        Assert.DoesNotContain(
+            Directory.GetFiles(_directory.File("state/live"), "*.sst"), table => File.ReadAllBytes(table).AsSpan().StartsWith("damaged"u8));
+    }
+
+    [Fact]
     public void The_keys_of_a_block_are_read_before_it_is_executed()
     {
         var (disk, reads) = (new WatchedDisk(new MemoryDisk()), 0);
