@@ -65,6 +65,7 @@ public sealed partial class ReplicaNode
         {
             Counters = _counters,
             HasPeers = committee.Size > 1,
+            StoreKeepsBlocks = settings.Durability != Durability.Memory,
             Height = _executed,
             Stored = _stored,
         }).WithDispatcher(settings.State.IsOnDisk ? ConsensusSystem.DiskExecutorDispatcher : ConsensusSystem.ExecutorDispatcher));

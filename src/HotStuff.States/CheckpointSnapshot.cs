@@ -8,21 +8,25 @@ namespace HotStuff.States;
 /// </summary>
 /// <param name="linked">Opens the copy, and waits for the writer if needed.</param>
 /// <param name="begin">Begins the snapshot of the opened copy.</param>
-/// <param name="end">Runs after the copy is closed.</param>
-internal sealed class CheckpointSnapshot(Func<IEntryDatabase> linked, Func<IEntryDatabase, IStateSnapshot> begin, Action end)
+/// <param name="end">Runs after the copy is closed, and learns whether the last piece was written.</param>
+internal sealed class CheckpointSnapshot(Func<IEntryDatabase> linked, Func<IEntryDatabase, IStateSnapshot> begin, Action<bool> end)
     : IStateSnapshot
 {
     private IEntryDatabase? _copy;
     private IStateSnapshot? _snapshot;
+    private bool _isComplete;
 
-    public bool WriteNext(IBufferWriter<byte> destination, int bytes) =>
-        (_snapshot ??= begin(_copy ??= linked())).WriteNext(destination, bytes);
+    public bool WriteNext(IBufferWriter<byte> destination, int bytes)
+    {
+        _isComplete = !(_snapshot ??= begin(_copy ??= linked())).WriteNext(destination, bytes);
+        return !_isComplete;
+    }
 
     public void Dispose()
     {
         _snapshot?.Dispose();
         _copy?.Dispose();
-        end();
+        end(_isComplete);
     }
 }
 

@@ -115,10 +115,21 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
     }
 
     /// <summary>Keeps a database from being pruned while its snapshot is written.</summary>
-    public void Reserve(string name, bool isReserved)
+    public void Reserve(string name)
     {
         lock (_gate)
-            _ = isReserved ? _reserved.Add(name) : _reserved.Remove(name);
+            _reserved.Add(name);
+    }
+
+    /// <summary>Deletes a reserved database, unless its snapshot exists or is complete and on its way to the store.</summary>
+    public void Release(string name, bool isComplete)
+    {
+        lock (_gate)
+        {
+            _reserved.Remove(name);
+            if (!isComplete && !snapshots.All.Any(snapshot => NameOf(snapshot.Manifest) == name))
+                Free(name);
+        }
     }
 
     /// <summary>Deletes the entries of an earlier checkpoint of the same block.</summary>
@@ -139,9 +150,11 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
         {
             lock (_gate)
             {
-                var kept = snapshots.All.Select(snapshot => NameOf(snapshot.Manifest)).Concat(_reserved);
-                var all = disk.Names.Where(name => IsKept(name) && name.StartsWith(Prefix, StringComparison.Ordinal));
-                if (all.Except(kept, StringComparer.Ordinal).FirstOrDefault() is not { } unused)
+                string[] stored = [.. snapshots.All.Select(snapshot => NameOf(snapshot.Manifest))];
+                // Snapshots are stored in order, so one above the newest may still come.
+                var older = disk.Names.Where(name => IsKept(name) && name.StartsWith(Prefix, StringComparison.Ordinal)
+                    && string.CompareOrdinal(name, stored.LastOrDefault()) < 0);
+                if (older.Except([.. stored, .. _reserved], StringComparer.Ordinal).FirstOrDefault() is not { } unused)
                     return;
                 Close(unused);
                 disk.Replace(unused, Pruned);

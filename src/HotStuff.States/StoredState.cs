@@ -138,7 +138,7 @@ internal sealed class StoredState : IDisposable
         var (last, isPaged) = (_setup.State.Last!, IsPaged);
         var name = isPaged ? Checkpoints.NameOf(last.Height, last.Id) : $"whole-{last.Height.Number}";
         var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _ending.Token);
-        Checkpoints.Reserve(name, isReserved: true);
+        Checkpoints.Reserve(name);
         var linked = _writer.Write(_overlay!, database =>
         {
             Checkpoints.Free(name);
@@ -157,13 +157,11 @@ internal sealed class StoredState : IDisposable
             ? new PageIndexSnapshot(copy, FindEarlier(last.Height), ending.Token)
             : new EntrySnapshot(new CopiedEntries(copy, ending.Token), _entries.Format);
 
-        void End()
+        void End(bool isComplete)
         {
             Task.WaitAny([linked], CancellationToken.None);
             ending.Dispose();
-            Checkpoints.Reserve(name, isReserved: false);
-            if (!isPaged)
-                _setup.Disk.Delete(name);
+            Checkpoints.Release(name, isComplete: isComplete && isPaged);
             Checkpoints.Prune();
         }
     }

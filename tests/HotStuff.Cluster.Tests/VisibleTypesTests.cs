@@ -11,7 +11,7 @@ public sealed class VisibleTypesTests
         [
             "BatchSettings", "BoundsSettings", "CommandSettings", "CommandTraces", "ConsensusSettings", "GatewaySettings", "HttpSettings",
             "IOperatedNode", "LogFileSettings", "NodeConfiguration", "NodeExit", "NodeInstruments", "NodeReport", "NodeSettings",
-            "OpsSettings", "ReplicaNode", "SettingsException", "SyncSettings", "TracesSettings",
+            "OpsSettings", "ReplicaNode", "SettingsException", "StateSettings", "SyncSettings", "TracesSettings",
         ],
         typeof(ReplicaNode).Assembly.GetExportedTypes()
             .Where(type => !type.IsNested)

@@ -30,6 +30,20 @@ public sealed class GenesisTests : IDisposable
             (loaded.Chain, loaded.Protocol, loaded.Leaders, loaded.Signatures));
     }
 
+    [Fact]
+    public void Checkpoints_of_pages_make_another_chain_and_only_they_are_named_in_the_file()
+    {
+        var paged = Genesis.Create(
+            _genesis.Chain, _genesis.Protocol, _genesis.Leaders, _genesis.Signatures, _genesis.Limits with { PagedCheckpoints = true },
+            _genesis.Validators, _genesis.Commitments);
+        paged.Save(FilePath + ".paged");
+        _genesis.Save(FilePath);
+
+        Assert.NotEqual(_genesis.ChainId, paged.ChainId);
+        Assert.Equal(paged.ChainId, Genesis.Load(FilePath + ".paged").ChainId);
+        Assert.DoesNotContain("checkpoints", File.ReadAllText(FilePath), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("http://a.example", "which is the address of a page or service")]
     [InlineData("a.example:5053", "which has a port")]
@@ -162,7 +176,7 @@ public sealed class GenesisTests : IDisposable
         "clients is \"closed\"; allowed: open, an object with authorities, or no such key where clients do not sign")]
     [InlineData("clients", "1", "clients is 1; allowed: a text")]
     [InlineData("limits.maxSessions", null, "limits.maxSessions is missing")]
-    [InlineData("colour", "1", "colour is not a known key; allowed: version, chain, protocol, leaders, signatures, limits, clients, validators")]
+    [InlineData("colour", "1", "colour is not a known key; allowed: version, chain, protocol, leaders, signatures, limits, checkpoints, clients, validators")]
     [InlineData("validators", "[]", "validators is a list of 0; allowed: a list of 1 to 256 objects")]
     [InlineData("validators", "[3]", "validators[0] is 3; allowed: an object")]
     [InlineData("validators.1.index", "2", "validators[1].index is 2; allowed: 1, the position in the list")]

@@ -43,13 +43,13 @@ public sealed class CommandLineTests
     [InlineData("--faults has 'flood'; allowed are all, or some of kill, freeze, die, damage, blackout, fill, isolate, split, weather, reconfigure, power", "chaos", "--faults", "kill,flood")]
     [InlineData("--faults is 'kill,weather'; isolate, split, weather need --network", "chaos", "--faults", "kill,weather")]
     [InlineData("--faults is 'reconfigure'; reconfigure cannot be combined with --network", "chaos", "--network", "--faults", "reconfigure")]
-    [InlineData("nothing is to change; allowed are --replace, --add, --remove, --rotate, --protocol, --leaders, --state-machine-version, --distributed, --refresh, --batch, --block-bytes, --command-bytes, --client-window, --sessions, --snapshot-blocks, --snapshot-bytes, --authorities", "epoch", "draft")]
+    [InlineData("nothing is to change; allowed are --replace, --add, --remove, --rotate, --protocol, --leaders, --state-machine-version, --distributed, --refresh, --batch, --block-bytes, --command-bytes, --client-window, --sessions, --snapshot-blocks, --snapshot-bytes, --checkpoints, --authorities", "epoch", "draft")]
     [InlineData("--refresh cannot be combined with --remove: the group key stays only where the replicas stay", "epoch", "draft", "--refresh", "--remove", "3")]
     [InlineData("--distributed cannot be combined with --rotate; --replace gives the place of a replica to a new one", "epoch", "draft", "--distributed", "--rotate", "3")]
     [InlineData("replica 3 is named twice; allowed is once in all of --replace, --remove and --rotate", "epoch", "draft", "--replace", "3,4", "--rotate", "3")]
     [InlineData("--replicas is '3'; a cluster that survives a killed replica has 4 or more", "chaos", "--replicas", "3")]
     [InlineData("--durability is 'memory'; allowed are fsync, os, because a replica that forgets its votes must not come back", "chaos", "--durability", "memory")]
-    [InlineData("--die-at is 'lunch:1'; allowed is POINT:N, N from 1 up, POINT one of before-persist, after-persist, before-commit, after-commit, before-put", "node", "--die-at", "lunch:1")]
+    [InlineData("--die-at is 'lunch:1'; allowed is POINT:N, N from 1 up, POINT one of before-persist, after-persist, before-commit, after-commit, before-put, before-batch, after-batch, after-link", "node", "--die-at", "lunch:1")]
     [InlineData(
         "--signer names the process that has the keys; it cannot be combined with --key",
         "node", "--signer", "unix:s", "--key", "k")]

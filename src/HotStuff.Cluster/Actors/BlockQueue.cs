@@ -26,6 +26,8 @@ internal sealed class BlockQueue(ExecutorActor.Setup setup, ResultBacklog backlo
 
     private Height Queued => new(setup.State.Height.Number + _blocks.Count);
 
+    private bool IsFarBehind => setup.StoreKeepsBlocks && setup.Store.CommittedHeight.Number - setup.State.Height.Number > FarBehind;
+
     public void Add(ImmutableArray<Block> committed)
     {
         foreach (var block in committed)
@@ -33,7 +35,7 @@ internal sealed class BlockQueue(ExecutorActor.Setup setup, ResultBacklog backlo
             // It was replayed from the store, or a fetched snapshot covers it.
             if (block.Height <= Queued)
                 continue;
-            if (_skipped > Queued || setup.Store.CommittedHeight.Number - setup.State.Height.Number > FarBehind)
+            if (_skipped > Queued || IsFarBehind)
                 _skipped = block.Height;
             else
                 _blocks.Enqueue(block);

@@ -25,6 +25,9 @@ public sealed partial class ExecutorActor
         /// <summary>Whether peers can supply the state. If so, <see cref="SyncReady"/> must be sent.</summary>
         internal bool HasPeers { get; init; }
 
+        /// <summary>Whether blocks stay in the store until they are executed. A store in memory drops them when it is full.</summary>
+        internal bool StoreKeepsBlocks { get; init; }
+
         internal ExecutedHeight? Height { get; init; }
 
         /// <summary>Null unless the state machine keeps its state in entries.</summary>

@@ -109,6 +109,7 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
 
     private BlockResponse Answer(BlockRequest request, UInt128 token)
     {
+        _setup.Served?.NoteBlocks(request.Above);
         var blocks = new List<Unverified<Block>>();
         var next = _setup.Store.Find(request.Head);
         var budget = BudgetFor(next, request.MaxBytes);
@@ -131,6 +132,7 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
 
     private RangeResponse Answer(RangeRequest request, UInt128 token)
     {
+        _setup.Served?.NoteBlocks(request.First);
         var blocks = new List<Unverified<Block>>();
         // The next block's QC certifies the last block sent.
         var next = _setup.Store.FindCommitted(request.First);
@@ -161,7 +163,7 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
         if (stored?.Manifest is not { } asked)
             return new SnapshotResponse(token, _setup.Self, request.Request, default, 0);
         if (stored.Certificate is { } certificate && _setup.Checkpoints?.Has(asked) == true)
-            _setup.Served?.Note(asked, _setup.LimitsIn(certificate.Statement.Epoch));
+            _setup.Served?.Note(asked.Height, _setup.LimitsIn(certificate.Statement.Epoch), StateBytes);
         if (!request.Pages.IsEmpty)
         {
             var entries = _setup.Checkpoints?.Read(asked, all => PageRequest.Answer(all, request.Pages.Span, asked.ChunkBytes));
@@ -175,6 +177,8 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
         var start = (long)request.Piece * size;
         var piece = start < manifest.Length ? manifest.AsMemory((int)start, (int)Math.Min(size, manifest.Length - start)) : default;
         return new SnapshotResponse(token, _setup.Self, request.Request, piece, piece.IsEmpty ? 0 : manifest.Length);
+
+        long StateBytes() => _setup.Checkpoints!.Read(asked, all => all.Bytes);
     }
 
     /// <summary>Rate limit state of one peer. Only validators are peers, so there are few.</summary>

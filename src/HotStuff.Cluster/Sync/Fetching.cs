@@ -19,6 +19,7 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
     private RangeFetch? _ranges;
     private SnapshotFetch? _snapshot;
     private Height _given;
+    private DateTimeOffset _reminded;
 
     /// <summary>Starts a fetch unless one is running.</summary>
     public void Start(IActorRef client, Effect.FetchBlocks wanted)
@@ -202,8 +203,21 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
         AskRanges(fetch, ranges);
     }
 
+    /// <summary>Any request makes a peer keep the checkpoint. The answers are ignored.</summary>
+    private void Remind(SnapshotFetch snapshot)
+    {
+        _reminded = requests.Now;
+        foreach (var peer in requests.Ranked())
+        {
+            requests.Ask(peer, new Reminder(), number => WireEncoder.Encode(new SnapshotRequest(
+                peer.Own, setup.Self, number, snapshot.Snapshot, OfManifest: true, Piece: int.MaxValue)));
+        }
+    }
+
     private void AskPieces(SnapshotFetch snapshot)
     {
+        if (snapshot.FetchesPages && (requests.Now - _reminded).Duration() >= ServedCheckpoints.Reminder)
+            Remind(snapshot);
         while (requests.Best() is { } best && snapshot.Next(best, setup.Settings.ParallelRequests) is var (peer, piece))
         {
             requests.Ask(peer, piece, number => WireEncoder.Encode(new SnapshotRequest(
@@ -273,4 +287,6 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
     public void Dispose() => _snapshot?.Dispose();
 
     private sealed record DownwardRequest;
+
+    private sealed record Reminder;
 }

@@ -1,6 +1,4 @@
 using HotStuff.Consensus;
-using HotStuff.States;
-using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
@@ -13,23 +11,35 @@ namespace HotStuff.Cluster;
 /// </remarks>
 internal sealed class ServedCheckpoints(TimeProvider time)
 {
+    /// <summary>How often a fetching replica repeats its interest, because it asks for nothing while it copies its own pages.</summary>
+    public static readonly TimeSpan Reminder = TimeSpan.FromSeconds(5);
+
     private const int LeastLaterCheckpoints = 4;
 
-    // A peer copies its own pages without a request, and it needs the blocks after its last one.
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<Height, (long Asked, long Left)> _served = [];
 
-    public void Note(SnapshotManifest manifest, ProtocolLimits limits)
+    /// <summary>Notes a request for a checkpoint. The size of its state is asked for only the first time.</summary>
+    public void Note(Height checkpoint, ProtocolLimits limits, Func<long> stateBytes)
     {
-        var stateBytes = manifest.Size / Page.IndexBytes * Page.MaxBytes;
         lock (_gate)
         {
-            var left = _served.TryGetValue(manifest.Height, out var known)
+            var left = _served.TryGetValue(checkpoint, out var known)
                 ? known.Left
-                : LeastLaterCheckpoints + (stateBytes / limits.SnapshotBytes);
-            _served[manifest.Height] = (time.GetTimestamp(), left);
+                : LeastLaterCheckpoints + (stateBytes() / limits.SnapshotBytes);
+            _served[checkpoint] = (time.GetTimestamp(), left);
+        }
+    }
+
+    /// <summary>Notes a request for the blocks above a height, which follows the fetch of a checkpoint.</summary>
+    public void NoteBlocks(Height above)
+    {
+        lock (_gate)
+        {
+            foreach (var (height, (_, left)) in _served.Where(served => served.Key <= above).ToList())
+                _served[height] = (time.GetTimestamp(), left);
         }
     }
 

@@ -42,6 +42,9 @@ internal sealed class SnapshotFetch(
     /// <summary>Whether the next pages are on this replica's disk, so <see cref="Advance"/> goes on without an answer.</summary>
     public bool IsCopying => _pages is { IsComplete: false } && !_pages.Missing.Any();
 
+    /// <summary>Whether the index is here, and the entries are being fetched.</summary>
+    public bool FetchesPages => _pages is not null;
+
     /// <summary>Bytes of pages that no peer had to send.</summary>
     public long CopiedBytes => _pages?.CopiedBytes ?? 0;
 

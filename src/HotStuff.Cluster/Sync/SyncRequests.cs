@@ -11,6 +11,8 @@ internal sealed class SyncRequests(SyncActor.Setup setup, ITimerScheduler timers
 
     public PeersSnapshot Peers { get; set; } = PeersSnapshot.Empty;
 
+    public DateTimeOffset Now => scheduler.Now;
+
     public PeerScores Scores { get; } = new();
 
     /// <summary>The authenticated peers, best first.</summary>

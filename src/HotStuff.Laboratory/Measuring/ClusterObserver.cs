@@ -93,7 +93,9 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null
         replicas.Select(replica => replica.StateDigest).Distinct().ToArray() switch
         {
             [not null] => true,
-            [null] or [null, not null] or [not null, null] => replicas.DistinctBy(replica => replica.Checkpoint).Count() == 1,
+            [null] or [null, not null] or [not null, null] =>
+                replicas.Select(replica => replica.Checkpoint).Distinct().ToArray() is [var checkpoint] && checkpoint > Height.Genesis
+                && replicas.All(replica => replica.Executed >= checkpoint),
             _ => false,
         };
 

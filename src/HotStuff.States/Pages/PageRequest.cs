@@ -30,13 +30,13 @@ internal static class PageRequest
         }
     }
 
-    /// <summary>Answers an untrusted request; with nothing if it is malformed. It reads at most one entry more than it answers.</summary>
+    /// <summary>Answers an untrusted request; with nothing if it is malformed. It stops reading once the answer is full.</summary>
     public static ReadOnlyMemory<byte> Answer(IEntryDatabase checkpoint, ReadOnlySpan<byte> request, int chunkBytes)
     {
         var skipped = TryTakeNumber(ref request);
         using var cursor = checkpoint.OpenPass(CancellationToken.None);
         var entries = new ArrayBufferWriter<byte>();
-        for (var runs = 0; !request.IsEmpty; runs++)
+        for (var runs = 0; !request.IsEmpty && entries.WrittenCount < chunkBytes; runs++)
         {
             if (runs == MostRuns || !KeyValueFields.TryRead(ref request, out var start)
                 || TryTakeNumber(ref request) is not (> 0 and var length))

@@ -15,6 +15,7 @@ public sealed class ExecutorActorTests : ActorTests
     private readonly TestProbe _snapshots;
     private ProtocolLimits _limits = Samples.Limits;
     private bool _hasPeers;
+    private bool _storeKeepsBlocks;
     private readonly IReadOnlyList<Block> _blocks = TestValidators.Four.Blocks(6, height => [Counting.Segment(7, height)]);
 
     public ExecutorActorTests() => _snapshots = CreateTestProbe();
@@ -50,6 +51,25 @@ public sealed class ExecutorActorTests : ActorTests
         }
 
         Assert.True(ended > 0 && leftOut > 0);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Far_behind_it_executes_every_block_once_and_reads_them_again_only_from_a_store_that_keeps_them(bool keepsBlocks)
+    {
+        _storeKeepsBlocks = keepsBlocks;
+        var blocks = TestValidators.Four.Blocks(200, height => [Counting.Segment(7, height)]);
+        var actor = Start();
+        _store.Commit(blocks);
+        if (!keepsBlocks)
+            _store.Prune(new Height(150));
+
+        actor.Tell(new Effect.Commit([.. blocks]));
+
+        // Blocks from the store come four at a time.
+        var sums = ReceiveN(keepsBlocks ? 50 : 1).SelectMany(executed => Sums((ExecutorActor.Executed)executed));
+        Assert.Equal(Enumerable.Range(1, 200).Select(sum => (long)sum), sums);
     }
 
     [Fact]
@@ -218,6 +238,7 @@ public sealed class ExecutorActorTests : ActorTests
         new ReplicatedState(new KeyValueStore(), _limits), TestValidators.Four.Genesis.ChainId, _store, TestActor, _snapshots)
     {
         HasPeers = _hasPeers,
+        StoreKeepsBlocks = _storeKeepsBlocks,
     });
 
     /// <summary>The sums that the commands answered, each equal to its sequence number when every command ran once and in order.</summary>

@@ -32,6 +32,7 @@ public sealed class StatesOnDiskTests
         {
             await RestartAsync(nodes, replica, isOnDisk, isEmptied: true);
             await AllCertifyAsync(nodes, client);
+            await AllCertifyAsync(nodes, client);
             Assert.InRange(nodes.Nodes[replica].Counters.SnapshotsFetched, 1, long.MaxValue);
         }
 
@@ -88,7 +89,9 @@ public sealed class StatesOnDiskTests
             await client.SubmitAsync(KeyValueCommand.Increment("n"u8, 1));
             foreach (var node in nodes.Nodes.Values.Where(node => node.WhenStopped.IsCompleted))
                 Assert.Fail((await node.WhenStopped).Failure);
-            return (await client.StatusAsync(includeDigest: false, Eventually.Deadline)).All(status => status?.Checkpoint > before);
+            // A replica that fetches a checkpoint has its certificate before its entries.
+            return (await client.StatusAsync(includeDigest: false, Eventually.Deadline))
+                .All(status => status?.Checkpoint > before && status.Executed >= status.Checkpoint);
         });
     }
 

@@ -1,6 +1,4 @@
-using System.Buffers;
 using HotStuff.Consensus;
-using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
 
@@ -8,20 +6,22 @@ public sealed class ServedCheckpointsTests
 {
     private static readonly ProtocolLimits Limits = new() { SnapshotBytes = 1024 * 1024 };
 
-    // The index of a state of about 10 MB.
-    private static readonly SnapshotManifest Manifest =
-        SnapshotManifest.Of(Samples.Block, new ReadOnlySequence<byte>(new byte[110_000]), Limits.SnapshotChunkBytes);
+    private static readonly Height Checkpoint = new(100);
 
     private readonly ManualTime _time = new(DateTimeOffset.UnixEpoch);
 
     [Fact]
-    public void A_checkpoint_stays_while_a_peer_asks_for_it_and_goes_after_a_silence()
+    public void A_checkpoint_stays_while_a_peer_asks_for_it_or_its_blocks_and_goes_after_a_silence()
     {
         var served = new ServedCheckpoints(_time);
-        served.Note(Manifest, Limits);
-        Assert.Equal([Manifest.Height], served.Keep());
+        served.Note(Checkpoint, Limits, () => 10 * 1024 * 1024);
+        _time.Advance(TimeSpan.FromSeconds(20));
+        served.NoteBlocks(Checkpoint);
+        _time.Advance(TimeSpan.FromSeconds(20));
+        served.NoteBlocks(new Height(99));
+        Assert.Equal([Checkpoint], served.Keep());
 
-        _time.Advance(TimeSpan.FromSeconds(31));
+        _time.Advance(TimeSpan.FromSeconds(11));
 
         Assert.Empty(served.Keep());
     }
@@ -33,7 +33,7 @@ public sealed class ServedCheckpointsTests
 
         var kept = Enumerable.Range(0, 100).TakeWhile(_ =>
         {
-            served.Note(Manifest, Limits);
+            served.Note(Checkpoint, Limits, () => 10 * 1024 * 1024);
             return served.Keep().Count > 0;
         });
 

@@ -155,7 +155,7 @@ public sealed class PageFetchTests : IDisposable
         {
             reads = 0;
             Assert.InRange(_peer.Answer(request).Length, 0, _peer.Newest.ChunkBytes);
-            Assert.InRange(reads, 0, (_peer.Newest.ChunkBytes / 300) + PageRequest.MostRuns);
+            Assert.InRange(reads, 0, (_peer.Newest.ChunkBytes / 300) + 2);
         }
     }
 

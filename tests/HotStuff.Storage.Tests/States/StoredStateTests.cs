@@ -92,6 +92,26 @@ public sealed class StoredStateTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    public void The_entries_of_a_snapshot_that_ends_before_it_is_stored_stay_only_if_it_was_written_completely(bool isComplete)
+    {
+        using var replica = new StateReplica(new MemoryDisk(), StateReplica.Paged);
+        replica.Start(isOnDisk: true);
+        replica.Checkpoint();
+        var block = replica.Commit();
+
+        using (var snapshot = replica.Stored.BeginSnapshot(CancellationToken.None))
+        {
+            while (snapshot.WriteNext(new ArrayBufferWriter<byte>(), 1_000) && isComplete)
+            {
+            }
+        }
+
+        Assert.Equal(isComplete, replica.Disk.Has(Checkpoints.NameOf(block.Height, block.Id)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
     public void A_failed_read_stops_the_replica_although_the_state_machine_catches_it(bool scans)
     {
         using var replica = new StateReplica(new MemoryDisk(), StateReplica.Paged);
