@@ -35,7 +35,8 @@ internal static class Readiness
             var hopeless = unready.Select(problem).OfType<string>().ToList();
             if (hopeless.Count > mayMiss)
                 throw new ProblemException(hopeless[0]);
-            if (hopeless.Count == unready.Length)
+            // On a busy machine a replica may answer before the client has learnt of its epoch.
+            if (hopeless.Count == unready.Length && !answers.Any(answer => answer?.Epoch > epoch.Epoch))
                 return epoch;
             await polling.PauseAsync("not ready", $": {string.Join(", ", unready)}");
         }
