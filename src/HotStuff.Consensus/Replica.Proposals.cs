@@ -260,6 +260,14 @@ public sealed partial class Replica
             return false;
         }
 
+        // Statuses let a Byzantine leader extend its own blocks without honest votes, and trimming spares such a branch.
+        if (!isCertified && _tree.Count >= _options.UncommittedBlocks && _clock.IsFromTheFuture(block)
+            && _tree.Uncommitted(parent).Count() >= _options.UncommittedBlocks / 2)
+        {
+            Refuse(Refusal.FromTheFuture, block.Proposer, block.View);
+            return false;
+        }
+
         _recovery.DetectLostProposal(block);
         AddToTree(block);
         Apply(block.Justify);

@@ -90,7 +90,8 @@ public class WorldTests(ITestOutputHelper output)
     [Theory]
     [InlineData(28936, 4)] // A replica begins an epoch after its first votes.
     [InlineData(26984, 9)] // All lose their power after voting for a block whose parent came late.
-    public void The_one_round_protocol_goes_on_in_worlds_that_once_stopped_it(int seed, int replicas) =>
+    [InlineData(98351, 4)] // A Byzantine leader extends its blocks from the future while another replica recovers.
+    public void The_one_round_protocol_holds_in_worlds_that_once_broke_it(int seed, int replicas) =>
         Assert.Null(World.Run(Planner.Draw((ulong)seed, new WorldSpec { Protocol = "fast", Replicas = replicas })).Violation);
 
     [Fact]
