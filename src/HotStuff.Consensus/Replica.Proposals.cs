@@ -277,7 +277,7 @@ public sealed partial class Replica
             Apply(_safety.HighQc);
         if (_missing?.Block == block.Id)
             _missing = null;
-        // The vote for an orphan must also flush its parent. Otherwise a loss of power leaves a vote for a block that nobody can forward.
+        // The vote for an orphan must also flush its parent. Otherwise its voters cannot forward it after a loss of power.
         if (keeps)
             _outbox.Add(new Effect.Keep(block));
         foreach (var orphan in _orphans.TakeChildrenOf(block.Id))

@@ -21,7 +21,8 @@ internal sealed class OneReplica
     public static PacemakerSettings Settings { get; } = new() { BaseTimeout = TimeSpan.FromMilliseconds(500) };
 
     public OneReplica(
-        TestKitBase kit, TestValidators validators, string protocol, int self, PacemakerSettings? settings = null, IReplicaStore? store = null)
+        TestKitBase kit, TestValidators validators, string protocol, int self,
+        PacemakerSettings? settings = null, IReplicaStore? store = null)
     {
         var genesis = validators.Genesis;
         Says = new Statements(validators, protocol);

@@ -47,7 +47,9 @@ public sealed class ChaosScheduleTests
         var actions = Actions(3, 7);
 
         Assert.Equal(ChaosSchedule.Kinds.Order(StringComparer.Ordinal), actions.Select(action => action.Kind).Distinct().Order(StringComparer.Ordinal));
-        Assert.Equal(Enum.GetValues<DiskDamage>().Except([DiskDamage.FlipState]), actions.OfType<DamageAction>().Select(action => action.Damage).Distinct().Order());
+        Assert.Equal(
+            Enum.GetValues<DiskDamage>().Except([DiskDamage.FlipState]),
+            actions.OfType<DamageAction>().Select(action => action.Damage).Distinct().Order());
         Assert.Equal(
             Enum.GetValues<PersistencePoint>().Where(point => point < PersistencePoint.BeforeBatch),
             actions.OfType<DieAction>().Select(action => action.Point.Point).Distinct().Order());

@@ -33,7 +33,9 @@ public sealed class ChaosTests : IDisposable
     {
         var output = (await ChaosAsync("--seed", "12", "--faults", "die", "--rounds", "6")).Succeeded();
 
-        Assert.All(DeathPoint.Names.Take((int)PersistencePoint.BeforeBatch), name => Assert.Contains($"dies at {name}:", output, StringComparison.Ordinal));
+        Assert.All(
+            DeathPoint.Names.Take((int)PersistencePoint.BeforeBatch),
+            name => Assert.Contains($"dies at {name}:", output, StringComparison.Ordinal));
         // Blocks are put only if something happened without it.
         Assert.DoesNotMatch("never got to (before|after)-(persist|commit)", output);
     }
@@ -41,7 +43,8 @@ public sealed class ChaosTests : IDisposable
     [Fact]
     public async Task Nothing_that_was_answered_is_lost_when_all_replicas_lose_their_power()
     {
-        var output = (await ChaosAsync("--seed", "1", "--faults", "power", "--rounds", "1", "--state", "alternating", "--checkpoints", "pages")).Succeeded();
+        var output = (await ChaosAsync(
+            "--seed", "1", "--faults", "power", "--rounds", "1", "--state", "alternating", "--checkpoints", "pages")).Succeeded();
 
         Assert.Contains("cut the power of all 4 after 805 ms", output, StringComparison.Ordinal);
         Assert.Equal(await PoweredDisk.IsPossibleAsync(), !output.Contains("not done", StringComparison.Ordinal));
