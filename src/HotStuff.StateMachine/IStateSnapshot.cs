@@ -12,6 +12,21 @@ public interface IStateSnapshot : IDisposable
     bool WriteNext(IBufferWriter<byte> destination, int bytes);
 }
 
+/// <summary>Several snapshots, one after the other.</summary>
+internal sealed class JoinedSnapshot(params IStateSnapshot[] parts) : IStateSnapshot
+{
+    private int _present;
+
+    public bool WriteNext(IBufferWriter<byte> destination, int bytes)
+    {
+        if (_present < parts.Length && !parts[_present].WriteNext(destination, bytes))
+            _present++;
+        return _present < parts.Length;
+    }
+
+    public void Dispose() => Array.ForEach(parts, part => part.Dispose());
+}
+
 /// <summary>A snapshot buffered in memory. Pieces are released once written.</summary>
 internal sealed class WrittenSnapshot : IStateSnapshot
 {

@@ -1,7 +1,7 @@
 namespace HotStuff.States;
 
 /// <summary>Reads the keys of a block's commands before it is executed, so the executor finds them in the cache. Thread-safe.</summary>
-internal sealed class ReadAhead(IStoredMachine machine) : IDisposable
+internal sealed class ReadAhead(IStoredMachine machine, IReplicaStore store) : IDisposable
 {
     // A disk serves several reads at once.
     private const int Threads = 4;
@@ -10,9 +10,13 @@ internal sealed class ReadAhead(IStoredMachine machine) : IDisposable
     // Later blocks are skipped, because the executor reads faster than these threads.
     private const int MostBlocks = 4;
 
+    // The heights of so many blocks that were read are remembered.
+    private const int Remembered = 4096;
+
     // Failures cost only time: the executor meets them again.
     private readonly Worker[] _workers = [.. Enumerable.Range(0, Threads).Select(_ => new Worker("state reader", _ => { }))];
     private readonly ReaderWriterLockSlim _reading = new();
+    private readonly long[] _read = new long[Remembered];
     private volatile IEntryDatabase? _database;
 
     /// <summary>Changes the database, and waits until no thread reads the old one.</summary>
@@ -23,14 +27,33 @@ internal sealed class ReadAhead(IStoredMachine machine) : IDisposable
         _reading.ExitWriteLock();
     }
 
+    /// <summary>Reads for a block that is voted on. The threads share its commands.</summary>
     public void Add(Block block)
     {
+        if (_database is null || Array.Exists(_workers, worker => worker.Count >= MostBlocks))
+            return;
+        _read[block.Height.Number % Remembered] = block.Height.Number;
         var threads = Math.Min(Threads, (block.CommandCount + CommandsPerThread - 1) / CommandsPerThread);
-        for (var i = 0; i < threads && _database is not null; i++)
+        foreach (var share in Enumerable.Range(0, threads))
+            _workers[(block.Height.Number + share) % Threads].Run(() => Read(block, share, threads));
+    }
+
+    /// <summary>Reads for the committed blocks that an executor has yet to catch up with. Each thread takes whole blocks.</summary>
+    public void Follow(Height executed)
+    {
+        // The executor is about to read for the next block itself.
+        var last = Math.Min(store.CommittedHeight.Number, executed.Number + (Threads * MostBlocks));
+        for (var number = executed.Number + 2; number <= last && _database is not null; number++)
         {
-            var share = i;
-            if (_workers[i].Count < MostBlocks)
-                _workers[i].Run(() => Read(block, share, threads));
+            var (height, worker) = (new Height(number), _workers[number % Threads]);
+            if (_read[number % Remembered] == number || worker.Count >= MostBlocks)
+                continue;
+            _read[number % Remembered] = number;
+            worker.Run(() =>
+            {
+                if (store.FindCommitted(height) is { } block)
+                    Read(block, share: 0, shares: 1);
+            });
         }
     }
 

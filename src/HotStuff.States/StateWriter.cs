@@ -29,13 +29,14 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(50);
 
     private readonly Worker _thread = new(setup.HasThreads ? "state writer" : null, failed);
+    private readonly ArrayBufferWriter<byte> _progress = new();
     private long _work;
     private volatile bool _hasFailed;
     private volatile bool _isEnding;
     private double _backlog;
     private long _paused;
     private long _written;
-    private ArrayBufferWriter<byte> _progress = new();
+    private volatile int _progressBytes;
 
     /// <summary>Writes the changes if they are many, or if executing their blocks again would delay a start.</summary>
     public void AfterBlock(Block block, OverlayEntries entries)
@@ -43,7 +44,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         entries.DropWritten();
         // Reading a block from the store takes about as long as 20 commands, and so do 5 KB of it.
         _work += 20 + block.CommandCount + (block.Encoded.Length / 256);
-        var hasRead = entries.Reads >= MostReads + (_progress.WrittenCount / ProgressBytesOfRead) && _thread.Count == 0
+        var hasRead = entries.Reads >= MostReads + (_progressBytes / ProgressBytesOfRead) && _thread.Count == 0
             && TimeProvider.System.GetElapsedTime(_written) >= ReadingTime;
         if ((entries.ChangedBytes >= setup.BatchBytes || _work >= setup.BatchCommands || hasRead) && setup.State.CanResume)
             _ = Write(entries);
@@ -55,10 +56,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
     {
         _thread.WaitFor(MostOverlays - 1);
         entries.DropWritten();
-        // Commands would wait while the system provides many megabytes of fresh memory.
-        var progress = _progress = _thread.Count == 0 ? _progress : new ArrayBufferWriter<byte>();
-        progress.ResetWrittenCount();
-        setup.State.WriteProgress(progress);
+        var progress = setup.State.BeginProgress();
         var (overlay, height, isPaged) = (entries.Freeze(), setup.State.Height, setup.State.Limits.PagedCheckpoints);
         var written = new TaskCompletionSource();
         (_work, _written) = (0, TimeProvider.System.GetTimestamp());
@@ -70,7 +68,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
                 if (_hasFailed || _isEnding)
                     return;
                 _hasFailed = true;
-                Write(overlay, progress.WrittenSpan, entries.Database);
+                Write(overlay, progress, entries.Database);
                 if (isPaged)
                     changedKeys.Add(height, overlay.Changes);
                 else
@@ -81,6 +79,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
             }
             finally
             {
+                progress.Dispose();
                 written.TrySetCanceled();
             }
         });
@@ -97,14 +96,18 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         _thread.Dispose();
     }
 
-    private void Write(Overlay overlay, ReadOnlySpan<byte> progress, IEntryDatabase database)
+    private void Write(Overlay overlay, IStateSnapshot progress, IEntryDatabase database)
     {
+        _progress.ResetWrittenCount();
+        while (progress.WriteNext(_progress, int.MaxValue))
+            continue;
+        _progressBytes = _progress.WrittenCount;
         while (database.Backlog >= 1 && !_isEnding)
             Thread.Sleep(LongestPause);
         // Commits are not flushed. After a loss of power the blocks would end below the state, which would then be useless.
         setup.Store.Flush();
         setup.Passes(StatePoint.BeforeBatch);
-        overlay.WriteTo(database, progress);
+        overlay.WriteTo(database, _progress.WrittenSpan);
         setup.Passes(StatePoint.AfterBatch);
     }
 

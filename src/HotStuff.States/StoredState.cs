@@ -31,7 +31,7 @@ internal sealed class StoredState : IDisposable
         _setup = setup;
         _entries = setup.State.Stored!.Store;
         _writer = new StateWriter(setup, _changedKeys, Fail);
-        _readAhead = setup is { IsOnDisk: true, HasThreads: true } ? new ReadAhead(setup.State.Stored) : null;
+        _readAhead = setup is { IsOnDisk: true, HasThreads: true } ? new ReadAhead(setup.State.Stored, setup.Store) : null;
         _pace = setup.HasThreads ? new CheckpointPace(TimeProvider.System, Thread.Sleep) : null;
         Checkpoints = new Checkpoints(setup.Disk, setup.Store.Snapshots, setup.Chain, setup.State.LimitsIn)
         {
@@ -133,6 +133,7 @@ internal sealed class StoredState : IDisposable
         ThrowIfFailed();
         if (!block.IsEmpty)
             _pace?.NoteCommands();
+        _readAhead?.Follow(block.Height);
         if (IsPaged)
             AddDatabase();
         if (_overlay is not null)

@@ -113,6 +113,22 @@ public sealed class ClientTableTests
     }
 
     [Fact]
+    public void A_snapshot_that_has_begun_keeps_results_that_the_table_forgets_meanwhile()
+    {
+        var table = new ClientTable(new ProtocolLimits { ClientWindow = 4 });
+        var (atOnce, inPieces) = (new System.Buffers.ArrayBufferWriter<byte>(), new System.Buffers.ArrayBufferWriter<byte>());
+        for (var first = 1; first <= 3; first++)
+            table.Execute(Make.Segment(1, first, 1), _machine);
+        table.Snapshot(atOnce);
+
+        using var snapshot = table.BeginSnapshot();
+        for (var first = 4; snapshot.WriteNext(inPieces, 1); first++)
+            table.Execute(Make.Segment(1, first, 1), _machine);
+
+        Assert.Equal(atOnce.WrittenSpan, inPieces.WrittenSpan);
+    }
+
+    [Fact]
     public void Results_that_are_larger_than_a_block_are_all_answered_and_in_part_remembered()
     {
         var table = new ClientTable(new ProtocolLimits { MaxBlockBytes = 1024, MaxCommandBytes = 64 });

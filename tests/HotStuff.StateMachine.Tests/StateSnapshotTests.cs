@@ -81,7 +81,8 @@ public sealed class StateSnapshotTests
         while (hasMore);
 
         Assert.Equal(whole, pieces.SelectMany(piece => piece));
-        Assert.All(pieces, piece => Assert.InRange(piece.Length, 0, 10));
+        // The results of a batch are not cut.
+        Assert.Single(pieces, piece => piece.Length > 10);
     }
 
     [Fact]

@@ -67,7 +67,6 @@ internal sealed class BlockQueue(ExecutorActor.Setup setup, ResultBacklog backlo
             // A fetched snapshot has replaced the blocks, and the executor is about to learn of it.
             if (setup.Store.FindCommitted(Queued.Next) is not { } next)
                 return;
-            setup.Stored?.ReadAhead(next);
             _blocks.Enqueue(next);
         }
 

@@ -59,7 +59,6 @@ internal sealed class StateRecovery(ExecutorActor.Setup setup, ILoggingAdapter l
         {
             if (setup.Store.FindCommitted(setup.State.Height.Next) is not { } next)
                 return false;
-            setup.Stored?.ReadAhead(next);
             setup.State.Execute(next);
             if (setup.State.IsSnapshotDue)
                 setup.State.MarkSnapshot();

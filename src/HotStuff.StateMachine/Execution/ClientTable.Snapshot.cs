@@ -18,6 +18,17 @@ public sealed partial class ClientTable
     /// <summary>Writes clients in order of activity, then results in order of execution. Equal tables write equal bytes.</summary>
     public void Snapshot(IBufferWriter<byte> destination)
     {
+        WriteClients(destination);
+        foreach (var kept in _kept)
+            WriteResults(destination, kept.Results);
+    }
+
+    /// <summary>Begins a <see cref="Snapshot"/> that any thread may write. Results never change, so they are not copied now.</summary>
+    internal IStateSnapshot BeginSnapshot() =>
+        new JoinedSnapshot(new WrittenSnapshot(WriteClients), new ResultsSnapshot([.. _kept.Select(kept => kept.Results)]));
+
+    private void WriteClients(IBufferWriter<byte> destination)
+    {
         var writer = new CanonicalWriter(destination.GetSpan(1 + 8 + 4 + 4));
         writer.Byte(Version);
         if (_limits.SignedCommands)
@@ -36,23 +47,24 @@ public sealed partial class ClientTable
             if (Access is not null)
                 WriteGrant(destination, session.Grant);
         }
+    }
 
-        foreach (var (owner, results) in _kept)
+    private static int WriteResults(IBufferWriter<byte> destination, SegmentResults results)
+    {
+        var writer = new CanonicalWriter(destination.GetSpan(ClientId.Size + 8 + 4 + 8 + Digest.Size + 4));
+        writer.UInt128(results.Client.Value);
+        writer.Int64(results.FirstSequence);
+        writer.Int32(results.Count);
+        if (results.Execution is { } execution)
         {
-            writer = new CanonicalWriter(destination.GetSpan(ClientId.Size + 8 + 4 + 8 + Digest.Size + 4));
-            writer.UInt128(owner.Client.Value);
-            writer.Int64(results.FirstSequence);
-            writer.Int32(results.Count);
-            if (results.Execution is { } execution)
-            {
-                writer.Int64(execution.Height.Number);
-                writer.Digest(execution.Commands);
-            }
-
-            writer.Int32(results.Encoded.Length);
-            destination.Advance(writer.Length);
-            destination.Write(results.Encoded.Span);
+            writer.Int64(execution.Height.Number);
+            writer.Digest(execution.Commands);
         }
+
+        writer.Int32(results.Encoded.Length);
+        destination.Advance(writer.Length);
+        destination.Write(results.Encoded.Span);
+        return writer.Length + results.Encoded.Length;
     }
 
     /// <summary>
@@ -147,5 +159,19 @@ public sealed partial class ClientTable
 
         Keep(new KeptResults(session, results));
         return true;
+    }
+
+    private sealed class ResultsSnapshot(SegmentResults[] kept) : IStateSnapshot
+    {
+        private int _next;
+
+        public bool WriteNext(IBufferWriter<byte> destination, int bytes)
+        {
+            for (var written = 0L; written < bytes && _next < kept.Length; _next++)
+                written += WriteResults(destination, kept[_next]);
+            return _next < kept.Length;
+        }
+
+        public void Dispose() => Array.Clear(kept);
     }
 }

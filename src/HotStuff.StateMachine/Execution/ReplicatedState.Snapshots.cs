@@ -22,7 +22,8 @@ public sealed partial class ReplicatedState
     /// </summary>
     public void Snapshot(IBufferWriter<byte> destination)
     {
-        WriteHead(destination);
+        WriteLast(destination, Version);
+        _clients.Snapshot(destination);
         _machine.Snapshot(destination);
     }
 
@@ -31,7 +32,7 @@ public sealed partial class ReplicatedState
 
     /// <summary>Begins a snapshot with the present head, and the given rest.</summary>
     internal IStateSnapshot BeginSnapshot(IStateSnapshot rest, bool isPaged) =>
-        new ReplicatedSnapshot(new WrittenSnapshot(head => WriteHead(head, isPaged ? PagedVersion : Version)), rest);
+        new JoinedSnapshot(new WrittenSnapshot(head => WriteLast(head, isPaged ? PagedVersion : Version)), _clients.BeginSnapshot(), rest);
 
     /// <summary>Returns a snapshot's last block; null if it has none of this chain.</summary>
     public static Block? LastBlockOf(ReadOnlySpan<byte> snapshot, ProtocolLimits limits, ChainId chain)
@@ -84,24 +85,16 @@ public sealed partial class ReplicatedState
         Install(head);
     }
 
-    /// <summary>Whether <see cref="WriteProgress"/> would be complete. It lacks an epoch change in an earlier block.</summary>
+    /// <summary>Whether <see cref="BeginProgress"/> would be complete. It lacks an epoch change in an earlier block.</summary>
     internal bool CanResume => _closing is null || _closing == Last;
 
     /// <summary>
-    /// Writes all of the state but the entries, after any block: version (1 byte, 1), height of the last snapshot (8), bytes of commands
-    /// since (8), and the head of a snapshot.
+    /// Captures all of the state but the entries, after any block: version (1 byte, 1), height of the last snapshot (8), bytes of commands
+    /// since (8), and the head of a snapshot. Any thread may write it.
     /// </summary>
-    internal void WriteProgress(IBufferWriter<byte> destination)
-    {
-        var writer = new CanonicalWriter(destination.GetSpan(1 + 8 + 8));
-        writer.Byte(ProgressVersion);
-        writer.Int64(_snapshotHeight.Number);
-        writer.Int64(_bytesSinceSnapshot);
-        destination.Advance(writer.Length);
-        WriteHead(destination);
-    }
+    internal IStateSnapshot BeginProgress() => new JoinedSnapshot(new WrittenSnapshot(WritePosition), _clients.BeginSnapshot());
 
-    /// <summary>Continues after <see cref="WriteProgress"/>, if <paramref name="accept"/> takes its last block.</summary>
+    /// <summary>Continues after <see cref="BeginProgress"/>, if <paramref name="accept"/> takes its last block.</summary>
     internal bool TryResume(ReadOnlySpan<byte> progress, ChainId chain, Func<Block, bool> accept)
     {
         var reader = new CanonicalReader(progress);
@@ -128,7 +121,17 @@ public sealed partial class ReplicatedState
     private static InvalidDataException NoSnapshot() =>
         new("These bytes are not a snapshot of this version, of this chain and under its limits.");
 
-    private void WriteHead(IBufferWriter<byte> destination, byte version = Version)
+    private void WritePosition(IBufferWriter<byte> destination)
+    {
+        var writer = new CanonicalWriter(destination.GetSpan(1 + 8 + 8));
+        writer.Byte(ProgressVersion);
+        writer.Int64(_snapshotHeight.Number);
+        writer.Int64(_bytesSinceSnapshot);
+        destination.Advance(writer.Length);
+        WriteLast(destination, Version);
+    }
+
+    private void WriteLast(IBufferWriter<byte> destination, byte version)
     {
         var writer = new CanonicalWriter(destination.GetSpan(1 + 4));
         writer.Byte(version);
@@ -136,7 +139,6 @@ public sealed partial class ReplicatedState
         destination.Advance(writer.Length);
         if (Last is { } last)
             destination.Write(last.Encoded.Span);
-        _clients.Snapshot(destination);
     }
 
     /// <summary>Reads the head. Its length is unknown, so excess bytes are returned too.</summary>
@@ -195,23 +197,4 @@ public sealed partial class ReplicatedState
     }
 
     private sealed record Head(Block? Last, ProtocolLimits Limits, ClientTable Clients, bool IsPaged);
-
-    private sealed class ReplicatedSnapshot(IStateSnapshot head, IStateSnapshot machine) : IStateSnapshot
-    {
-        private bool _isHeadWritten;
-
-        public bool WriteNext(IBufferWriter<byte> destination, int bytes)
-        {
-            if (_isHeadWritten)
-                return machine.WriteNext(destination, bytes);
-            _isHeadWritten = !head.WriteNext(destination, bytes);
-            return true;
-        }
-
-        public void Dispose()
-        {
-            head.Dispose();
-            machine.Dispose();
-        }
-    }
 }

@@ -241,6 +241,24 @@ public sealed class StoredStateTests : IDisposable
         Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref reads) == 80, Eventually.Deadline), $"{reads} reads");
     }
 
+    [Fact]
+    public void An_executor_that_is_behind_finds_the_keys_of_later_blocks_read()
+    {
+        var (disk, reads) = (new WatchedDisk(new MemoryDisk()), 0);
+        disk.Reads = _ => Interlocked.Increment(ref reads);
+        using var store = new MemoryStore(Chains.Chain);
+        using var stored = new StoredState(new(new ReplicatedState(new KeyValueStore(), new()), Chains.Chain, store, disk, IsOnDisk: true));
+        stored.Start(() => { });
+        List<Block> blocks = [Chains.Genesis];
+        for (var i = 0; i < 10; i++)
+            blocks.Add(StateReplica.Child(blocks[^1], KeyValueCommand.Get("a"u8)));
+        store.Commit([.. blocks.Skip(1)]);
+
+        stored.AfterBlock(blocks[1]);
+
+        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref reads) == 8, Eventually.Deadline), $"{reads} reads");
+    }
+
     private static byte[]? Get(StateReplica replica, ReadOnlySpan<byte> key) =>
         replica.State.Stored!.Store.Entries.TryGet(key, out var value) ? value.ToArray() : null;
 
