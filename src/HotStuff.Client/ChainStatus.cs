@@ -54,6 +54,8 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
             .Intersect(next.Committee.Members).ToList();
         if (next.Limits.PagedCheckpoints && old.Count > 0)
             return $"the program of {string.Join(", ", old)} knows no pages: install the present one first";
+        if (next.Limits.MaxResultBytes is not null && old.Count > 0)
+            return $"the program of {string.Join(", ", old)} knows no limit of results (--wide): install the present one first";
         var away = Configuration.Committee.Members.Where((_, i) => Replicas.ElementAtOrDefault(i) is null)
             .Intersect(next.Committee.Members).ToList();
         return WhyItStands is not null || next.Salvage is not null || away.Count <= next.Committee.MaxFaulty

@@ -52,7 +52,10 @@ public sealed record ClientOptions
     /// <summary>Maximum bytes per batch. At least 1, capped by the replicas' limit.</summary>
     public int MaxBatchBytes { get; init; } = 128 * 1024;
 
-    /// <summary>Delay before unanswered commands are resent to other replicas. It doubles per attempt, up to eightfold.</summary>
+    /// <summary>
+    /// Delay before unanswered commands are resent to other replicas. It doubles per attempt, and grows where all answers are slow, up to
+    /// eightfold.
+    /// </summary>
     public TimeSpan ResendAfter { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Time after which an unanswered command or query fails.</summary>

@@ -28,6 +28,9 @@ public sealed record ProtocolLimits
     /// <summary>Payload bytes that trigger an earlier snapshot, 64 KiB to 1 GiB.</summary>
     public int SnapshotBytes { get; init; } = 128 * 1024 * 1024;
 
+    /// <summary>Bytes of results kept for repeated commands, 1 MiB to 1 GiB; null for those of 64 full blocks.</summary>
+    public int? MaxResultBytes { get; init; }
+
     /// <summary>
     /// Whether snapshots hold digests of pages instead of all entries, so their cost follows the changes. Only for state machines with an
     /// <c>IStateStore</c>; others ignore it.
@@ -70,6 +73,7 @@ public sealed record ProtocolLimits
             ["maxSessions"] = (1, 1_000_000),
             ["snapshotBlocks"] = (16, 1_000_000_000),
             ["snapshotBytes"] = (64 * 1024, 1024 * 1024 * 1024),
+            ["maxResultBytes"] = (1024 * 1024, 1024 * 1024 * 1024),
         };
 
     /// <summary>Describes the first invalid limit; null if none.</summary>
@@ -79,7 +83,7 @@ public sealed record ProtocolLimits
         [
             ("maxBlockCommands", MaxBlockCommands), ("maxBlockBytes", MaxBlockBytes), ("maxCommandBytes", MaxCommandBytes),
             ("clientWindow", ClientWindow), ("maxSessions", MaxSessions),
-            ("snapshotBlocks", SnapshotBlocks), ("snapshotBytes", SnapshotBytes),
+            ("snapshotBlocks", SnapshotBlocks), ("snapshotBytes", SnapshotBytes), ("maxResultBytes", MaxResultBytes ?? MostBlockBytes),
         ];
         foreach (var (name, value) in all)
         {

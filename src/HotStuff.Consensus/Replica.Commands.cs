@@ -38,6 +38,8 @@ public sealed partial class Replica
 
         if (taken.Count == 0)
             return;
+        if (!arrived.PassedOn)
+            _lanes?.Offer(taken.Where(segment => _mempool.IsOwn(segment.Key)), _mempool.OwnBytes);
         if (!arrived.PassedOn && NextProposer != _self)
             _outbox.Add(new Effect.PassOn(NextProposer, taken.ToImmutable()));
         // Commands from an unnamed peer were broadcast.

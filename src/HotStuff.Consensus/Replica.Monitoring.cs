@@ -3,8 +3,6 @@ namespace HotStuff.Consensus;
 /// <content>Monitoring.</content>
 public sealed partial class Replica
 {
-    internal long OwnBytes => _mempool.OwnBytes;
-
     /// <summary>Current protocol status.</summary>
     public ProtocolStatus Status => new(
         _pacemaker.View,

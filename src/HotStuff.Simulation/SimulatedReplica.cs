@@ -176,7 +176,7 @@ public sealed partial class SimulatedReplica
         _lanes?.Now = _cluster.Now;
         var effects = _replica.Advance(happened, TimeOfDay);
         _cluster.Observe(this, happened, effects);
-        _lanes?.Observe(happened, effects, _replica.OwnBytes);
+        _lanes?.Observe(effects);
         foreach (var effect in Behaviour is null ? effects : [.. Behaviour.Instead(_context, happened, effects)])
         {
             if (!WaitsForDisk(effect) && !Do(effect))

@@ -34,6 +34,44 @@ public abstract class ResendTests(bool isSigned)
     }
 
     [Fact]
+    public async Task After_slow_answers_a_client_waits_longer_before_it_resends()
+    {
+        var time = new ManualTime();
+        await using var cluster = await StartAsync();
+        cluster[2].OnSubmitted = (_, _) => { };
+        await using var client = await ConnectAsync(cluster, time, preferred: 2);
+        var first = client.SubmitAsync(Command).AsTask();
+        await Eventually.Holds(() => cluster[2].Received.Count == 1, "the command at the silent gateway");
+        time.Advance(ResendAfter);
+        await first.Soon();
+        time.Advance(ResendAfter / 4);
+
+        var second = client.SubmitAsync(Command).AsTask();
+        await Eventually.Holds(() => cluster[2].Received.Count == 2, "the next command there");
+        time.Advance(3 * ResendAfter);
+        Assert.Equal(1, client.Statistics.Resends);
+        time.Advance(ResendAfter);
+        await second.Soon();
+    }
+
+    [Fact]
+    public async Task Megabytes_of_unanswered_commands_are_sent_again_in_parts()
+    {
+        var time = new ManualTime();
+        await using var cluster = await StartAsync();
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
+        await using var client = await ConnectAsync(cluster, time, preferred: 0);
+        for (var i = 0; i < 40; i++)
+            _ = client.SubmitAsync(new byte[60_000]).AsTask();
+        await Eventually.Holds(() => cluster[0].Received.Sum(batch => batch.Count) == 40, "all commands");
+
+        time.Advance(ResendAfter);
+        Assert.InRange(client.Statistics.Resends, 1, cluster[0].Received.Count / 3);
+        time.Advance(1.75 * ResendAfter);
+        Assert.Equal(cluster[0].Received.Count, client.Statistics.Resends);
+    }
+
+    [Fact]
     public async Task What_is_sent_again_has_the_same_sequence_numbers()
     {
         var time = new ManualTime();
@@ -129,15 +167,22 @@ public abstract class ResendTests(bool isSigned)
         cluster.Replicas.ForEach(replica => replica.Proposer = new ReplicaId(1));
         await AllGoToAsync(cluster[1]);
 
+        // Replicas that spread batches name none.
+        cluster.Replicas.ForEach(replica => replica.Proposer = null);
+        var before = cluster[3].Received.Count;
+        for (var i = 0; i < 20; i++)
+            await client.SubmitAsync(Command).Soon();
+        Assert.NotEqual(before, cluster[3].Received.Count);
+
         // Answers that are under way still name the one before.
         async Task AllGoToAsync(FakeReplica proposer)
         {
             for (var (answered, inTurn) = (0, 0); inTurn < 8; answered++)
             {
                 Assert.InRange(answered, 0, 100);
-                var before = proposer.Received.Count;
+                var had = proposer.Received.Count;
                 await client.SubmitAsync(Command).Soon();
-                inTurn = proposer.Received.Count > before ? inTurn + 1 : 0;
+                inTurn = proposer.Received.Count > had ? inTurn + 1 : 0;
             }
         }
     }

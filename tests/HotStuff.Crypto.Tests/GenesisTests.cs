@@ -44,6 +44,20 @@ public sealed class GenesisTests : IDisposable
         Assert.DoesNotContain("checkpoints", File.ReadAllText(FilePath), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_limit_of_results_makes_another_chain_and_is_in_the_file_only_where_there_is_one()
+    {
+        var limited = Genesis.Create(
+            _genesis.Chain, _genesis.Protocol, _genesis.Leaders, _genesis.Signatures, _genesis.Limits with { MaxResultBytes = 1 << 20 },
+            _genesis.Validators, _genesis.Commitments);
+        limited.Save(FilePath + ".limited");
+        _genesis.Save(FilePath);
+
+        Assert.NotEqual(_genesis.ChainId, limited.ChainId);
+        Assert.Equal(limited.ChainId, Genesis.Load(FilePath + ".limited").ChainId);
+        Assert.DoesNotContain("maxResultBytes", File.ReadAllText(FilePath), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("http://a.example", "which is the address of a page or service")]
     [InlineData("a.example:5053", "which has a port")]

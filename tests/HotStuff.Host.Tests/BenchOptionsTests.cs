@@ -36,14 +36,17 @@ public sealed class BenchOptionsTests
     }
 
     [Fact]
-    public void A_delay_is_a_setting_of_all_nodes_and_what_waits_for_messages_waits_longer()
+    public void A_delay_is_a_setting_of_all_nodes()
     {
         var settings = Read("--delay", "40").Cluster.NodeConfiguration();
 
         Assert.Contains("consensus.test-delay = 40 ms", settings, StringComparison.Ordinal);
-        Assert.Contains("leader-delta = 80 ms", settings, StringComparison.Ordinal);
         Assert.DoesNotContain("test-delay", Read().Cluster.NodeConfiguration(), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Commands_are_spread_above_what_a_capped_link_sends_in_eight_milliseconds() => Assert.Contains(
+        "spread-above = 80000", Read("--bandwidth", "10000000").Cluster.NodeConfiguration(), StringComparison.Ordinal);
 
     private static BenchSpec Read(params string[] arguments)
     {

@@ -21,10 +21,7 @@ public class LaneTests
         var cluster = Run(protocol, _ => { });
 
         var carried = _sent.SelectMany(sent => BatchesIn(sent.Message).Select(batch => (sent.To, batch.Key))).ToList();
-        // An idle leader proposes its own first batch at once, and whole.
-        var first = carried[0].Key;
-        carried.RemoveAll(one => one.Key == first);
-        Assert.Equal((Batches - 1) * (cluster.Replicas.Count - 1), carried.Count);
+        Assert.Equal(Batches * (cluster.Replicas.Count - 1), carried.Count);
         Assert.Equal(carried.Count, carried.Distinct().Count());
         Assert.DoesNotContain(_sent, sent => sent.Message is Complaint or PartsRequest);
     }
@@ -59,8 +56,21 @@ public class LaneTests
     {
         var cluster = Run("chained", started => started.Deliver = sent => sent.Message is not Vote || started.Now > 11 * Second);
 
-        var repeated = _sent.Where(sent => sent is { Message: Effect.PassOn, FromNode: 0, ToNode: 2 }).Sum(sent => BatchesIn(sent.Message).Count());
-        Assert.InRange(repeated, 1, Batches + (10 * Second / cluster.Options.Pacemaker.BaseTimeout));
+        var repeated = _sent.Where(sent => sent is { Message: Effect.PassOn, FromNode: 0, ToNode: 2 });
+        Assert.InRange(repeated.Sum(sent => BatchesIn(sent.Message).Count()), 1, Batches + (10 * Second / cluster.Options.Pacemaker.BaseTimeout));
+    }
+
+    [Fact]
+    public void A_committed_batch_need_not_leave_any_more_and_is_not_spread_again()
+    {
+        var cluster = Run("chained", _ => { });
+        Assert.All(_sent.Select(sent => sent.Message).OfType<LaneBatch>(), batch => Assert.True(batch.IsObsolete!()));
+        _sent.Clear();
+
+        cluster.Submit(new ReplicaId(2), Commands(client: 1, first: 1, InBatch));
+        cluster.Run(Second);
+
+        Assert.DoesNotContain(_sent, sent => sent.Message is LaneBatch);
     }
 
     [Fact]

@@ -23,6 +23,18 @@ public class ViewLengthsTests
         Assert.Equal(Settings.BaseTimeout, Start(lengths, TimerKind.Recovery));
     }
 
+    [Theory]
+    [InlineData(4, 2, 50)]
+    [InlineData(4, 80, 80)]
+    [InlineData(0, 80, 50)]
+    public void A_wait_for_a_message_on_its_way_lasts_at_least_a_usual_view(int views, int length, int expected)
+    {
+        var lengths = new ViewLengths(Settings, views);
+        Pass(lengths, 10, _ => length);
+
+        Assert.All([TimerKind.Delta, TimerKind.Fetch], kind => Assert.Equal(Ms(expected), Start(lengths, kind, Ms(50))));
+    }
+
     [Fact]
     public void Slow_leaders_of_a_third_of_the_views_stretch_nothing()
     {
@@ -53,9 +65,9 @@ public class ViewLengthsTests
 
     private static TimeSpan Ms(int count) => TimeSpan.FromMilliseconds(count);
 
-    private TimeSpan Start(ViewLengths lengths, TimerKind kind)
+    private TimeSpan Start(ViewLengths lengths, TimerKind kind, TimeSpan? after = null)
     {
-        var start = new Effect.StartTimer(new TimerKey(kind, Epoch.Genesis, new View(_view)), Settings.BaseTimeout);
+        var start = new Effect.StartTimer(new TimerKey(kind, Epoch.Genesis, new View(_view)), after ?? Settings.BaseTimeout);
         return ((Effect.StartTimer)lengths.Follow(start, _now)).After;
     }
 

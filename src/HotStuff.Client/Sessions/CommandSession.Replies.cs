@@ -78,8 +78,7 @@ internal sealed partial class CommandSession
                 return;
             _repliesCounted++;
             _usedAt = Math.Max(_usedAt, received);
-            if (replies.HasNextProposer)
-                _links.Suggest(link.Replica, replies.NextProposer);
+            _links.Suggest(link.Replica, replies.HasNextProposer ? replies.NextProposer : null);
             if (batch is [.., { Execution: { } execution }])
                 _heights.Report(position, execution.Height);
             for (var i = 0; i < batch.Length; i++)

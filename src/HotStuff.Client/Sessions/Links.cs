@@ -145,11 +145,13 @@ internal sealed class Links : IAsyncDisposable
     /// Records a hint about the next proposer. The latest f+1 hints must agree, so that a liar cannot attract all commands. Must not run
     /// concurrently with itself or Send.
     /// </summary>
-    public void Suggest(ReplicaId from, uint proposer)
+    public void Suggest(ReplicaId from, uint? proposer)
     {
         if (proposer != _suggested)
             _suggestedBy.Clear();
-        _suggested = proposer;
+        if (proposer is not { } named)
+            return;
+        _suggested = named;
         _suggestedBy.Add(from);
     }
 

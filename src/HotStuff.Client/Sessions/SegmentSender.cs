@@ -9,9 +9,19 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
     // A replica's retry hint is clamped between this and ResendAfter.
     private static readonly TimeSpan ShortestRetry = TimeSpan.FromMilliseconds(10);
 
+    // A copy for a slow chain would only fill its links. So a batch waits three times as long as the quickest of the last answers took.
+    // Faulty gateways can delay only their own batches, so they do not raise that.
+    private const int AnswersInWait = 3;
+    private const int KeptAnswers = 8;
+    private const int LongestWait = 8;
+
+    private const int LeastResentBytes = 512 * 1024;
+    private const int PartsOfWindow = 32;
+
     private readonly TimeProvider _time = options.TimeProvider;
     private readonly List<PendingSegment> _pending = [];
     private readonly List<PendingSegment> _new = [];
+    private readonly Queue<TimeSpan> _answers = new();
 
     public long Sent { get; private set; }
 
@@ -38,13 +48,21 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
         _new.Clear();
     }
 
+    /// <summary>Sends due batches, oldest first. Copies of a large window would swamp a slow chain, so they go in parts.</summary>
     public void SendDue()
     {
-        var now = _time.GetTimestamp();
-        foreach (var segment in _pending)
+        var (now, room) = (_time.GetTimestamp(), default(long?));
+        foreach (var segment in _pending.Where(segment => segment.DueAt <= now && segment.Undecided > 0))
         {
-            if (segment.DueAt <= now && segment.Undecided > 0)
-                Send(segment, now);
+            if (segment is { Attempts: > 0, IsPostponed: false, IsCutOff: false })
+            {
+                room ??= Math.Max(LeastResentBytes, _pending.Sum(one => (long)one.Message.CalculateSize()) / PartsOfWindow);
+                if (room <= 0)
+                    continue;
+                room -= segment.Message.CalculateSize();
+            }
+
+            Send(segment, now);
         }
     }
 
@@ -55,7 +73,7 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
         foreach (var segment in _pending)
         {
             if (segment.Gateway == replica)
-                segment.DueAt = now;
+                (segment.DueAt, segment.IsCutOff) = (now, true);
         }
 
         SendDue();
@@ -108,6 +126,10 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
     /// <summary>Returns batches that newly timed out. Resending continues, to avoid a sequence gap.</summary>
     public IReadOnlyList<PendingSegment> TakeTimedOut()
     {
+        foreach (var answered in _pending.Where(segment => segment.Undecided == 0).TakeLast(KeptAnswers))
+            _answers.Enqueue(_time.GetElapsedTime(answered.CreatedAt));
+        while (_answers.Count > KeptAnswers)
+            _answers.Dequeue();
         _pending.RemoveAll(segment => segment.Undecided == 0);
         var old = _pending.FindAll(segment => !segment.HasTimedOut && _time.GetElapsedTime(segment.CreatedAt) >= options.OverallTimeout);
         foreach (var segment in old)
@@ -145,10 +167,11 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
             Resends++;
         }
 
-        segment.DueAt = now + Timestamps(options.ResendAfter * (1 << Math.Min(segment.Attempts, 3)));
+        var usual = _answers.Count == 0 ? 0 : AnswersInWait * _answers.Min() / options.ResendAfter;
+        segment.DueAt = now + Timestamps(options.ResendAfter * Math.Min(Math.Max(1, usual) * Math.Pow(2, segment.Attempts), LongestWait));
         segment.Attempts++;
         segment.Gateway = sent == 1 ? last : null;
-        segment.IsPostponed = false;
+        (segment.IsPostponed, segment.IsCutOff) = (false, false);
     }
 
     /// <summary>
@@ -195,6 +218,9 @@ internal sealed class PendingSegment(long firstSequence, int count, Submit messa
 
     /// <summary>Whether a replica deferred the batch. It then goes to only one other replica.</summary>
     public bool IsPostponed { get; set; }
+
+    /// <summary>Whether the connection to its only recipient has ended.</summary>
+    public bool IsCutOff { get; set; }
 
     /// <summary>Whether it timed out. Resending continues, to avoid a sequence gap.</summary>
     public bool HasTimedOut { get; set; }

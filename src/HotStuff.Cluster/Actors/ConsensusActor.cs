@@ -192,7 +192,7 @@ public sealed partial class ConsensusActor : UntypedActor
         if (_setup.Filter is { } filter)
             effects = [.. filter(happened, effects)];
         _operated.Observe(happened, effects);
-        _interpreter.Dissemination?.Lanes.Observe(happened, effects, _setup.Replica.OwnBytes);
+        _interpreter.Dissemination?.Lanes.Observe(effects);
         foreach (var effect in effects)
         {
             if (effect is Effect.Persist { Block: { } voted })

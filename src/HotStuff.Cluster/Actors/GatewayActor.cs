@@ -66,7 +66,11 @@ public sealed partial class GatewayActor : UntypedActor
     }
 
     /// <summary>Names the next proposer. Replies pass it to clients, because commands sent there need no forwarding.</summary>
-    public sealed record Proposes(ReplicaId Replica);
+    public sealed record Proposes(ReplicaId Replica)
+    {
+        /// <summary>Whether clients must use all gateways, since each sends its batches to all replicas over its own link.</summary>
+        internal bool IsSpreading { get; init; }
+    }
 
     /// <summary>The first actor on the way of a <see cref="StatusInquiry"/>. Consensus is absent during start-up.</summary>
     private IActorRef StatusSource => _consensus.IsNobody() ? _executor : _consensus;
@@ -83,7 +87,7 @@ public sealed partial class GatewayActor : UntypedActor
                 OnSubmitted(submitted);
                 break;
             case Proposes next:
-                _nextProposer = next.Replica;
+                _nextProposer = next.IsSpreading ? null : next.Replica;
                 break;
             case ExecutorActor.Executed executed:
                 ChargeExecution(executed);

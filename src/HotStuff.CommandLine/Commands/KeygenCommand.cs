@@ -44,6 +44,7 @@ internal sealed class KeygenCommand : HostCommand
         64 * 1024,
         1024 * 1024 * 1024);
     private readonly Option<string?> _checkpoints = ChangedLimits.CheckpointsOption();
+    private readonly Option<bool> _wide = ChangedLimits.WideOption();
     private readonly Option<string?> _authorities = NewOption.OptionalText(
         "--authorities",
         "Public keys of those who decide what clients may do, separated by commas; without it clients may do everything",
@@ -78,8 +79,8 @@ internal sealed class KeygenCommand : HostCommand
     {
         foreach (var option in (Option[])[
             _chain, _replicas, _signatures, _protocol, _leaders, _out, _hosts, _basePort, _batch, _blockBytes, _commandBytes, _window,
-            _sessions, _snapshotBlocks, _snapshotBytes, _checkpoints, _authorities, _force, _distributed, _replica, _exchange, _without,
-            _wait, _epoch, _key])
+            _sessions, _snapshotBlocks, _snapshotBytes, _checkpoints, _wide, _authorities, _force, _distributed, _replica, _exchange,
+            _without, _wait, _epoch, _key])
         {
             Options.Add(option);
         }
@@ -180,7 +181,7 @@ internal sealed class KeygenCommand : HostCommand
         Option[] terms =
         [
             _chain, _replicas, _protocol, _leaders, _hosts, _basePort,
-            _batch, _blockBytes, _commandBytes, _window, _sessions, _snapshotBlocks, _snapshotBytes, _authorities,
+            _batch, _blockBytes, _commandBytes, _window, _sessions, _snapshotBlocks, _snapshotBytes, _checkpoints, _wide, _authorities,
         ];
         if (terms.FirstOrDefault(arguments.IsGiven) is { } other)
             throw ProblemException.Usage($"{other.Name} cannot be combined with --epoch: {file} says what is to hold");
@@ -218,8 +219,12 @@ internal sealed class KeygenCommand : HostCommand
         Given(arguments, _leaders, agreed?.Leaders ?? LeaderElections.DefaultOf(arguments.GetRequiredValue(_protocol))),
         Limits(arguments, agreed?.Limits));
 
-    private ProtocolLimits Limits(ParseResult arguments, ProtocolLimits? agreed) => DefaultLimits with
+    private ProtocolLimits Limits(ParseResult arguments, ProtocolLimits? agreed) =>
+        WithGiven(arguments, arguments.GetValue(_wide) && agreed?.MaxResultBytes is null ? ChangedLimits.Wide(DefaultLimits) : agreed);
+
+    private ProtocolLimits WithGiven(ParseResult arguments, ProtocolLimits? agreed) => DefaultLimits with
     {
+        MaxResultBytes = agreed?.MaxResultBytes,
         MaxBlockCommands = Given(arguments, _batch, agreed?.MaxBlockCommands),
         MaxBlockBytes = Given(arguments, _blockBytes, agreed?.MaxBlockBytes),
         MaxCommandBytes = Given(arguments, _commandBytes, agreed?.MaxCommandBytes),

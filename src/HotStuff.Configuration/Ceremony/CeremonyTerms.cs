@@ -53,7 +53,7 @@ public sealed record CeremonyTerms(string Chain, int Replicas, string Protocol, 
     private IEnumerable<(string Key, string Value)> Fields() =>
     [
         ("chain", Chain), ("replicas", $"{Replicas}"), ("protocol", Protocol), ("leaders", Leaders),
-        .. GenesisFile.Encode(Limits).Select(limit => ($"limits.{limit.Key}", $"{limit.Value}")),
+        .. ProtocolLimits.Ranges.Keys.Select(key => ($"limits.{key}", $"{GenesisFile.Encode(Limits)[key] ?? "none"}")),
         ("checkpoints", Limits.PagedCheckpoints ? GenesisFile.Pages : GenesisFile.Whole),
         ("clients", Limits.Authorities is { } authorities ? $"{authorities}" : Limits.SignedCommands ? GenesisFile.OpenToClients : "none"),
         ("next", Next?.Digest.ToString() ?? "none"),

@@ -86,16 +86,22 @@ internal static class GenesisFile
 
     internal static byte[] ToBytes(JsonObject json) => System.Text.Encoding.UTF8.GetBytes(json.ToJsonString(Indented) + "\n");
 
-    internal static JsonObject Encode(ProtocolLimits limits) => new()
+    internal static JsonObject Encode(ProtocolLimits limits)
     {
-        ["maxBlockCommands"] = limits.MaxBlockCommands,
-        ["maxBlockBytes"] = limits.MaxBlockBytes,
-        ["maxCommandBytes"] = limits.MaxCommandBytes,
-        ["clientWindow"] = limits.ClientWindow,
-        ["maxSessions"] = limits.MaxSessions,
-        ["snapshotBlocks"] = limits.SnapshotBlocks,
-        ["snapshotBytes"] = limits.SnapshotBytes,
-    };
+        var json = new JsonObject
+        {
+            ["maxBlockCommands"] = limits.MaxBlockCommands,
+            ["maxBlockBytes"] = limits.MaxBlockBytes,
+            ["maxCommandBytes"] = limits.MaxCommandBytes,
+            ["clientWindow"] = limits.ClientWindow,
+            ["maxSessions"] = limits.MaxSessions,
+            ["snapshotBlocks"] = limits.SnapshotBlocks,
+            ["snapshotBytes"] = limits.SnapshotBytes,
+        };
+        if (limits.MaxResultBytes is { } results)
+            json["maxResultBytes"] = results;
+        return json;
+    }
 
     /// <summary>Adds <c>checkpoints</c> and <c>clients</c>, unless they are as in the first release, which refuses unknown keys.</summary>
     internal static void AddChoices(JsonObject json, ProtocolLimits limits)
@@ -165,6 +171,7 @@ internal static class GenesisFile
             MaxSessions = Limit("maxSessions"),
             SnapshotBlocks = Limit("snapshotBlocks"),
             SnapshotBytes = Limit("snapshotBytes"),
+            MaxResultBytes = fields.Has("maxResultBytes") ? Limit("maxResultBytes") : null,
             PagedCheckpoints = terms.OptionalText("checkpoints") switch
             {
                 null => false,

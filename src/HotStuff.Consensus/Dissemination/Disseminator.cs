@@ -32,6 +32,12 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
     private const int LongestQueue = 16;
     private const int LongestKept = 64;
 
+    // Repeated batches take one part in so many of the link.
+    private const int RepeatsShare = 8;
+
+    // The threshold is what the link sends in this time.
+    private static readonly TimeSpan ThresholdTime = TimeSpan.FromMilliseconds(8);
+
     private readonly Lanes _lanes = new(committee.Size, MempoolBounds.Of(options, committee).PeerBytes);
     private readonly long _peerBytes = MempoolBounds.Of(options, committee).PeerBytes;
     private readonly ImmutableArray<long>[] _marks = [.. Enumerable.Repeat(ImmutableArray<long>.Empty, committee.Size)];
@@ -54,13 +60,28 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
     /// <summary>Messages for the host to send. None depends on the disk.</summary>
     public Queue<(ReplicaId To, SpreadMessage Message)> Outgoing { get; } = new();
 
+    /// <summary>Whether recent blocks were large, so that even small batches go to all.</summary>
+    public bool IsSpreading => _quiet < QuietBlocks;
+
     private Lane Own => _lanes.All[committee.PositionOf(self)];
 
-    /// <summary>Follows a step of the replica. Call it before the step's effects run.</summary>
-    public void Observe(ReplicaEvent happened, ImmutableArray<Effect> effects, long ownBytes)
+    /// <summary>Takes own batches into the own lane, while blocks or the waiting <paramref name="ownBytes"/> are large.</summary>
+    public void Offer(IEnumerable<CommandSegment> segments, long ownBytes)
     {
-        if (happened is ReplicaEvent.CommandsArrived { PassedOn: false } arrived && (_quiet < QuietBlocks || IsLarge(ownBytes)))
-            Spread(arrived.Segments.Except(effects.OfType<Effect.RefuseCommands>().SelectMany(refusal => refusal.Segments)));
+        if (!IsSpreading && !IsLarge(ownBytes))
+            return;
+        // A client that has waited long sends its batch to further gateways.
+        foreach (var segment in segments.Where(segment => !_lanes.Find(segment).Any()))
+        {
+            // The mempool bounds this lane.
+            _unsent.Enqueue(_lanes.Add(Own, Math.Max(firstNumber, Own.Last + 1), segment, Now, isBounded: false));
+            _unsentBytes += segment.Encoded.Length;
+        }
+    }
+
+    /// <summary>Follows a step of the replica. Call it before the step's effects run.</summary>
+    public void Observe(ImmutableArray<Effect> effects)
+    {
         foreach (var effect in effects)
         {
             if (effect is Effect.Commit commit)
@@ -118,7 +139,7 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
             return false;
         });
         if (repeated > 0)
-            _repeatsFrom[forward.To] = Now + Timeout;
+            _repeatsFrom[forward.To] = Now + Patience(1, repeated * RepeatsShare);
         return needed;
     }
 
@@ -126,23 +147,16 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
 
     private bool IsLarge(long payload) => payload * (committee.Size - 1) > spreadAbove;
 
+    /// <summary>So many view timeouts, and the time in which a link sends so many bytes to all peers.</summary>
+    private TimeSpan Patience(int timeouts, long bytes) =>
+        Timeout * Math.Min(timeouts + (ThresholdTime / Timeout * bytes * (committee.Size - 1) / Math.Max(spreadAbove, 1024)), LongestQueue);
+
     private long OwnMark(Lane lane) => lane == Own ? _lastSent : lane.Last;
 
     /// <summary>Whether the batch's lane will probably bring it to all. Otherwise it travels as if there were no lanes.</summary>
-    private bool IsMoving(LaneEntry entry) => Now - entry.Arrived < Stalled * Timeout
+    private bool IsMoving(LaneEntry entry) => Now - entry.Arrived < Patience(Stalled, Stalled * entry.Lane.Bytes)
         || (entry.Number > entry.Lane.Committed.Number && Now - entry.Lane.Committed.At < Stalled * Timeout
             && Now - entry.Arrived < LongestQueue * Timeout);
-
-    private void Spread(IEnumerable<CommandSegment> segments)
-    {
-        // A client that has waited long sends its batch to further gateways.
-        foreach (var segment in segments.Where(segment => !EpochChange.IsChange(segment) && !_lanes.Find(segment).Any()))
-        {
-            // The mempool bounds this lane.
-            _unsent.Enqueue(_lanes.Add(Own, Math.Max(firstNumber, Own.Last + 1), segment, Now, isBounded: false));
-            _unsentBytes += segment.Encoded.Length;
-        }
-    }
 
     /// <summary>Sends own batches, as far as the peers' mempools have room for uncommitted ones.</summary>
     private void Release()
@@ -152,9 +166,9 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
             var isWaiting = Own.Entries.ContainsKey(next.Number);
             if (isWaiting && Own.Bytes - _unsentBytes + next.Segment.Encoded.Length > _peerBytes)
                 return;
-            _unsent.Dequeue();
+            var sent = _unsent.Dequeue();
             (_unsentBytes, _lastSent) = (_unsentBytes - next.Segment.Encoded.Length, next.Number);
-            var batch = new LaneBatch(next.Number, next.Segment);
+            var batch = new LaneBatch(next.Number, next.Segment) { IsObsolete = () => sent.IsCommitted };
             foreach (var peer in committee.Members.Where(peer => isWaiting && peer != self && Reads(peer)))
                 Outgoing.Enqueue((peer, batch));
         }

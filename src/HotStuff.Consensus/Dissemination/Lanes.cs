@@ -1,7 +1,21 @@
 namespace HotStuff.Consensus;
 
 /// <summary>A batch under its number in a lane.</summary>
-internal sealed record LaneEntry(Lane Lane, long Number, CommandSegment Segment, TimeSpan Arrived);
+internal sealed class LaneEntry(Lane lane, long number, CommandSegment segment, TimeSpan arrived)
+{
+    private volatile bool _isCommitted;
+
+    public Lane Lane => lane;
+
+    public long Number => number;
+
+    public CommandSegment Segment => segment;
+
+    public TimeSpan Arrived => arrived;
+
+    /// <summary>Connections read it on their own threads.</summary>
+    public bool IsCommitted { get => _isCommitted; set => _isCommitted = value; }
+}
 
 /// <summary>The uncommitted batches that one gateway has sent to all replicas, by ascending numbers.</summary>
 internal sealed class Lane(int position)
@@ -64,6 +78,7 @@ internal sealed class Lanes(int count, long mostBytes)
             {
                 if (entry.Number > entry.Lane.Committed.Number)
                     entry.Lane.Committed = (entry.Number, now);
+                entry.IsCommitted = true;
                 Remove(entry);
             }
         }

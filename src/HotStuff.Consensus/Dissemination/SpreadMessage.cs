@@ -99,6 +99,9 @@ internal abstract record SpreadMessage
 /// <summary>The next batch of the sender's lane.</summary>
 internal sealed record LaneBatch(long Number, CommandSegment Segment) : SpreadMessage
 {
+    /// <summary>At the sender: whether it is committed by now. On a full link it would then only hold up later batches.</summary>
+    public Func<bool>? IsObsolete { get; init; }
+
     private protected override void WriteFields(ref CanonicalWriter writer)
     {
         writer.Byte((byte)SpreadKind.Batch);

@@ -12,10 +12,12 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
     private readonly TimeSpan[] _lengths = new TimeSpan[Kept];
     private long _count;
     private (View View, TimeSpan At)? _began;
+    private TimeSpan _last = settings.StartTimeout;
+    private TimeSpan _median;
     private double _factor = 1;
 
-    /// <summary>The stretched base timeout.</summary>
-    public TimeSpan Timeout => Stretch(settings.BaseTimeout);
+    /// <summary>The stretched base timeout, or the last view's if that was longer.</summary>
+    public TimeSpan Timeout => Stretch(_last > settings.BaseTimeout ? _last : settings.BaseTimeout);
 
     /// <summary>Follows an effect, and returns it with a stretched duration if it starts a timer.</summary>
     public Effect Follow(Effect effect, TimeSpan now)
@@ -23,8 +25,8 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
         switch (effect)
         {
             // An idle replica has no view timer.
-            case Effect.StartTimer { Timer: { Kind: TimerKind.View, View: var view } } when _began?.View != view:
-                _began = (view, now);
+            case Effect.StartTimer { Timer: { Kind: TimerKind.View, View: var view } } timer when _began?.View != view:
+                (_began, _last) = ((view, now), timer.After);
                 break;
             case Effect.StopTimer { Kind: TimerKind.View }:
                 _began = null;
@@ -35,9 +37,12 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
         }
 
         // The wait for recovery responses is the operator's promise about the network.
-        return _factor > 1 && effect is Effect.StartTimer { Timer.Kind: not TimerKind.Recovery } start
-            ? start with { After = Stretch(start.After) }
-            : effect;
+        if (effect is not Effect.StartTimer { Timer.Kind: not TimerKind.Recovery } start)
+            return effect;
+        // These wait for a message on its way, and a view takes a round trip.
+        var least = start.Timer.Kind is TimerKind.Delta or TimerKind.Fetch && viewsInTimeout > 0 ? _median : TimeSpan.Zero;
+        var after = Stretch(start.After) > least ? Stretch(start.After) : least;
+        return after == start.After ? start : start with { After = after };
     }
 
     private TimeSpan Stretch(TimeSpan duration) =>
@@ -51,6 +56,7 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
         Span<TimeSpan> sorted = stackalloc TimeSpan[(int)Math.Min(_count, Kept)];
         _lengths.AsSpan(0, sorted.Length).CopyTo(sorted);
         sorted.Sort();
-        _factor = Math.Max(1, viewsInTimeout * sorted[sorted.Length / 2] / settings.BaseTimeout);
+        _median = sorted[sorted.Length / 2];
+        _factor = Math.Max(1, viewsInTimeout * _median / settings.BaseTimeout);
     }
 }

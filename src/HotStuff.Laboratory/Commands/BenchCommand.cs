@@ -75,7 +75,7 @@ internal sealed class BenchCommand : HostCommand
         "hotstuff bench --rate 2000000 --client-processes 2 --max-outstanding 50000",
         "hotstuff bench --replicas 7 --payload 128 --durability os",
         "hotstuff bench --replicas 7 --crashed 2 --leaders reputation --rate 1000",
-        "hotstuff bench --payload 512 --bandwidth 10000000 --delay 5 --spread-above 64KiB",
+        "hotstuff bench --payload 512 --bandwidth 10000000 --delay 5",
         "hotstuff bench --duration 20 --kill-leader-at 10",
         "hotstuff bench --duration 20 --kill-leader-at 10 --outstanding 500 --check",
         "hotstuff bench --genesis ./local/genesis.json --duration 30",

@@ -43,7 +43,7 @@ internal sealed record ClusterSpec
     /// <summary>One-way delays between places, in milliseconds.</summary>
     public int[][] Places { get; init; } = [];
 
-    /// <summary>The threshold of dissemination; null for the node's default.</summary>
+    /// <summary>The threshold of dissemination; null for 8 ms of the <see cref="Bandwidth"/>, or else the node's default.</summary>
     public int? SpreadAbove { get; init; }
 
     /// <summary>Whether even local connections are encrypted.</summary>
@@ -78,19 +78,12 @@ internal sealed record ClusterSpec
         $"  durability = {Durability}",
         .. State == "disk" ? (string[])["  state.store = disk"] : [],
         .. TimeoutMs is { } timeout ? (string[])[string.Create(CultureInfo.InvariantCulture, $"  view-timeout.base = {timeout} ms")] : [],
-        // Timers that wait for messages in flight must grow with the delay.
-        .. DelayMs == 0
-            ? (string[])[]
-            : [
-                string.Create(CultureInfo.InvariantCulture, $"  consensus.test-delay = {DelayMs} ms"),
-                string.Create(CultureInfo.InvariantCulture, $"  leader-delta = {Math.Max(50, 2 * DelayMs)} ms"),
-                string.Create(CultureInfo.InvariantCulture, $"  fetch-delay = {Math.Max(50, 2 * DelayMs)} ms"),
-            ],
+        .. DelayMs == 0 ? [] : (string[])[$"  consensus.test-delay = {DelayMs} ms"],
         .. Bandwidth is { } cap ? (string[])[$"  consensus.test-bandwidth = {cap}"] : [],
         .. Places is []
             ? []
             : (string[])[$"  consensus.test-places = \"{string.Join("; ", Places.Select(row => string.Join(' ', row)))}\""],
-        .. SpreadAbove is { } bytes ? (string[])[$"  spread-above = {bytes}"] : [],
+        .. (SpreadAbove ?? (Bandwidth / 125 < 1024 ? 1024 : Bandwidth / 125)) is { } bytes ? (string[])[$"  spread-above = {bytes}"] : [],
         .. Tls ? (string[])["  tls = required"] : [],
         .. StartsOnce ? (string[])["  recovery-timeout = 100 ms"] : [],
         .. Operators ? (string[])[] : ["  ops.enabled = off", "  http.enabled = off", "  commands.enabled = off"],

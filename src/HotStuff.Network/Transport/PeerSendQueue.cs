@@ -24,8 +24,8 @@ internal enum Urgency
 internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCounters counters, TimeProvider time)
     : SendQueue(maxBytes, pieceBytes)
 {
-    // The envelope takes a twentieth of the least.
-    private const int LeastFragment = 2 * 1024;
+    // With its envelope, the least fills two packets.
+    private const int LeastFragment = 2_700;
     private const int MostFragment = 256 * 1024;
 
     // Fragments grow or shrink until writing one takes between these times.
@@ -75,8 +75,12 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
     {
         foreach (var queue in _queues)
         {
-            if (queue.TryDequeue(out var next))
-                return next;
+            while (queue.TryDequeue(out var next))
+            {
+                if (next.Frame.IsObsolete?.Invoke() != true)
+                    return next;
+                _bytes[(int)next.Urgency] -= next.Frame.Bytes.Length;
+            }
         }
 
         return null;

@@ -5,7 +5,7 @@ namespace HotStuff.Network;
 
 /// <summary>
 /// A slow network for measurements. The connections of one replica take turns at its bandwidth, and their bytes then travel for the delay
-/// to their peer. Times are rounded up to milliseconds. Thread-safe.
+/// to their peer. Times are rounded up to milliseconds, or to a twelfth of the shortest delay, which saves wake-ups. Thread-safe.
 /// </summary>
 /// <param name="bytesPerSecond">0 for no limit.</param>
 /// <param name="time">The clock.</param>
@@ -27,6 +27,7 @@ internal sealed class SlowUplink(long bytesPerSecond, TimeProvider time)
     private readonly PriorityQueue<(Flow Flow, byte[] Bytes, int Length), (TimeSpan Due, long Order)> _travelling = new();
     private readonly long _start = time.GetTimestamp();
     private TimeSpan _freeAt;
+    private double _tick = 4;
     private long _parcels;
     private bool _hasNews;
     private bool _isStopped;
@@ -34,7 +35,12 @@ internal sealed class SlowUplink(long bytesPerSecond, TimeProvider time)
     private TimeSpan Now => time.GetElapsedTime(_start);
 
     /// <summary>Sends a stream's writes through this uplink. The caller keeps owning that stream.</summary>
-    public Stream Connect(Stream below, TimeSpan delay) => new Flow(this, below, delay);
+    public Stream Connect(Stream below, TimeSpan delay)
+    {
+        lock (_sending)
+            _tick = Math.Clamp(delay.TotalMilliseconds / 12, 1, _tick);
+        return new Flow(this, below, delay);
+    }
 
     /// <summary>Runs <see cref="Advance"/> on a thread of its own, until <see cref="Stop"/>.</summary>
     public void Start() => new Thread(Run) { IsBackground = true, Name = "uplink" }.Start();
@@ -84,8 +90,9 @@ internal sealed class SlowUplink(long bytesPerSecond, TimeProvider time)
             {
                 if (_isStopped)
                     return;
+                var sleep = wait is { } left ? (int)Math.Ceiling(Math.Max(left.TotalMilliseconds, _tick)) : Timeout.Infinite;
                 if (!_hasNews && !(wait <= TimeSpan.Zero))
-                    Monitor.Wait(_sending, wait is { } left ? (int)Math.Ceiling(left.TotalMilliseconds) : Timeout.Infinite);
+                    Monitor.Wait(_sending, sleep);
             }
         }
     }

@@ -32,6 +32,9 @@ public sealed class OutboundFrame(string manifest, byte[] bytes) : IWireMessage
     internal Urgency Urgency { get; init; } =
         manifest is Manifests.BlockResponse or Manifests.RangeResponse or Manifests.SnapshotResponse ? Urgency.CatchUp : Urgency.Protocol;
 
+    /// <summary>Whether a frame that has waited need not be sent any more.</summary>
+    internal Func<bool>? IsObsolete { get; init; }
+
     /// <summary>The frame as a peer receives it.</summary>
     public InboundFrame Received() => new(Manifest, Bytes);
 }

@@ -77,6 +77,7 @@ public static class WireEncoder
         new(Manifests.Spread, WireCodec.Write(frame, encoded).ToByteArray())
         {
             Urgency = frame.Message is LaneBatch ? Urgency.Lane : Urgency.Protocol,
+            IsObsolete = (frame.Message as LaneBatch)?.IsObsolete,
         };
 
     private static OutboundFrame Frame(string manifest, IMessage message) => new(manifest, message.ToByteArray());

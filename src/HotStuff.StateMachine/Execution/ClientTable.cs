@@ -63,8 +63,8 @@ public sealed partial class ClientTable
     /// <summary>Bytes of retained results, up to <see cref="MaxKeptBytes"/>.</summary>
     public long KeptBytes { get; private set; }
 
-    /// <summary>Byte limit of retained results: 64 full blocks.</summary>
-    public long MaxKeptBytes => 64L * _limits.MaxBlockBytes;
+    /// <summary>Byte limit of retained results: 64 full blocks, unless the chain has a limit.</summary>
+    public long MaxKeptBytes => _limits.MaxResultBytes ?? (64L * _limits.MaxBlockBytes);
 
     /// <summary>Counters since process start. Not replicated.</summary>
     public ClientTableCounters Counters { get; private init; } = new();

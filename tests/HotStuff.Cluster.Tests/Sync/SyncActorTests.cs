@@ -251,6 +251,24 @@ public sealed class SyncActorTests : ActorTests
         ExpectNoMsg(TimeSpan.Zero);
     }
 
+    [Fact]
+    public void After_a_late_answer_a_request_may_take_twice_as_long()
+    {
+        Fetch(head: 10);
+        var first = Request(1, head: 10);
+        Clock.Advance(Timeout);
+        Request(2, head: 10);
+        Answer(1, first, newest: 10, oldest: 1);
+        AwaitAssert(() => Assert.Equal(1, _counters.RefusedFor(Refusal.Unrequested)));
+        Clock.Advance(Timeout);
+        var third = Request(3, head: 10);
+
+        Clock.Advance(1.9 * Timeout);
+        Answer(3, third, newest: 10, oldest: 1);
+
+        Assert.Equal(10, Fed().Count);
+    }
+
     private IActorRef Start(int maxResponseBytes = 100_000, int maxBlocks = 1000)
     {
         var actor = ActorOfAsTestActorRef<SyncActor>(SyncActor.Props(new SyncActor.Setup(

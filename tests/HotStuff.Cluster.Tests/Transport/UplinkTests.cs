@@ -61,6 +61,21 @@ public sealed class UplinkTests : IDisposable
     }
 
     [Fact]
+    public void A_frame_that_became_obsolete_while_it_waited_is_dropped_and_frees_its_room()
+    {
+        var (queue, isObsolete) = (Connect(_arrived), false);
+        queue.SendLater(Envelope, Frame(50_001), Urgency.Lane, mayCut: true);
+        queue.SendLater(Envelope, new(Manifests.Spread, new byte[1_900_000]) { IsObsolete = () => isObsolete }, Urgency.Lane, mayCut: true);
+        isObsolete = true;
+        Run(100);
+        foreach (var size in new[] { 100_002, 100_003 })
+            queue.SendLater(Envelope, Frame(size), Urgency.Lane, mayCut: true);
+        Run(300);
+
+        Assert.Equal([50_001, 100_002, 100_003], Messages().Select(message => message.Length));
+    }
+
+    [Fact]
     public void A_peer_that_knows_no_fragments_gets_whole_frames()
     {
         Connect(_arrived).SendLater(Envelope, Frame(100_000), Urgency.CatchUp, mayCut: false);
@@ -91,7 +106,8 @@ public sealed class UplinkTests : IDisposable
         Assert.Equal([11, 12, 13], fragments.Add(last, maxBytes: 3)!.Value.ToArray());
     }
 
-    private static OutboundFrame Frame(int size) => new(Manifests.BlockResponse, [.. Enumerable.Range(0, size).Select(i => (byte)(i % 251))]);
+    private static OutboundFrame Frame(int size) =>
+        new(Manifests.BlockResponse, [.. Enumerable.Range(0, size).Select(i => (byte)(i % 251))]);
 
     private PeerSendQueue Connect(Stream below, int delayMs = 0)
     {
@@ -124,8 +140,9 @@ public sealed class UplinkTests : IDisposable
     private List<byte[]> Messages()
     {
         var fragments = new Fragments();
-        var messages = Frames().Select(frame =>
-            Encoding.UTF8.GetString(frame.Manifest.Span) == Manifests.Fragment ? fragments.Add(frame.Payload.Span, int.MaxValue) : frame.Payload);
+        var messages = Frames().Select(frame => Encoding.UTF8.GetString(frame.Manifest.Span) == Manifests.Fragment
+            ? fragments.Add(frame.Payload.Span, int.MaxValue)
+            : frame.Payload);
         return [.. messages.OfType<ReadOnlyMemory<byte>>().Select(message => message.ToArray())];
     }
 }

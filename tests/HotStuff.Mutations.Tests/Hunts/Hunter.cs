@@ -33,6 +33,6 @@ public static class Hunter
 
     /// <summary>All hunts by name.</summary>
     public static IReadOnlyDictionary<string, Action> Hunts { get; } =
-        Worlds.Hunts.Concat(Twins.Hunts).Concat(Turmoil.Hunts).Concat(Scenarios.Hunts).Concat(Floods.Hunts)
+        Worlds.Hunts.Concat(Twins.Hunts).Concat(Turmoil.Hunts).Concat(Scenarios.Hunts).Concat(Floods.Hunts).Concat(LaneFaults.Hunts)
             .ToDictionary(StringComparer.Ordinal);
 }

@@ -27,12 +27,25 @@ internal sealed class ChangedLimits
         "--snapshot-bytes", "After how many bytes of commands a snapshot is taken, if that comes first", 64 * 1024, 1024 * 1024 * 1024);
 
     private readonly Option<string?> _checkpoints = CheckpointsOption();
+    private readonly Option<bool> _wide = WideOption();
 
     private readonly Option<string?> _authorities = NewOption.OptionalText(
         "--authorities", "Public keys of those who decide what clients may do, separated by commas", "KEY,KEY");
 
     public IReadOnlyList<Option> All =>
-        [_batch, _blockBytes, _commandBytes, _window, _sessions, _snapshotBlocks, _snapshotBytes, _checkpoints, _authorities];
+        [_batch, _blockBytes, _commandBytes, _window, _sessions, _snapshotBlocks, _snapshotBytes, _checkpoints, _wide, _authorities];
+
+    public static Option<bool> WideOption() => NewOption.Flag(
+        "--wide", "Limits for replicas on several continents: blocks of 16 MiB and 32,000 commands; other options override them");
+
+    /// <summary>A block holds what 1 Gbit/s carries in a long round trip. Results and snapshots would otherwise follow its size.</summary>
+    public static ProtocolLimits Wide(ProtocolLimits limits) => limits with
+    {
+        MaxBlockCommands = 32_000,
+        MaxBlockBytes = 16 * 1024 * 1024,
+        SnapshotBytes = 1024 * 1024 * 1024,
+        MaxResultBytes = 64 * 1024 * 1024,
+    };
 
     public static Option<string?> CheckpointsOption() => NewOption.OptionalChoice(
         "--checkpoints",
@@ -51,10 +64,13 @@ internal sealed class ChangedLimits
         var before = GenesisFile.Encode(first);
         return string.Join(", ", GenesisFile.Encode(present)
             .Where(limit => !JsonNode.DeepEquals(limit.Value, before[limit.Key]))
-            .Select(limit => $"{limit.Key} {limit.Value} ({before[limit.Key]} in the genesis file)"));
+            .Select(limit => $"{limit.Key} {limit.Value} ({before[limit.Key] ?? "none"} in the genesis file)"));
     }
 
-    public ProtocolLimits Read(ParseResult arguments, ProtocolLimits present) => present with
+    public ProtocolLimits Read(ParseResult arguments, ProtocolLimits present) =>
+        WithGiven(arguments, arguments.GetValue(_wide) ? Wide(present) : present);
+
+    private ProtocolLimits WithGiven(ParseResult arguments, ProtocolLimits present) => present with
     {
         MaxBlockCommands = arguments.GetValue(_batch) ?? present.MaxBlockCommands,
         MaxBlockBytes = arguments.GetValue(_blockBytes) ?? present.MaxBlockBytes,

@@ -1,0 +1,28 @@
+using HotStuff.Crypto;
+
+namespace HotStuff.Host.Tests;
+
+public sealed class WideChainTests : IDisposable
+{
+    private readonly TemporaryDirectory _directory = new();
+
+    public void Dispose() => _directory.Dispose();
+
+    [Fact]
+    public async Task One_option_of_keygen_makes_large_blocks_and_bounds_their_results_and_other_options_override_it()
+    {
+        (await HotStuffProcess.RunAsync("keygen", "--wide", "--batch", "9000", "--out", _directory.Path)).Succeeded();
+
+        var limits = Genesis.Load(_directory.File("genesis.json")).Limits;
+        Assert.Equal((9_000, 16 << 20, 1 << 30), (limits.MaxBlockCommands, limits.MaxBlockBytes, limits.SnapshotBytes));
+        Assert.Equal(64 << 20, new StateMachine.ClientTable(limits).MaxKeptBytes);
+    }
+
+    [Fact]
+    public void A_file_of_places_has_a_line_of_delays_for_each()
+    {
+        File.WriteAllText(_directory.File("places"), "# one way\r\nnear 1 40\r\n\r\nfar\t40  1\r\n");
+
+        Assert.Equal([[1, 40], [40, 1]], Places.Load(_directory.File("places")));
+    }
+}

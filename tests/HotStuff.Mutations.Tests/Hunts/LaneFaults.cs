@@ -1,0 +1,78 @@
+using HotStuff.Consensus;
+using HotStuff.Simulation;
+
+namespace HotStuff.Mutations.Tests;
+
+/// <summary>One replica lies in dissemination. ShortViews: it makes no view time out. LinksOnce: honest leaders still only refer.</summary>
+internal static class LaneFaults
+{
+    private const int Batches = 24;
+    private const int InBatch = 50;
+
+    public static IReadOnlyDictionary<string, Action> Hunts { get; } = new Dictionary<string, Action>(StringComparer.Ordinal)
+    {
+        ["lanes without faults"] = () => RequireShortViews(Run((_, _) => true)),
+        ["a lane that leaves one out"] = () =>
+            RequireShortViews(Run((_, sent) => sent is not { Message: LaneBatch, FromNode: 0, ToNode: 2 })),
+        ["a lane that reaches nobody"] = () => Run((_, sent) => sent is not { Message: LaneBatch or Effect.PassOn, FromNode: 0 }),
+        ["two contents under one number"] = () => RequireShortViews(Run(SwapContents)),
+        ["low marks"] = () => Require(
+            Run((cluster, sent) => Mark(cluster, sent, 1)).Exists(sent => sent is { Message: ShortProposal, FromNode: not 3 }),
+            "LinksOnce",
+            "only the liar refers to batches"),
+        ["high marks"] = () => Require(
+            !Run((cluster, sent) => sent is not { Message: LaneBatch, FromNode: 0 } && Mark(cluster, sent, long.MaxValue))
+                .Exists(sent => sent.Message is PartsRequest),
+            "LinksOnce",
+            "a leader refers to batches that only it has"),
+    };
+
+    private static bool SwapContents(SimulatedCluster cluster, Envelope sent)
+    {
+        if (sent is not { Message: LaneBatch { Segment.Count: InBatch } batch, FromNode: 0, ToNode: 2 })
+            return true;
+        cluster.Send(sent.From, sent.To, batch with { Segment = Commands(1000 + (int)batch.Segment.Client.Value, 1) });
+        return false;
+    }
+
+    private static bool Mark(SimulatedCluster cluster, Envelope sent, long mark)
+    {
+        if (sent is not { Message: LaneMarks marks, FromNode: 3 } || marks.Numbers[0] == mark)
+            return true;
+        cluster.Send(sent.From, sent.To, new LaneMarks([mark, mark, mark, mark]));
+        return false;
+    }
+
+    /// <summary>Requires that all batches are committed, and returns all messages.</summary>
+    private static List<Envelope> Run(Func<SimulatedCluster, Envelope, bool> deliver)
+    {
+        var messages = new List<Envelope>();
+        var cluster = new SimulatedCluster(4) { Watch = messages.Add };
+        cluster.Deliver = sent => deliver(cluster, sent);
+        foreach (var replica in cluster.Replicas)
+            replica.HasLanes = true;
+        cluster.Start();
+        cluster.Run(Arena.Second);
+        for (var client = 1; client <= Batches; client++)
+        {
+            cluster.Submit(new ReplicaId(client % 3), Commands(client, InBatch));
+            cluster.Run(TimeSpan.FromMilliseconds(1));
+        }
+
+        cluster.Run(20 * Arena.Second);
+        Require(cluster.Replicas.All(replica => replica.State.CommandsExecuted >= Batches * InBatch), "EventualCommit", "batches wait");
+        return messages;
+    }
+
+    private static void RequireShortViews(List<Envelope> messages) =>
+        Require(!messages.Exists(sent => sent.Message is Complaint), "ShortViews", "a view timed out");
+
+    private static void Require(bool holds, string invariant, string otherwise)
+    {
+        if (!holds)
+            throw new InvariantBrokenException(invariant, otherwise);
+    }
+
+    private static CommandSegment Commands(int client, int count) =>
+        CommandSegment.Create(new ClientId((UInt128)client), 1, [.. Enumerable.Repeat(ReadOnlyMemory<byte>.Empty, count)]);
+}
