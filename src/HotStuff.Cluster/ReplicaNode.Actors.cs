@@ -118,6 +118,7 @@ public sealed partial class ReplicaNode
             Misbehave = misbehave,
             Recorder = _recorder,
             SpreadAbove = settings.SpreadAbove,
+            ExecutesQuickly = stateMachine is KeyValueStore && !settings.State.IsOnDisk,
             Views = new ViewLengths(settings.Pacemaker, settings.ViewsInTimeout),
             Stored = _stored,
         })

@@ -47,6 +47,9 @@ public sealed partial class ConsensusActor
         /// <summary>The threshold of dissemination; 0 if it is off.</summary>
         internal long SpreadAbove { get; init; }
 
+        /// <summary>Whether no command can take long. Only then may a thread that reads a peer's messages execute them.</summary>
+        internal bool ExecutesQuickly { get; init; }
+
         /// <summary>Stretches timers, through all epochs.</summary>
         internal ViewLengths Views { get; init; } = new(new PacemakerSettings(), viewsInTimeout: 0);
 

@@ -181,7 +181,7 @@ public sealed partial class ConsensusActor : UntypedActor
         while (_interpreter.FollowUps.TryDequeue(out var followUp))
             Step(followUp);
         if (_group?.NextWrite() is var (record, blocks))
-            _setup.Writer.Tell(new WriterActor.Write(record, blocks));
+            _interpreter.Write(record, blocks);
     }
 
     /// <summary>Gives one event to the replica and runs its effects, which may queue follow-up events.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
@@ -105,10 +106,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
                 break;
             case Effect.Commit commit:
                 setup.Store.Commit(commit.Blocks, commit.Certificate);
-                setup.Counters.Committed(commit.Blocks.Length, commit.Blocks.Sum(block => block.CommandCount));
-                // Sent before the results, because replies name the next proposer.
-                setup.Gateway.Tell(new GatewayActor.Proposes(setup.Replica.NextProposer));
-                setup.Executor.Tell(commit);
+                Execute(commit);
                 RecordBlockSizes(commit);
                 break;
             case Effect.Restart restart:
@@ -151,6 +149,33 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
             default:
                 throw new InvalidOperationException($"no interpretation for {effect}");
         }
+    }
+
+    /// <summary>Gives a write to the writer.</summary>
+    public void Write(SafetyRecord record, ImmutableArray<Block> blocks) =>
+        Tell(setup.Writer!, new WriterActor.Write(record, blocks), isShort: AreSmall(blocks));
+
+    // Waking another thread takes longer than writing or executing such blocks.
+    private static bool AreSmall(ImmutableArray<Block> blocks) =>
+        blocks.Sum(block => block.CommandCount) <= 16 && blocks.Sum(block => (long)block.Encoded.Length) <= 16 * 1024;
+
+    private static void Tell(IActorRef actor, object message, bool isShort)
+    {
+        if (isShort)
+            InlineTurns.TellLast(actor, message);
+        else
+            actor.Tell(message);
+    }
+
+    private void Execute(Effect.Commit commit)
+    {
+        var commands = commit.Blocks.Sum(block => block.CommandCount);
+        setup.Counters.Committed(commit.Blocks.Length, commands);
+        // Sent before the results, because replies name the next proposer.
+        var isSpreading = Dissemination is { Lanes.IsSpreading: true };
+        if (commands > 0)
+            setup.Gateway.Tell(new GatewayActor.Proposes(setup.Replica.NextProposer) { IsSpreading = isSpreading });
+        Tell(setup.Executor, commit, isShort: setup.ExecutesQuickly && AreSmall(commit.Blocks));
     }
 
     private void Propose(Proposal proposal)

@@ -195,7 +195,9 @@ public sealed partial class ClientConnection
                 var read = await reader.ReadAsync(_isWelcome ? _ending.Token : hello.Token);
                 var buffer = read.Buffer;
                 var unread = buffer.Length;
-                if (HandleAll(ref buffer) is { } reason)
+                ClientDisconnect? ended = null;
+                InlineTurns.Read(() => ended = HandleAll(ref buffer));
+                if (ended is { } reason)
                     return reason;
                 _traffic.CountReceived(unread - buffer.Length);
                 var isPaused = !_credit.MayRead;

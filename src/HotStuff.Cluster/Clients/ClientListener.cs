@@ -7,8 +7,8 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster.Clients;
 
 /// <summary>
-/// The TCP listener for clients, which share neither connections nor threads with replica traffic. Memory is bounded by the connection
-/// limit and each connection's buffers.
+/// The TCP listener for clients, which share no connections with replica traffic. Memory is bounded by the connection limit and each
+/// connection's buffers.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClientListener : IAsyncDisposable

@@ -42,3 +42,12 @@ public sealed class ReaderRunsExecutor(Config config, IDispatcherPrerequisites p
     /// <inheritdoc/>
     public override ExecutorService Produce(string id) => new InlineTurns.Executor(id, InlineTurns.RunOnReader);
 }
+
+/// <summary>Runs actors on the pool, except for turns that <see cref="InlineTurns.TellLast"/> causes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class PoolRunsExecutor(Config config, IDispatcherPrerequisites prerequisites)
+    : ExecutorServiceConfigurator(config, prerequisites)
+{
+    /// <inheritdoc/>
+    public override ExecutorService Produce(string id) => new InlineTurns.Executor(id, InlineTurns.RunOnPoolOrLast);
+}

@@ -1,14 +1,17 @@
+using System.Diagnostics.CodeAnalysis;
+using Akka.Actor;
 using Akka.Dispatch;
 
 namespace HotStuff.Network;
 
 /// <summary>
-/// Actor turns that a thread runs itself to avoid wake-ups; see <see cref="ReaderRunsExecutor"/> and <see cref="CallerRunsExecutor"/>.
+/// Actor turns that a thread runs itself to avoid wake-ups; see <see cref="ReaderRunsExecutor"/>, <see cref="PoolRunsExecutor"/> and
+/// <see cref="CallerRunsExecutor"/>.
 /// </summary>
 internal sealed class InlineTurns(int maxTurns)
 {
     /// <summary>Enough turns to answer a message. The pool runs the rest, so a busy actor cannot stall a connection.</summary>
-    private const int MaxReaderTurns = 8;
+    private const int MaxReaderTurns = 12;
 
     [ThreadStatic]
     private static InlineTurns? _ofReader;
@@ -17,7 +20,9 @@ internal sealed class InlineTurns(int maxTurns)
     private static InlineTurns? _ofCaller;
 
     private readonly Queue<IRunnable> _waiting = new();
+    private readonly Queue<IRunnable> _last = new();
     private bool _isRunning;
+    private bool _takesLast;
 
     /// <summary>Delivers received messages, then runs the turns that follow from them.</summary>
     public static void Read(Action deliver) => (_ofReader ??= new InlineTurns(MaxReaderTurns)).Run(deliver);
@@ -26,6 +31,23 @@ internal sealed class InlineTurns(int maxTurns)
     {
         if (_ofReader is { _isRunning: true } reader)
             reader._waiting.Enqueue(turn);
+        else
+            ThreadPool.UnsafeQueueUserWorkItem(turn, preferLocal: false);
+    }
+
+    /// <summary>Tells an actor whose turn may wait briefly. A reader runs that turn last, so that it holds up no other.</summary>
+    public static void TellLast(IActorRef actor, object message)
+    {
+        var reader = _ofReader is { _isRunning: true } running ? running : null;
+        reader?._takesLast = true;
+        actor.Tell(message);
+        reader?._takesLast = false;
+    }
+
+    public static void RunOnPoolOrLast(IRunnable turn)
+    {
+        if (_ofReader is { _takesLast: true } reader)
+            reader._last.Enqueue(turn);
         else
             ThreadPool.UnsafeQueueUserWorkItem(turn, preferLocal: false);
     }
@@ -44,17 +66,19 @@ internal sealed class InlineTurns(int maxTurns)
         try
         {
             first?.Invoke();
-            for (var taken = 0; taken < maxTurns && _waiting.TryDequeue(out var turn); taken++)
+            for (var taken = 0; taken < maxTurns && TryTake(out var turn); taken++)
                 turn.Run();
         }
         finally
         {
             _isRunning = false;
             // Queued turns must still run, also after an unexpected exception.
-            while (_waiting.TryDequeue(out var turn))
+            while (TryTake(out var turn))
                 ThreadPool.UnsafeQueueUserWorkItem(turn, preferLocal: false);
         }
     }
+
+    private bool TryTake([NotNullWhen(true)] out IRunnable? turn) => _waiting.TryDequeue(out turn) || _last.TryDequeue(out turn);
 
     public sealed class Executor(string id, Action<IRunnable> execute) : ExecutorService(id)
     {

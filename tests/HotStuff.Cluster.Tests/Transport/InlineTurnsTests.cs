@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Akka.Actor;
 using Akka.Dispatch;
 
 namespace HotStuff.Cluster.Tests;
@@ -54,6 +55,33 @@ public sealed class InlineTurnsTests
         Assert.NotEqual(Environment.CurrentManagedThreadId, Assert.Single(_threads));
     }
 
+    [Fact]
+    public void A_turn_that_may_wait_runs_on_the_reader_when_no_other_is_left()
+    {
+        var order = new ConcurrentQueue<string>();
+        var writer = new Scheduling(() => InlineTurns.RunOnPoolOrLast(new ActionRunnable(() => order.Enqueue("write"))));
+
+        InlineTurns.Read(() =>
+        {
+            InlineTurns.TellLast(writer, "record");
+            InlineTurns.RunOnReader(new ActionRunnable(() => order.Enqueue("other")));
+        });
+
+        Assert.Equal(["other", "write"], order);
+    }
+
+    [Fact]
+    public void A_reader_leaves_long_turns_to_the_pool()
+    {
+        using var ran = new ManualResetEventSlim();
+
+        InlineTurns.Read(() =>
+        {
+            InlineTurns.RunOnPoolOrLast(new ActionRunnable(ran.Set));
+            Assert.True(ran.Wait(Bound));
+        });
+    }
+
     /// <summary>A turn from which others follow.</summary>
     private ActionRunnable Turn(int turns) => new(() =>
     {
@@ -61,4 +89,13 @@ public sealed class InlineTurnsTests
         if (turns > 1)
             InlineTurns.RunOnReader(Turn(turns - 1));
     });
+
+    private sealed class Scheduling(Action schedule) : MinimalActorRef
+    {
+        public override ActorPath Path { get; } = new RootActorPath(Address.AllSystems);
+
+        public override IActorRefProvider Provider => throw new NotSupportedException();
+
+        protected override void TellInternal(object message, IActorRef sender) => schedule();
+    }
 }
