@@ -17,7 +17,7 @@ public sealed class LaneMutations(ITestOutputHelper output) : MutationTests(outp
             Proposals,
             "if (entries.Exists(IsMoving) || IsLarge(wholeBytes))",
             "if (wholeBytes >= 0)",
-            ["a lane that reaches nobody"],
+            ["lost marks"],
             ["EventualCommit"]),
         new("the lowest marks decide", Proposals, OfQuorum, ".Last()", ["low marks"], ["LinksOnce"]),
         new("the highest marks decide", Proposals, OfQuorum, ".First()", ["high marks"], ["LinksOnce"]),

@@ -14,7 +14,7 @@ internal static class LaneFaults
         ["lanes without faults"] = () => RequireShortViews(Run((_, _) => true)),
         ["a lane that leaves one out"] = () =>
             RequireShortViews(Run((_, sent) => sent is not { Message: LaneBatch, FromNode: 0, ToNode: 2 })),
-        ["a lane that reaches nobody"] = () => Run((_, sent) => sent is not { Message: LaneBatch or Effect.PassOn, FromNode: 0 }),
+        ["lost marks"] = () => Run((_, sent) => sent.Message is not LaneMarks),
         ["two contents under one number"] = () => RequireShortViews(Run(SwapContents)),
         ["low marks"] = () => Require(
             Run((cluster, sent) => Mark(cluster, sent, 1)).Exists(sent => sent is { Message: ShortProposal, FromNode: not 3 }),
@@ -59,7 +59,7 @@ internal static class LaneFaults
             cluster.Run(TimeSpan.FromMilliseconds(1));
         }
 
-        cluster.Run(20 * Arena.Second);
+        cluster.Run(8 * Arena.Second);
         Require(cluster.Replicas.All(replica => replica.State.CommandsExecuted >= Batches * InBatch), "EventualCommit", "batches wait");
         return messages;
     }
