@@ -74,6 +74,22 @@ public class LaneTests
     }
 
     [Fact]
+    public void In_a_long_view_a_voter_renews_its_marks_a_few_times()
+    {
+        var lanes = Run("chained", _ => { }).Replicas[2].Replica.Disseminate(0, 1);
+        lanes.Peers = _ => PeerLanes.Reads;
+        lanes.MarksFor(new ReplicaId(1));
+
+        for (var number = 1; number <= 100; number++)
+        {
+            lanes.Now += TimeSpan.FromMilliseconds(10);
+            lanes.Receive(new ReplicaId(0), new LaneBatch(number, Commands(client: number, first: 1)));
+        }
+
+        Assert.Equal([2, 4, 6, 8, 10, 12, 14, 16], lanes.Outgoing.Select(sent => ((LaneMarks)sent.Message).Numbers[0]));
+    }
+
+    [Fact]
     public void Two_contents_under_one_number_give_no_replica_a_wrong_block()
     {
         var cluster = Run("chained", started => started.Deliver = sent =>

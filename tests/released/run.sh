@@ -72,6 +72,11 @@ replace() {
   start "$1" "$2"
   wait_for "$1"
   wait "$load" || { cat "$chain/load.log"; fail "the client got wrong answers or none while replica $1 changed its program"; }
+  # Full blocks, whose commands this program spreads. The releases must get them whole.
+  "$new" bench --payload 1024 --duration 1 --warmup 0 --genesis "$chain/genesis.json" > "$chain/load.log" 2>&1 || {
+    cat "$chain/load.log"
+    fail "full blocks failed after replica $1 changed its program"
+  }
   visit
 }
 replace_all() {

@@ -24,6 +24,7 @@ internal sealed class Dissemination
     private readonly ConsensusActor.Setup _setup;
     private readonly Func<PeersSnapshot> _peers;
     private readonly Disseminator _lanes;
+    private (SpreadMessage Message, Func<UInt128, OutboundFrame> Frames)? _last;
     private bool _isPolling;
 
     private Dissemination(ConsensusActor.Setup setup, Func<PeersSnapshot> peers)
@@ -45,11 +46,14 @@ internal sealed class Dissemination
     public static Dissemination? Of(ConsensusActor.Setup setup, Func<PeersSnapshot> peers) =>
         setup.SpreadAbove > 0 && setup.Replica.IsValidator ? new Dissemination(setup, peers) : null;
 
-    /// <summary>Sends a message if the peer has a link.</summary>
-    public void Send(ReplicaId to, SpreadMessage message, byte[] encoded)
+    /// <summary>Sends a message if the peer has a link. One that goes to several in a row is encoded once.</summary>
+    public void Send(ReplicaId to, SpreadMessage message)
     {
-        if (_peers().Find(to) is { } peer)
-            peer.Target.Tell(WireEncoder.Encode(new SpreadFrame(peer.Own, _setup.Replica.Self, message), encoded), ActorRefs.NoSender);
+        if (_peers().Find(to) is not { } peer)
+            return;
+        if (!ReferenceEquals(_last?.Message, message))
+            _last = (message, WireEncoder.Encode(_setup.Replica.Self, message));
+        peer.Target.Tell(_last!.Value.Frames(peer.Own), ActorRefs.NoSender);
     }
 
     public void OnPoll()
@@ -61,13 +65,8 @@ internal sealed class Dissemination
     /// <summary>Hands on all that the last calls have produced.</summary>
     public void Flush(IActorContext context)
     {
-        (SpreadMessage? Message, byte[] Encoded) last = (null, []);
         while (_lanes.Outgoing.TryDequeue(out var next))
-        {
-            last = ReferenceEquals(last.Message, next.Message) ? last : (next.Message, next.Message.Encode());
-            Send(next.To, next.Message, last.Encoded);
-        }
-
+            Send(next.To, next.Message);
         while (_lanes.Assembled.TryDequeue(out var proposal))
             _setup.Crypto.Tell(proposal);
         if (_isPolling || !_lanes.IsWaiting)

@@ -74,7 +74,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
                 if (send.Message is Vote && Dissemination is { } spread && send.To == setup.Replica.NextProposer
                     && spread.Lanes.MarksFor(send.To) is { } marks)
                 {
-                    spread.Send(send.To, marks, marks.Encode());
+                    spread.Send(send.To, marks);
                 }
 
                 if (Peers.Find(send.To) is { } peer)
@@ -181,11 +181,10 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
     private void Propose(Proposal proposal)
     {
         var (shortened, whole) = (Dissemination?.Lanes.Shorten(proposal), default(OutboundFrame));
-        var encoded = shortened?.Encode();
         foreach (var link in Peers.Links)
         {
             if (shortened is not null && Dissemination!.Lanes.Reads(link.Address.Replica))
-                Dissemination.Send(link.Address.Replica, shortened, encoded!);
+                Dissemination.Send(link.Address.Replica, shortened);
             else
                 link.Target.Tell(whole ??= WireEncoder.Encode(proposal), ActorRefs.NoSender);
         }

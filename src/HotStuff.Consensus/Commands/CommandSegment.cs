@@ -67,6 +67,13 @@ public sealed class CommandSegment
     /// <summary>Client authentication; null if unsigned.</summary>
     public SegmentProof? Proof => IsSigned ? SegmentProof.Read(EncodedProof) : null;
 
+    /// <summary>Takes the cached digest of an equal body, since comparing is much quicker than hashing.</summary>
+    internal void ShareDigest(CommandSegment original)
+    {
+        if (original._bodyDigest is { } digest && Body.Span.SequenceEqual(original.Body.Span))
+            _bodyDigest = digest;
+    }
+
     internal ReadOnlyMemory<byte> EncodedProof => Encoded[HeaderSize.._bodyStart];
 
     /// <summary>Last height that may order the batch.</summary>

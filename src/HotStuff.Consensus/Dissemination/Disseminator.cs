@@ -35,6 +35,10 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
     // Repeated batches take one part in so many of the link.
     private const int RepeatsShare = 8;
 
+    // Marks that follow those of a vote.
+    private const int MarksInView = 8;
+    private static readonly TimeSpan BetweenMarks = TimeSpan.FromMilliseconds(20);
+
     // The threshold is what the link sends in this time.
     private static readonly TimeSpan ThresholdTime = TimeSpan.FromMilliseconds(8);
 
@@ -45,6 +49,7 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
 
     // Own batches that peers have no room for yet.
     private readonly Queue<LaneEntry> _unsent = new();
+    private (ReplicaId Leader, TimeSpan At, int Left) _marked;
     private long _unsentBytes;
     private long _lastSent;
     private int _quiet = QuietBlocks;
@@ -100,6 +105,7 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
         {
             case LaneBatch batch:
                 _lanes.Add(_lanes.All[position], batch.Number, batch.Segment, Now);
+                RenewMarks();
                 break;
             case LaneMarks marks when marks.Numbers.Length == committee.Size:
                 _marks[position] = marks.Numbers;
@@ -119,8 +125,11 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
     }
 
     /// <summary>The marks for the next leader, to be sent before the vote; null while no lane is in use.</summary>
-    public LaneMarks? MarksFor(ReplicaId leader) =>
-        _lanes.IsEmpty || !Reads(leader) ? null : new LaneMarks([.. _lanes.All.Select(OwnMark)]);
+    public LaneMarks? MarksFor(ReplicaId leader)
+    {
+        _marked = (leader, Now, MarksInView);
+        return _lanes.IsEmpty || !Reads(leader) ? null : new LaneMarks([.. _lanes.All.Select(OwnMark)]);
+    }
 
     /// <summary>The batches of a forward that the peer does not get through a lane.</summary>
     /// <remarks>Lanes also stall when links are full, and repeating all their batches would keep them full. So few are repeated.</remarks>
@@ -157,6 +166,15 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
     private bool IsMoving(LaneEntry entry) => Now - entry.Arrived < Patience(Stalled, Stalled * entry.Lane.Bytes)
         || (entry.Number > entry.Lane.Committed.Number && Now - entry.Lane.Committed.At < Stalled * Timeout
             && Now - entry.Arrived < LongestQueue * Timeout);
+
+    /// <summary>In a long view, the marks of a near voter would be old by the time the far ones complete the quorum.</summary>
+    private void RenewMarks()
+    {
+        if (_marked is not (var leader, var at, > 0 and var left) || Now - at < BetweenMarks || MarksFor(leader) is not { } marks)
+            return;
+        _marked = (leader, Now, left - 1);
+        Outgoing.Enqueue((leader, marks));
+    }
 
     /// <summary>Sends own batches, as far as the peers' mempools have room for uncommitted ones.</summary>
     private void Release()

@@ -9,7 +9,7 @@ internal sealed record AssembledProposal(ReplicaId From, ShortProposal Short, Im
     /// <summary>The block's encoding. Decoding it checks the payload's length and digest.</summary>
     public byte[] Encode()
     {
-        var bytes = new byte[Short.Header.Length + Segments.Sum(segment => segment.Encoded.Length)];
+        var bytes = GC.AllocateUninitializedArray<byte>(Short.Header.Length + Segments.Sum(segment => segment.Encoded.Length));
         var writer = new CanonicalWriter(bytes);
         writer.Bytes(Short.Header.Span);
         foreach (var segment in Segments)

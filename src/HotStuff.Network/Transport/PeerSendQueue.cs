@@ -48,13 +48,13 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
         lock (Gate)
         {
             ref var bytes = ref _bytes[(int)urgency];
-            if (bytes > 0 && bytes + frame.Bytes.Length > _maxBytes)
+            if (bytes > 0 && bytes + frame.Shared.Length > _maxBytes)
             {
                 counters.CountUnsent();
                 return;
             }
 
-            bytes += frame.Bytes.Length;
+            bytes += frame.Shared.Length;
             _queues[(int)urgency].Enqueue(new Waiting(envelope, frame, urgency, mayCut));
         }
 
@@ -66,9 +66,10 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
         if (_last is var (at, isFull) && time.GetElapsedTime(at) is var took && (took > Slow || (isFull && took < Quick)))
             _fragmentBytes = Math.Clamp(took > Slow ? _fragmentBytes / 2 : 2 * _fragmentBytes, LeastFragment, MostFragment);
         var room = _fragmentBytes;
-        while (room >= LeastFragment / 2 && (_present ??= Next()) is { } waiting)
+        // Joining costs the peer two copies, so a frame is cut only if it does not fit an empty write.
+        while (room > 0 && (_present ??= Next()) is { } waiting && (room == _fragmentBytes || waiting.Frame.Shared.Length <= room))
             room -= Write(waiting, room);
-        _last = room == _fragmentBytes ? null : (time.GetTimestamp(), IsFull: room < LeastFragment / 2);
+        _last = room == _fragmentBytes ? null : (time.GetTimestamp(), IsFull: room <= 0 || _present is not null);
     }
 
     private Waiting? Next()
@@ -79,7 +80,7 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
             {
                 if (next.Frame.IsObsolete?.Invoke() != true)
                     return next;
-                _bytes[(int)next.Urgency] -= next.Frame.Bytes.Length;
+                _bytes[(int)next.Urgency] -= next.Frame.Shared.Length;
             }
         }
 
@@ -89,15 +90,16 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
     private int Write(Waiting waiting, int room)
     {
         var (envelope, frame, urgency, mayCut) = waiting;
-        var isWhole = _sent == 0 && (frame.Bytes.Length <= room || !mayCut);
-        var body = frame.Bytes.AsSpan(_sent, isWhole ? frame.Bytes.Length : Math.Min(room, frame.Bytes.Length - _sent));
-        var isLast = _sent + body.Length == frame.Bytes.Length;
+        var isWhole = _sent == 0 && (frame.Shared.Length <= room || !mayCut);
+        var body = frame.Shared.AsSpan(_sent, isWhole ? frame.Shared.Length : Math.Min(room, frame.Shared.Length - _sent));
+        var isLast = _sent + body.Length == frame.Shared.Length;
         var (manifest, prefix) = isWhole ? (frame.Manifest, 0) : (Manifests.Fragment, Fragments.PrefixBytes);
+        var suffix = isLast ? frame.Suffix : [];
         Span<byte> head = stackalloc byte[envelope.MaxHeadSize + prefix];
-        var length = envelope.WriteHead(head, manifest, prefix + body.Length);
+        var length = envelope.WriteHead(head, manifest, prefix + body.Length + suffix.Length);
         if (!isWhole)
             Fragments.WritePrefix(head[length..], frame.Manifest, isFirst: _sent == 0, isLast);
-        var outgoing = new Outgoing(head[..(length + prefix)], body, AkkaFrameWriter.TailOf(manifest));
+        var outgoing = new Outgoing(head[..(length + prefix)], body, (byte[])[.. suffix, .. AkkaFrameWriter.TailOf(manifest)]);
         if (TrySend(outgoing) == Sent.Taken)
             counters.CountSent(outgoing.Size);
         _bytes[(int)urgency] -= body.Length;

@@ -27,7 +27,13 @@ public sealed class OutboundFrame(string manifest, byte[] bytes) : IWireMessage
     public string Manifest { get; } = manifest;
 
     /// <summary>The encoding; must not be modified.</summary>
-    public byte[] Bytes { get; } = bytes;
+    public byte[] Bytes => field ??= Suffix is [] ? Shared : [.. Shared, .. Suffix];
+
+    /// <summary>The beginning of <see cref="Bytes"/>, which frames to several peers can share.</summary>
+    internal byte[] Shared { get; } = bytes;
+
+    /// <summary>The few bytes that follow it.</summary>
+    internal byte[] Suffix { get; init; } = [];
 
     internal Urgency Urgency { get; init; } =
         manifest is Manifests.BlockResponse or Manifests.RangeResponse or Manifests.SnapshotResponse ? Urgency.CatchUp : Urgency.Protocol;

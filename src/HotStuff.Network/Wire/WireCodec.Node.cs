@@ -54,14 +54,15 @@ internal partial struct WireCodec
         Features = (LinkFeatures)wire.Features,
     };
 
-    public static Wire.Spread Write(SpreadFrame frame, byte[] encoded) => new()
+    public static Wire.Spread Write(ReplicaId from, SpreadMessage message) => new()
     {
-        Token = Write(frame.Token),
-        From = Write(frame.From),
-        Message = Wrap(encoded),
-        EntryCertificate = Write((frame.Message as ShortProposal)?.EntryCertificate),
-        Signature = frame.Message is ShortProposal proposal ? Write(proposal.Signature) : ByteString.Empty,
+        From = Write(from),
+        Message = Wrap(message.Encode()),
+        EntryCertificate = Write((message as ShortProposal)?.EntryCertificate),
+        Signature = message is ShortProposal proposal ? Write(proposal.Signature) : ByteString.Empty,
     };
+
+    public static Wire.Spread SpreadTo(UInt128 token) => new() { Token = Write(token) };
 
     private SpreadFrame? Read(Wire.Spread wire)
     {
@@ -72,8 +73,14 @@ internal partial struct WireCodec
         return message is null ? null : new SpreadFrame(token, from, message);
     }
 
-    public Proposal? Read(AssembledProposal assembled) =>
-        Block(assembled.Encode()) is { } block ? new Proposal(block, assembled.Short.EntryCertificate, assembled.Short.Signature) : null;
+    public Proposal? Read(AssembledProposal assembled)
+    {
+        if (Block(assembled.Encode()) is not { } block)
+            return null;
+        foreach (var (copy, original) in block.Segments.Zip(assembled.Segments))
+            copy.ShareDigest(original);
+        return new Proposal(block, assembled.Short.EntryCertificate, assembled.Short.Signature);
+    }
 
     public static Wire.PassOn Write(PassOn passOn, ReadOnlyMemory<byte> segments) =>
         new() { Token = Write(passOn.Token), From = Write(passOn.From), Segments = Wrap(segments) };

@@ -72,13 +72,18 @@ public static class WireEncoder
         return frames;
     }
 
-    /// <summary>Takes the message's own encoding, which all recipients share.</summary>
-    internal static OutboundFrame Encode(SpreadFrame frame, byte[] encoded) =>
-        new(Manifests.Spread, WireCodec.Write(frame, encoded).ToByteArray())
+    /// <summary>Encodes the message once, and returns the frame for each recipient's token.</summary>
+    internal static Func<UInt128, OutboundFrame> Encode(ReplicaId from, SpreadMessage message)
+    {
+        var shared = WireCodec.Write(from, message).ToByteArray();
+        // Protocol Buffers allow fields in any order, so the token can come last.
+        return token => new(Manifests.Spread, shared)
         {
-            Urgency = frame.Message is LaneBatch ? Urgency.Lane : Urgency.Protocol,
-            IsObsolete = (frame.Message as LaneBatch)?.IsObsolete,
+            Suffix = WireCodec.SpreadTo(token).ToByteArray(),
+            Urgency = message is LaneBatch ? Urgency.Lane : Urgency.Protocol,
+            IsObsolete = (message as LaneBatch)?.IsObsolete,
         };
+    }
 
     private static OutboundFrame Frame(string manifest, IMessage message) => new(manifest, message.ToByteArray());
 

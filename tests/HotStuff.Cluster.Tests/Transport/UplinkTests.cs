@@ -36,7 +36,7 @@ public sealed class UplinkTests : IDisposable
     [Fact]
     public void A_vote_overtakes_a_megabyte_that_has_begun_to_leave_and_the_megabyte_arrives_whole()
     {
-        var (queue, large) = (Connect(_arrived), Frame(Megabyte));
+        var (queue, large) = (Connect(_arrived), new OutboundFrame(Manifests.Spread, Frame(Megabyte).Bytes) { Suffix = [1, 2, 3] });
         queue.SendLater(Envelope, large, Urgency.Lane, mayCut: true);
         Run(100);
 
