@@ -89,6 +89,19 @@ public class LaneTests
         Assert.Equal([2, 4, 6, 8, 10, 12, 14, 16], lanes.Outgoing.Select(sent => ((LaneMarks)sent.Message).Numbers[0]));
     }
 
+    [Theory]
+    [InlineData((int)PeerLanes.Reads, 1, 0)]
+    [InlineData((int)PeerLanes.Absent, 1, 0)]
+    [InlineData((int)PeerLanes.Whole, Batches, Batches)]
+    public void Many_batches_that_no_lane_has_any_more_are_forwarded_slowly_to_all_but_released_programs(int peer, int first, int second)
+    {
+        var lanes = Run("chained", _ => { }).Replicas[2].Replica.Disseminate(0, 1);
+        lanes.Peers = _ => (PeerLanes)peer;
+        var forward = new Effect.PassOn(new ReplicaId(1), [.. Enumerable.Range(1, Batches).Select(client => Commands(client, first: 1))]);
+
+        Assert.Equal((first, second), (lanes.StillNeeded(forward).Length, lanes.StillNeeded(forward).Length));
+    }
+
     [Fact]
     public void Two_contents_under_one_number_give_no_replica_a_wrong_block()
     {

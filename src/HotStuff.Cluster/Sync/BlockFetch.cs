@@ -27,6 +27,9 @@ internal sealed class BlockFetch(IActorRef client, BlockId head, Height above)
     /// <summary>How many blocks were found and not taken.</summary>
     public int Found => _newestFirst.Count;
 
+    /// <summary>The largest block found. The last ones before a pause are empty, so a mean would say little.</summary>
+    public int LargestBytes { get; private set; } = 1;
+
     /// <summary>How many peers were asked for <see cref="Missing"/>.</summary>
     public int Asked { get; set; }
 
@@ -41,7 +44,7 @@ internal sealed class BlockFetch(IActorRef client, BlockId head, Height above)
             if (store.Find(Missing) is not { } block || block.Height <= above)
                 return false;
             _newestFirst.Add(block.Id);
-            _lowest = block.Height;
+            (_lowest, LargestBytes) = (block.Height, Math.Max(LargestBytes, block.Encoded.Length));
             Missing = block.Parent;
         }
 

@@ -164,6 +164,8 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
             return new SnapshotResponse(token, _setup.Self, request.Request, default, 0);
         if (stored.Certificate is { } certificate && _setup.Checkpoints?.Has(asked) == true)
             _setup.Served?.Note(asked.Height, _setup.LimitsIn(certificate.Statement.Epoch), StateBytes);
+        else if (stored.Certificate is { } ofWhole)
+            _setup.Served?.NoteWhole(asked.Height, _setup.LimitsIn(ofWhole.Statement.Epoch));
         if (!request.Pages.IsEmpty)
         {
             var entries = _setup.Checkpoints?.Read(asked, all => PageRequest.Answer(all, request.Pages.Span, asked.ChunkBytes));

@@ -83,9 +83,9 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
                 "more than {0} blocks are missing: hotstuff.sync.max-blocks does not allow to fetch so many", setup.Settings.MaxBlocks);
             End();
         }
-        else if (_ranges is null && fetch.Gap is var (first, last) && last.Number - first.Number >= RangeFetch.Least)
+        else if (_ranges is null && RangeFetch.TryBegin(fetch, setup.Settings.MaxResponseBytes) is { } ranges)
         {
-            AskRanges(fetch, _ranges = new RangeFetch(first, last));
+            AskRanges(fetch, _ranges = ranges);
         }
         else
         {

@@ -8,8 +8,9 @@ namespace HotStuff.Cluster;
 /// </summary>
 internal sealed class RangeFetch
 {
-    /// <summary>The smallest gap worth a range fetch, in blocks.</summary>
-    public const int Least = 256;
+    // A gap is worth a range fetch from so many blocks on, or from so many answers on.
+    private const int LeastBlocks = 256;
+    private const int LeastAnswers = 16;
 
     // Blocks per request: few enough to use all peers, yet many, because BlockServerActor limits the rate of replies.
     private const int SmallestPart = 64;
@@ -23,14 +24,23 @@ internal sealed class RangeFetch
     private int _underWay;
     private int _failures;
 
-    public RangeFetch(Height first, Height last)
+    private RangeFetch(Height first, Height last, int blocksInAnswer)
     {
-        var part = Math.Clamp((last.Number - first.Number + 1) / Parts, SmallestPart, LargestPart);
+        var part = Math.Clamp((last.Number - first.Number + 1) / Parts, Math.Min(SmallestPart, blocksInAnswer), LargestPart);
         for (var next = first; next <= last; next = new Height(next.Number + part))
             _todo.Enqueue(new Range(next, (int)Math.Min(part, last.Number - next.Number + 1)));
     }
 
     public bool IsOver => _underWay == 0 && (_todo.Count == 0 || _failures >= MostFailures);
+
+    /// <summary>Null if the gap is small or unknown.</summary>
+    public static RangeFetch? TryBegin(BlockFetch fetch, int answerBytes)
+    {
+        var blocksInAnswer = Math.Clamp(answerBytes / fetch.LargestBytes, 1, LeastBlocks);
+        return fetch.Gap is var (first, last) && last.Number - first.Number >= Math.Min(LeastBlocks, LeastAnswers * blocksInAnswer)
+            ? new RangeFetch(first, last, blocksInAnswer)
+            : null;
+    }
 
     public Range? Next(int most)
     {

@@ -3,8 +3,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Checkpoints of pages that peers are fetching. They and the blocks above them are not pruned: such checkpoints follow each other faster
-/// than a large state crosses the network. Thread-safe.
+/// Checkpoints that peers are fetching. They and the blocks above them are not pruned: checkpoints can follow each other faster than a
+/// large state crosses the network. Thread-safe.
 /// </summary>
 /// <remarks>
 /// A faulty peer could ask for ever. So a checkpoint stays only until the later blocks may take about as much disk space as the state.
@@ -21,7 +21,7 @@ internal sealed class ServedCheckpoints(TimeProvider time)
     private readonly Lock _gate = new();
     private readonly Dictionary<Height, (long Asked, long Left)> _served = [];
 
-    /// <summary>Notes a request for a checkpoint. The size of its state is asked for only the first time.</summary>
+    /// <summary>Notes a request for a checkpoint of pages. The size of its state is asked for only the first time.</summary>
     public void Note(Height checkpoint, ProtocolLimits limits, Func<long> stateBytes)
     {
         lock (_gate)
@@ -30,6 +30,16 @@ internal sealed class ServedCheckpoints(TimeProvider time)
                 ? known.Left
                 : LeastLaterCheckpoints + (stateBytes() / limits.SnapshotBytes);
             _served[checkpoint] = (time.GetTimestamp(), left);
+        }
+    }
+
+    /// <summary>Notes a request for a whole snapshot. Each takes as much disk space as the state, so only one is kept at a time.</summary>
+    public void NoteWhole(Height checkpoint, ProtocolLimits limits)
+    {
+        lock (_gate)
+        {
+            if (_served.Count == 0 || _served.ContainsKey(checkpoint))
+                Note(checkpoint, limits, () => 0);
         }
     }
 

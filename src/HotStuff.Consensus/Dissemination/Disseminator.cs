@@ -76,7 +76,7 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
         if (!IsSpreading && !IsLarge(ownBytes))
             return;
         // A client that has waited long sends its batch to further gateways.
-        foreach (var segment in segments.Where(segment => !_lanes.Find(segment).Any()))
+        foreach (var segment in segments.Where(segment => !_lanes.Contains(segment)))
         {
             // The mempool bounds this lane.
             _unsent.Enqueue(_lanes.Add(Own, Math.Max(firstNumber, Own.Last + 1), segment, Now, isBounded: false));
@@ -132,15 +132,19 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
     }
 
     /// <summary>The batches of a forward that the peer does not get through a lane.</summary>
-    /// <remarks>Lanes also stall when links are full, and repeating all their batches would keep them full. So few are repeated.</remarks>
+    /// <remarks>
+    /// Lanes also stall when links are full, and repeating all their batches would keep them full. So few are repeated. The same holds for
+    /// many batches outside of lanes, which gather in a replica that is behind: its requests for blocks would wait behind them.
+    /// </remarks>
     public ImmutableArray<CommandSegment> StillNeeded(Effect.PassOn forward)
     {
-        if (_lanes.IsEmpty || !Reads(forward.To))
+        var areFew = !IsLarge(forward.Segments.Sum(segment => _lanes.Contains(segment) ? 0L : segment.Encoded.Length));
+        if ((_lanes.IsEmpty && areFew) || Peers(forward.To) == PeerLanes.Whole)
             return forward.Segments;
         var (mayRepeat, repeated) = (Now >= _repeatsFrom.GetValueOrDefault(forward.To), 0L);
         var needed = forward.Segments.RemoveAll(segment =>
         {
-            if (!_lanes.Find(segment).Any())
+            if (areFew && !_lanes.Contains(segment))
                 return false;
             if (!mayRepeat || IsLarge(repeated) || _lanes.Find(segment).Any(IsMoving))
                 return true;

@@ -49,6 +49,8 @@ internal sealed class Lanes(int count, long mostBytes)
         ? entries.Where(entry => entry.Segment == segment || entry.Segment.Encoded.Span.SequenceEqual(segment.Encoded.Span))
         : [];
 
+    public bool Contains(CommandSegment segment) => Find(segment).Any();
+
     public LaneEntry Add(Lane lane, long number, CommandSegment segment, TimeSpan now, bool isBounded = true)
     {
         // The gateway has started again with a clock that was set back.

@@ -43,7 +43,7 @@ public sealed class ExecutorActorTests : ActorTests
             ended += underWay is null ? 0 : 1;
             underWay = due[^1];
             Assert.Equal(underWay, _snapshots.ExpectMsg<SnapshotActor.Piece>().Block);
-            Assert.True(_snapshots.ExpectMsg<SnapshotActor.Piece>().IsLast);
+            Assert.Equal(underWay, _snapshots.ExpectMsg<SnapshotActor.Piece>().Block);
             if (ended == 0 || leftOut == 0)
                 continue;
             _snapshots.Reply(new SnapshotActor.PieceTaken(underWay.Id, IsOver: true));

@@ -27,6 +27,20 @@ public sealed class ServedCheckpointsTests
     }
 
     [Fact]
+    public void One_whole_snapshot_stays_for_four_checkpoints_however_many_a_peer_asks_for()
+    {
+        var served = new ServedCheckpoints(_time);
+        for (var later = 1; later <= 4; later++)
+        {
+            served.NoteWhole(Checkpoint, Limits);
+            served.NoteWhole(new Height(Checkpoint.Number + later), Limits);
+            Assert.Equal([Checkpoint], served.Keep());
+        }
+
+        Assert.Empty(served.Keep());
+    }
+
+    [Fact]
     public void A_peer_that_asks_for_ever_keeps_about_as_many_bytes_of_blocks_as_the_state_has()
     {
         var served = new ServedCheckpoints(_time);

@@ -269,6 +269,18 @@ public sealed class SyncActorTests : ActorTests
         Assert.Equal(10, Fed().Count);
     }
 
+    [Fact]
+    public void Even_a_few_blocks_that_fill_an_answer_each_are_fetched_from_all_peers_at_once()
+    {
+        var actor = Start(maxResponseBytes: _blocks[29].Encoded.Length);
+        actor.Tell(Changed([.. new[] { 1, 2, 3 }.Select(peer => Proven(peer, _peers[peer]))]));
+        actor.Tell(new Effect.FetchBlocks(_blocks[29].Id, Height.Genesis), TestActor);
+
+        actor.Tell(new BlockResponse(TokenOf(1), new ReplicaId(1), Request(1, head: 30).Request, Run(30, 30), More: true));
+
+        Assert.All(_peers[1..], peer => Sent<RangeRequest>(peer));
+    }
+
     private IActorRef Start(int maxResponseBytes = 100_000, int maxBlocks = 1000)
     {
         var actor = ActorOfAsTestActorRef<SyncActor>(SyncActor.Props(new SyncActor.Setup(
