@@ -57,7 +57,8 @@ public class LaneTests
         var cluster = Run("chained", started => started.Deliver = sent => sent.Message is not Vote || started.Now > 11 * Second);
 
         var repeated = _sent.Where(sent => sent is { Message: Effect.PassOn, FromNode: 0, ToNode: 2 });
-        Assert.InRange(repeated.Sum(sent => BatchesIn(sent.Message).Count()), 1, Batches + (10 * Second / cluster.Options.Pacemaker.BaseTimeout));
+        var timeouts = 10 * Second / cluster.Options.Pacemaker.BaseTimeout;
+        Assert.InRange(repeated.Sum(sent => BatchesIn(sent.Message).Count()), 1, Batches + timeouts);
     }
 
     [Fact]
