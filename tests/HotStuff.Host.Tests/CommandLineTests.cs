@@ -43,7 +43,7 @@ public sealed class CommandLineTests
     [InlineData("--faults has 'flood'; allowed are all, or some of kill, freeze, die, damage, blackout, fill, isolate, split, weather, reconfigure, power", "chaos", "--faults", "kill,flood")]
     [InlineData("--faults is 'kill,weather'; isolate, split, weather need --network", "chaos", "--faults", "kill,weather")]
     [InlineData("--faults is 'reconfigure'; reconfigure cannot be combined with --network", "chaos", "--network", "--faults", "reconfigure")]
-    [InlineData("nothing is to change; allowed are --replace, --add, --remove, --rotate, --protocol, --leaders, --state-machine-version, --distributed, --refresh, --batch, --block-bytes, --command-bytes, --client-window, --sessions, --snapshot-blocks, --snapshot-bytes, --checkpoints, --authorities", "epoch", "draft")]
+    [InlineData("nothing is to change; allowed are --replace, --add, --remove, --rotate, --protocol, --leaders, --state-machine-version, --distributed, --refresh, --batch, --block-bytes, --command-bytes, --client-window, --sessions, --snapshot-blocks, --snapshot-bytes, --checkpoints, --wide, --authorities", "epoch", "draft")]
     [InlineData("--refresh cannot be combined with --remove: the group key stays only where the replicas stay", "epoch", "draft", "--refresh", "--remove", "3")]
     [InlineData("--distributed cannot be combined with --rotate; --replace gives the place of a replica to a new one", "epoch", "draft", "--distributed", "--rotate", "3")]
     [InlineData("replica 3 is named twice; allowed is once in all of --replace, --remove and --rotate", "epoch", "draft", "--replace", "3,4", "--rotate", "3")]
