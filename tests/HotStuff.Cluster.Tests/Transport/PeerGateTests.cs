@@ -124,9 +124,11 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
         const int Surplus = 50;
         using var unproven = await MeetAsync();
         await unproven.SendAsync([.. Enumerable.Repeat(AkkaBytes.Message(Victim), InboundConnection.MaxUnproven + Surplus)]);
+        // Two connections have no common order, so the second opens only now.
+        await ReceiveAsync();
         using var next = await MeetAsync();
         await next.SendAsync(AkkaBytes.Message(Victim, payload: [5]));
-        var received = 0;
+        var received = 1;
         while ((await ReceiveAsync()).Bytes.Length != 1)
             received++;
 
