@@ -142,7 +142,8 @@ public class LaneTests
             cluster.Duplicate = sent => sent.Message is PartsRequest;
         });
 
-        var served = _sent.Select(sent => sent.Message).OfType<Parts>().SelectMany(parts => parts.Positions.Select(at => (parts.Block, at)));
+        var served = _sent.Select(sent => sent.Message).OfType<Parts>()
+            .SelectMany(parts => parts.Positions.Select(at => (parts.Block, at)));
         Assert.NotEmpty(served);
         Assert.Equal(served.Distinct(), served);
     }

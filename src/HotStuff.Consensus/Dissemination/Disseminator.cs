@@ -39,7 +39,7 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
     private const int MarksInView = 8;
     private static readonly TimeSpan BetweenMarks = TimeSpan.FromMilliseconds(20);
 
-    // The threshold is what the link sends in this time.
+    // The link takes this long for the bytes of the threshold.
     private static readonly TimeSpan ThresholdTime = TimeSpan.FromMilliseconds(8);
 
     private readonly Lanes _lanes = new(committee.Size, MempoolBounds.Of(options, committee).PeerBytes);

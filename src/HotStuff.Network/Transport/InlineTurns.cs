@@ -35,7 +35,7 @@ internal sealed class InlineTurns(int maxTurns)
             ThreadPool.UnsafeQueueUserWorkItem(turn, preferLocal: false);
     }
 
-    /// <summary>Tells an actor whose turn may wait briefly. A reader runs that turn last, so that it holds up no other.</summary>
+    /// <summary>Sends a message that may block its actor briefly. A reader runs that turn last, so it holds up no other.</summary>
     public static void TellLast(IActorRef actor, object message)
     {
         var reader = _ofReader is { _isRunning: true } running ? running : null;

@@ -38,7 +38,7 @@ internal sealed class ChangedLimits
     public static Option<bool> WideOption() => NewOption.Flag(
         "--wide", "Limits for replicas on several continents: blocks of 16 MiB and 32,000 commands; other options override them");
 
-    /// <summary>A block holds what 1 Gbit/s carries in a long round trip. Results and snapshots would otherwise follow its size.</summary>
+    /// <summary>Blocks for a long round trip at 1 Gbit/s. Results and snapshots get limits that do not grow with them.</summary>
     public static ProtocolLimits Wide(ProtocolLimits limits) => limits with
     {
         MaxBlockCommands = 32_000,
