@@ -47,6 +47,18 @@ public class PacemakerTests
     }
 
     [Fact]
+    public void While_more_leaders_have_failed_than_can_be_faulty_all_have_the_whole_timeout()
+    {
+        var (leaders, dead, slow) = (new FailedLeaders { MostFaulty = 1 }, new ReplicaId(2), new ReplicaId(3));
+        leaders.Add(dead);
+        leaders.Add(slow);
+        Assert.Equal((Base, Base), (leaders.TimeoutOf(dead, 1, Base), leaders.TimeoutOf(slow, 1, Base)));
+
+        leaders.Remove(slow);
+        Assert.Equal(Base / 8, leaders.TimeoutOf(dead, 1, Base));
+    }
+
+    [Fact]
     public void A_commit_of_several_blocks_takes_several_steps_back()
     {
         var timeout = new ViewTimeout(Base, Cap, Steps: 3);

@@ -81,10 +81,10 @@ public sealed class OneRoundMutations(ITestOutputHelper output) : MutationTests(
             ["worlds of wrong clocks"],
             ["EventualCommit"]),
         new(
-            "each replica counts for itself when a failed leader gets the whole timeout",
+            "each replica counts for itself when a failed leader gets the whole timeout, however many have failed",
             "src/HotStuff.Consensus/Pacemaking/FailedLeaders.cs",
-            "round % (_failures.GetValueOrDefault(leader) < Many ? Part : Many) == 0",
-            "_failures.GetValueOrDefault(leader) is Part or Many or Part * Many",
+            "round % (_failures.GetValueOrDefault(leader) < Many ? Part : Many) == 0 ? timeout : TimeoutOf(leader, timeout)",
+            "_failures.GetValueOrDefault(leader) is 0 or Part or Many or Part * Many ? timeout : timeout / Part",
             ["worlds of slow networks"],
             ["EventualCommit"]),
         new(

@@ -12,6 +12,9 @@ public sealed class FailedLeaders
 
     private readonly Dictionary<ReplicaId, int> _failures = [];
 
+    /// <summary>If more leaders have failed, the network was at fault, and none gets less time.</summary>
+    public int MostFaulty { get; init; } = int.MaxValue;
+
     /// <summary>Records a leader's timeout.</summary>
     public void Add(ReplicaId leader) => _failures[leader] = _failures.GetValueOrDefault(leader) + 1;
 
@@ -19,7 +22,8 @@ public sealed class FailedLeaders
     public void Remove(ReplicaId leader) => _failures.Remove(leader);
 
     /// <summary>The timeout, shortened for a failed leader.</summary>
-    public TimeSpan TimeoutOf(ReplicaId leader, TimeSpan timeout) => _failures.ContainsKey(leader) ? timeout / Part : timeout;
+    public TimeSpan TimeoutOf(ReplicaId leader, TimeSpan timeout) =>
+        _failures.ContainsKey(leader) && _failures.Count <= MostFaulty ? timeout / Part : timeout;
 
     /// <summary>The leader's timeout in rotation number <paramref name="round"/>.</summary>
     public TimeSpan TimeoutOf(ReplicaId leader, long round, TimeSpan timeout) =>

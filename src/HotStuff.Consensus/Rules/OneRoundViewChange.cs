@@ -29,7 +29,7 @@ internal sealed class OneRoundViewChange(
     // Last block forwarded by each peer.
     private readonly Dictionary<ReplicaId, BlockId> _forwardedBlocks = [];
 
-    private readonly FailedLeaders _failedLeaders = new();
+    private readonly FailedLeaders _failedLeaders = new() { MostFaulty = committee.MaxFaulty };
 
     public bool NeedsStatuses =>
         rules.CommitsInOneRound && safety.HighTc?.View.Next == pacemaker.View && rules.ViewOpenedBy(safety.HighQc) != pacemaker.View;
