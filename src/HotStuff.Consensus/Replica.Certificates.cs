@@ -10,6 +10,9 @@ public sealed partial class Replica
 
     private bool _fetchTimerRuns;
 
+    // Bytes of the orphans that were stored since the root reached this height.
+    private (Height Root, long Bytes) _storedOrphans;
+
     private void OnCertificateFormed(QuorumCertificate certificate)
     {
         if (certificate.Step <= _safety.HighQc.Step)
@@ -153,8 +156,24 @@ public sealed partial class Replica
             _missing = null;
         if ((MissingClosingBlock ?? _missing?.Block) is not { } head)
             return;
+        StoreCertifiedOrphans();
         _outbox.Add(new Effect.FetchBlocks(head, _tree.Root.Height));
         EnsureFetchTimer();
+    }
+
+    /// <summary>A fetch finds these blocks in the store. If they came a second time, catching up would need half of the link.</summary>
+    private void StoreCertifiedOrphans()
+    {
+        var bytes = _storedOrphans.Root == _tree.Root.Height ? _storedOrphans.Bytes : 0;
+        foreach (var block in _orphans.NewlyCertified())
+        {
+            _lanes?.Settle(block);
+            bytes += block.Encoded.Length;
+            if (bytes <= _options.Limits.SnapshotBytes)
+                _outbox.Add(new Effect.Keep(block));
+        }
+
+        _storedOrphans = (_tree.Root.Height, bytes);
     }
 
     /// <summary>

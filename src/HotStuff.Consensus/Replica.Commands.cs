@@ -11,8 +11,22 @@ public sealed partial class Replica
     private bool _awaitsLanes;
 
     /// <summary>Lets a new disseminator restrict the batches of this validator's blocks. The host must drive it.</summary>
-    internal Disseminator Disseminate(long spreadAbove, long firstNumber) =>
+    internal Disseminator Disseminate(long spreadAbove, long firstNumber, Disseminator? ofEpochBefore = null)
+    {
         _lanes = new Disseminator(_committee, _self, _options, spreadAbove, firstNumber);
+        if (ofEpochBefore is not null)
+            _lanes.TakeOver(ofEpochBefore);
+        return _lanes;
+    }
+
+    /// <summary>The votes for an empty block bring new marks. After many of them, each waits for Delta, to spare the processors.</summary>
+    private bool PausesForLanes()
+    {
+        if (_lanes is not { IsSpinning: true } || _deltaExpiredView == _pacemaker.View)
+            return false;
+        WaitDelta();
+        return true;
+    }
 
     private void OnCommands(ReplicaEvent.CommandsArrived arrived)
     {

@@ -94,9 +94,8 @@ public sealed partial class Replica
     /// <summary>Stays idle if the last block or its QC proves all commands committed. Broadcasting that QC saves a view.</summary>
     private bool StayIdleOrAnnounce(QuorumCertificate justify, Block parent)
     {
-        // The votes for an empty block bring new marks.
         if (_awaitsLanes)
-            return false;
+            return _tree.IsSettled(parent) && PausesForLanes();
         if (_tree.IsSettled(parent))
             return true;
         var view = _pacemaker.View;

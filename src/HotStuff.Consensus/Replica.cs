@@ -214,6 +214,8 @@ public sealed partial class Replica
         else
             _recovery.Start();
         BroadcastEndShare();
+        foreach (var arrived in _lanes?.OfPeers() ?? [])
+            OnCommands(arrived);
     }
 
     private void OnTimer(TimerKey timer)

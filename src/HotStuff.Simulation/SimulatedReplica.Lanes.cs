@@ -25,10 +25,11 @@ public sealed partial class SimulatedReplica
         }
     }
 
-    private void OpenLanes()
+    private void OpenLanes(Disseminator? ofEpochBefore)
     {
         var firstNumber = (TimeOfDay - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
-        (_lanes, _pollsLanes) = (HasLanes && IsValidator ? Replica.Disseminate(spreadAbove: 0, firstNumber) : null, false);
+        _lanes = HasLanes && IsValidator ? Replica.Disseminate(spreadAbove: 0, firstNumber, ofEpochBefore) : null;
+        _pollsLanes = false;
         _lanes?.Peers = id => _cluster.Replicas[id.Index] switch
         {
             { IsUp: false } => PeerLanes.Absent,

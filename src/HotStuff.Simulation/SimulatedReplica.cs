@@ -205,7 +205,7 @@ public sealed partial class SimulatedReplica
         _cluster.Executed(this, opening, []);
         _succession.Note(begin.Handover);
         Array.Clear(_timers);
-        Recover(stoppedCleanly: begin.KnowsItsPast);
+        Recover(stoppedCleanly: begin.KnowsItsPast, _lanes);
         // New members may not learn of the epoch otherwise.
         foreach (var joined in Epoch.Committee.Members.Where(member => member != Id && !before.Contains(member)))
             _cluster.Send(Node, joined, new Posted(new EpochEnd(Id, begin.Handover)));
@@ -220,7 +220,7 @@ public sealed partial class SimulatedReplica
             _cluster.Send(Node, to, new Posted(answer));
     }
 
-    private void Recover(bool stoppedCleanly)
+    private void Recover(bool stoppedCleanly, Disseminator? lanes = null)
     {
         _echoes.Clear();
         var signer = Id.Index < _cluster.Keys.Signers.Count ? _cluster.Keys.Signers[Id.Index] : new ModelSigner(Id);
@@ -230,7 +230,7 @@ public sealed partial class SimulatedReplica
         var options = _cluster.Options with { Limits = Epoch.Limits };
         _replica = new Replica(Epoch.Committee, Epoch.Rules, Epoch.Leaders, Signer ?? signer, options, recovered);
         _context = new ByzantineContext(Epoch.Committee, Epoch.Rules, Epoch.Leaders, signer, _replica, options);
-        OpenLanes();
+        OpenLanes(lanes);
     }
 
     internal void Receive(Posted posted, ReplicaId sender)

@@ -27,6 +27,24 @@ public class LateBlockTests
     }
 
     [Fact]
+    public void A_replica_that_is_behind_stores_each_certified_block_that_it_gets_once_so_that_no_fetch_asks_for_it()
+    {
+        var (replica, chain) = (_inputs.Started(0), _inputs.Chain(_inputs.Genesis, 1, 2, 3, 4, 5, 6));
+
+        Assert.Equal([chain[1], chain[2]], StoredBeforeFetch(replica, chain[1..4]));
+        Assert.Equal([chain[3], chain[4]], StoredBeforeFetch(replica, chain[4..]).OrderBy(block => block.Height));
+    }
+
+    [Fact]
+    public void A_replica_that_stays_behind_stores_no_more_than_the_bytes_of_a_snapshot_interval()
+    {
+        var chain = _inputs.Chain(_inputs.Genesis, 1, 2, 3, 4, 5, 6);
+        var replica = _inputs.Started(0, new() { Limits = new() { SnapshotBytes = 3 * chain[1].Encoded.Length } });
+
+        Assert.Equal(3, StoredBeforeFetch(replica, chain[1..4]).Count + StoredBeforeFetch(replica, chain[4..]).Count);
+    }
+
+    [Fact]
     public void A_proposer_pushes_out_only_its_own_blocks_whose_parents_are_missing()
     {
         var replica = _inputs.Started(0);
@@ -37,5 +55,13 @@ public class LateBlockTests
 
         // Of replica 2 the latest four of five, and the one of replica 3.
         Assert.Equal(5, replica.Holdings.Orphans);
+    }
+
+    private List<Block> StoredBeforeFetch(Replica replica, List<Block> proposed)
+    {
+        proposed.ForEach(block => replica.Take(_inputs, _inputs.Propose(block)));
+        var effects = replica.Happens(new ReplicaEvent.TimerFired(new TimerKey(TimerKind.Fetch, Epoch.Genesis, replica.Status.View)));
+        Assert.Single(effects.OfType<Effect.FetchBlocks>());
+        return [.. effects.TakeWhile(effect => effect is not Effect.FetchBlocks).OfType<Effect.Keep>().Select(keep => keep.Block)];
     }
 }

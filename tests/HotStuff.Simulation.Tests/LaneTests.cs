@@ -27,6 +27,74 @@ public class LaneTests
     }
 
     [Fact]
+    public void Batches_that_wait_when_an_epoch_ends_are_not_sent_again()
+    {
+        var cluster = Run("chained", started => started.Schedule(Second + TimeSpan.FromMilliseconds(10), () => started.Submit(
+            new ReplicaId(0), ModelEpochs.Create(started.Latest.Committee, [.. started.Latest.Committee.Members], "chained"))));
+
+        var spread = _sent.Where(sent => sent.Message is LaneBatch).Select(sent => (sent.To, ((LaneBatch)sent.Message).Segment.Key));
+        Assert.Equal(new Epoch(1), cluster.Latest.Committee.Epoch);
+        Assert.Equal(spread.Distinct(), spread);
+        Assert.DoesNotContain(_sent, sent => sent.Message is Complaint or PartsRequest);
+    }
+
+    [Fact]
+    public void After_a_snapshot_a_gateway_spreads_a_batch_that_its_client_sends_again()
+    {
+        var cluster = Run("chained", _ => { });
+        var (lanes, batch) = (cluster.Replicas[2].Replica.Disseminate(0, 1), Commands(client: 99, first: 1));
+        lanes.Peers = _ => PeerLanes.Reads;
+        lanes.Offer([batch], ownBytes: 1);
+
+        lanes.Observe([new Effect.Restart(cluster.Replicas[2].Committed[^1])]);
+        lanes.Offer([batch], ownBytes: 1);
+        lanes.Observe([]);
+
+        Assert.Equal(3, lanes.Outgoing.Count(sent => sent.Message is LaneBatch { Number: 2 }));
+    }
+
+    [Fact]
+    public void A_replica_that_is_behind_assembles_further_proposals_of_a_leader_whose_blocks_are_certified()
+    {
+        var cluster = Run("chained", _ => { });
+        var (from, _, message, _, _) = _sent.First(sent => sent is { Message: ShortProposal, ToNode: 2 });
+        var lanes = cluster.Replicas[2].Replica.Disseminate(0, 1);
+        var whole = (ShortProposal)message with { Lanes = [], Order = [], Whole = [] };
+
+        for (var i = 0; i < 9; i++)
+            lanes.Receive(from, whole);
+        lanes.Settle(cluster.Replicas[2].Committed.Last(block => block.Proposer == from));
+        lanes.Receive(from, whole);
+
+        Assert.Equal(5, lanes.Assembled.Count);
+    }
+
+    [Theory]
+    [InlineData((int)PeerLanes.Reads, 1, false)]
+    [InlineData((int)PeerLanes.Reads, 1_000, true)]
+    [InlineData((int)PeerLanes.Whole, 1_000, false)]
+    public void Only_a_large_forward_waits_behind_votes(int peer, int commands, bool mayWait)
+    {
+        var lanes = Run("chained", _ => { }).Replicas[2].Replica.Disseminate(spreadAbove: 1_000, 1);
+        lanes.Peers = _ => (PeerLanes)peer;
+
+        Assert.Equal(mayWait, lanes.MayWait(new ReplicaId(1), [Commands(client: 1, first: 1, commands)]));
+    }
+
+    [Fact]
+    public void Leaders_that_wait_for_a_lost_batch_propose_few_empty_blocks()
+    {
+        var cluster = Run("chained", started => started.Deliver = sent => sent is not { Message: LaneBatch, FromNode: 0 });
+
+        Assert.InRange(cluster.Replicas[1].Committed.Count(block => block.IsEmpty), 16, 100);
+    }
+
+    [Theory]
+    [InlineData("chained", 15_630)]
+    [InlineData("fast", 13_069)]
+    public void Seeds_that_once_needed_too_many_views_hold(string protocol, int seed) => AssertHolds(protocol, seed, seed);
+
+    [Fact]
     public void A_replica_without_lanes_gets_whole_blocks_and_leads_in_its_turn()
     {
         var cluster = Run("chained", started => started.Replicas[1].HasLanes = false);

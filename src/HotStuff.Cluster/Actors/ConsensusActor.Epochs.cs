@@ -19,7 +19,7 @@ public sealed partial class ConsensusActor
             return;
         }
 
-        EnterEpoch(epochs.GoOnFrom(checkpoint.Root.Value), []);
+        EnterEpoch(epochs.GoOnFrom(checkpoint.Root.Value), [], lanes: null);
         DrainFollowUps();
     }
 
@@ -29,10 +29,10 @@ public sealed partial class ConsensusActor
         if (_interpreter.NextEpoch is not { } begin)
             return;
         var epochs = _setup.Epochs ?? throw new InvalidOperationException("the epoch ended where there is only one");
-        EnterEpoch(epochs.Begin(begin), begin.Waiting);
+        EnterEpoch(epochs.Begin(begin), begin.Waiting, _interpreter.Dissemination?.Lanes);
     }
 
-    private void EnterEpoch((Replica Replica, Effect Executed) next, ImmutableArray<CommandSegment> waiting)
+    private void EnterEpoch((Replica Replica, Effect Executed) next, ImmutableArray<CommandSegment> waiting, Disseminator? lanes)
     {
         _setup.Executor.Tell(next.Executed);
         _setup = _setup with
@@ -42,6 +42,7 @@ public sealed partial class ConsensusActor
             Filter = _setup.Misbehave?.Invoke(next.Replica)
         };
         _interpreter = new EffectInterpreter(_setup, Context.GetLogger()) { Peers = _interpreter.Peers };
+        _interpreter.OpenLanes(lanes);
         _operated.Enter(_setup);
         Step(new ReplicaEvent.Started());
         ReportLostPeers(except: PeersSnapshot.Empty);

@@ -46,6 +46,7 @@ public sealed partial class ConsensusActor : UntypedActor
         _setup.Crypto.Tell(new ConsensusReady(Self));
         _setup.Gateway.Tell(new ConsensusReady(Self));
         _setup.Recorder?.Start(_setup.Replica);
+        _interpreter.OpenLanes(ofEpochBefore: null);
         Process(new ReplicaEvent.Started());
     }
 

@@ -19,6 +19,9 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
     private readonly List<InboundFrame> _waiting = [];
     private PeersSnapshot _peers = PeersSnapshot.Empty;
     private Step _certified;
+
+    // The first leader of an epoch may propose before this replica has entered it. Without that block, the view would time out.
+    private Proposal? _early;
     private IActorRef _consensus = ActorRefs.Nobody;
 
     /// <summary>The actor's dependencies.</summary>
@@ -69,6 +72,9 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
             case PresentEpoch present:
                 _setup = _setup with { Verifier = present.Verifier, Epoch = present.Configuration.Epoch };
                 _certified = default;
+                if (_early is { } early && early.Epoch == _setup.Epoch)
+                    Deliver(Checked(early));
+                _early = null;
                 break;
             case PeersChanged changed:
                 _peers = changed.Peers;
@@ -170,6 +176,8 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 
     private void Deliver(Outcome outcome)
     {
+        if (outcome.Message is OtherEpoch { Message: Proposal proposal } && proposal.Epoch == _setup.Epoch.Next)
+            _early = proposal;
         if (outcome.Refusal is { } refusal)
             _setup.Counters.Refused(refusal);
         else if (outcome.Message is not null)

@@ -27,12 +27,12 @@ internal sealed class Dissemination
     private (SpreadMessage Message, Func<UInt128, OutboundFrame> Frames)? _last;
     private bool _isPolling;
 
-    private Dissemination(ConsensusActor.Setup setup, Func<PeersSnapshot> peers)
+    private Dissemination(ConsensusActor.Setup setup, Func<PeersSnapshot> peers, Disseminator? ofEpochBefore)
     {
         (_setup, _peers) = (setup, peers);
         // Numbers rise by one for each batch, so the microseconds of a later start are above them.
         var firstNumber = (TimeProvider.System.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
-        _lanes = setup.Replica.Disseminate(setup.SpreadAbove, Math.Max(1, firstNumber));
+        _lanes = setup.Replica.Disseminate(setup.SpreadAbove, Math.Max(1, firstNumber), ofEpochBefore);
         _lanes.Peers = peer => peers().Find(peer) switch
         {
             not { Proven: true, IsLost: false } => PeerLanes.Absent,
@@ -43,8 +43,8 @@ internal sealed class Dissemination
     public Disseminator Lanes => _lanes;
 
     /// <summary>Null if it is off.</summary>
-    public static Dissemination? Of(ConsensusActor.Setup setup, Func<PeersSnapshot> peers) =>
-        setup.SpreadAbove > 0 && setup.Replica.IsValidator ? new Dissemination(setup, peers) : null;
+    public static Dissemination? Of(ConsensusActor.Setup setup, Func<PeersSnapshot> peers, Disseminator? ofEpochBefore) =>
+        setup.SpreadAbove > 0 && setup.Replica.IsValidator ? new Dissemination(setup, peers, ofEpochBefore) : null;
 
     /// <summary>Sends a message if the peer has a link. One that goes to several in a row is encoded once.</summary>
     public void Send(ReplicaId to, SpreadMessage message)

@@ -15,7 +15,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
     public PeersSnapshot Peers { get; set; } = PeersSnapshot.Empty;
 
     /// <summary>Null if it is off.</summary>
-    public Dissemination? Dissemination => field ??= Dissemination.Of(setup, () => Peers);
+    public Dissemination? Dissemination { get; private set; }
 
     private static TimeSpan Now => TimeProvider.System.GetElapsedTime(Started);
 
@@ -24,6 +24,9 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
 
     /// <summary>Follow-up events: the replica's own messages, and the results of combining shares inline.</summary>
     public Queue<ReplicaEvent> FollowUps { get; } = [];
+
+    /// <summary>Call it before the first step.</summary>
+    public void OpenLanes(Disseminator? ofEpochBefore) => Dissemination = Dissemination.Of(setup, () => Peers, ofEpochBefore);
 
     /// <summary>Combines shares in the crypto actor, or inline if that is cheaper than switching threads.</summary>
     private void Combine(Effect shares)
@@ -192,14 +195,18 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
         setup.Traces?.Proposed(proposal.Block);
     }
 
-    /// <summary>Forwards commands on this thread, so they precede the vote that lets the next leader propose.</summary>
+    /// <summary>Forwards commands on this thread, so a few precede the vote that lets the next leader propose.</summary>
     private void Forward(Effect.PassOn passOn)
     {
         if (Peers.Find(passOn.To) is not { } peer)
             return;
         var segments = Dissemination?.Lanes.StillNeeded(passOn) ?? passOn.Segments;
+        var mayWait = Dissemination?.Lanes.MayWait(passOn.To, segments) == true;
         foreach (var frame in WireEncoder.Encode(new PassOn(peer.Own, setup.Replica.Self, segments), setup.Replica.Limits))
-            peer.Target.Tell(frame, ActorRefs.NoSender);
+        {
+            var sent = mayWait ? new OutboundFrame(frame.Manifest, frame.Bytes) { Urgency = Urgency.Lane } : frame;
+            peer.Target.Tell(sent, ActorRefs.NoSender);
+        }
     }
 
     private void StoreEvidence(Evidence evidence)

@@ -27,6 +27,9 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
     // So many small blocks in a row end the spreading.
     private const int QuietBlocks = 8;
 
+    // So many empty blocks in a row show that a lane is slow or has lost a batch.
+    private const int QuickEmptyBlocks = 16;
+
     // In view timeouts: a lane without a commit counts as stalled, a batch waits behind others, and a batch is kept at all.
     private const int Stalled = 2;
     private const int LongestQueue = 16;
@@ -53,6 +56,7 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
     private long _unsentBytes;
     private long _lastSent;
     private int _quiet = QuietBlocks;
+    private long _emptyBlocks;
 
     /// <summary>A steady time. The host sets it before each call.</summary>
     public TimeSpan Now { get; set; }
@@ -68,6 +72,11 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
     /// <summary>Whether recent blocks were large, so that even small batches go to all.</summary>
     public bool IsSpreading => _quiet < QuietBlocks;
 
+    /// <summary>Whether a leader should wait before it proposes another empty block for new marks.</summary>
+    public bool IsSpinning => _emptyBlocks >= QuickEmptyBlocks;
+
+    private Committee Committee => committee;
+
     private Lane Own => _lanes.All[committee.PositionOf(self)];
 
     /// <summary>Takes own batches into the own lane, while blocks or the waiting <paramref name="ownBytes"/> are large.</summary>
@@ -79,7 +88,7 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
         foreach (var segment in segments.Where(segment => !_lanes.Contains(segment)))
         {
             // The mempool bounds this lane.
-            _unsent.Enqueue(_lanes.Add(Own, Math.Max(firstNumber, Own.Last + 1), segment, Now, isBounded: false));
+            _unsent.Enqueue(_lanes.Add(Own, Own.Last == 0 ? firstNumber : Own.Last + 1, segment, Now, isBounded: false));
             _unsentBytes += segment.Encoded.Length;
         }
     }
@@ -91,9 +100,20 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
         {
             if (effect is Effect.Commit commit)
                 OnCommit(commit.Blocks);
+            // The snapshot may have them, and the mempool has dropped them.
+            else if (effect is Effect.Restart)
+                _lanes.Clear(Own);
         }
 
         Release();
+    }
+
+    /// <summary>Drops the batches of a committed block. A replica that is behind does so for certified ones, as it commits none.</summary>
+    public void Settle(Block block)
+    {
+        Refund(block.Proposer);
+        if (!_lanes.IsEmpty)
+            _lanes.Commit(block, Now);
     }
 
     /// <summary>Takes a peer's message. Batches must be verified. The host also gives a <see cref="LaneBatch"/> to the replica.</summary>
@@ -156,6 +176,10 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
         return needed;
     }
 
+    /// <summary>Whether a forward would hold up votes, and so should wait behind them as a lane does.</summary>
+    public bool MayWait(ReplicaId peer, ImmutableArray<CommandSegment> forward) =>
+        IsLarge(forward.Sum(segment => (long)segment.Encoded.Length)) && Reads(peer);
+
     public bool Reads(ReplicaId peer) => committee.Contains(peer) && Peers(peer) == PeerLanes.Reads;
 
     private bool IsLarge(long payload) => payload * (committee.Size - 1) > spreadAbove;
@@ -201,9 +225,8 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
         foreach (var block in blocks)
         {
             _quiet = IsLarge(block.Segments.Sum(segment => segment.Encoded.Length)) ? 0 : Math.Min(_quiet + 1, QuietBlocks);
-            Refund(block.Proposer);
-            if (!_lanes.IsEmpty)
-                _lanes.Commit(block, Now);
+            _emptyBlocks = block.IsEmpty ? _emptyBlocks + 1 : 0;
+            Settle(block);
         }
 
         _committedAt = Now;

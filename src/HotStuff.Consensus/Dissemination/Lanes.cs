@@ -56,7 +56,7 @@ internal sealed class Lanes(int count, long mostBytes)
         // The gateway has started again with a clock that was set back.
         if (number <= lane.Last)
         {
-            RemoveWhile(lane, _ => true);
+            Clear(lane);
             lane.Committed = default;
         }
 
@@ -85,6 +85,8 @@ internal sealed class Lanes(int count, long mostBytes)
             }
         }
     }
+
+    public void Clear(Lane lane) => RemoveWhile(lane, _ => true);
 
     /// <summary>Drops batches that have expired, or came after their commit.</summary>
     public void DropBefore(TimeSpan time)

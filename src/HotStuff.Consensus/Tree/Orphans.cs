@@ -6,6 +6,7 @@ internal sealed class Orphans
     public const int MostOfProposer = 4;
 
     private readonly Dictionary<ReplicaId, List<Proposal>> _byProposer = [];
+    private readonly HashSet<BlockId> _reported = [];
 
     public int Count { get; private set; }
 
@@ -27,6 +28,15 @@ internal sealed class Orphans
     {
         foreach (var kept in _byProposer.Values)
             Count -= kept.RemoveAll(proposal => proposal.Block.View <= committed);
+    }
+
+    /// <summary>The blocks that another orphan certifies. Each is returned once.</summary>
+    public List<Block> NewlyCertified()
+    {
+        var blocks = _byProposer.Values.SelectMany(kept => kept).Select(proposal => proposal.Block).ToList();
+        var certified = blocks.Where(block => block.Justify.Statement.Phase != Phase.Status).Select(block => block.Parent).ToHashSet();
+        _reported.IntersectWith(blocks.Select(block => block.Id));
+        return blocks.FindAll(block => certified.Contains(block.Id) && _reported.Add(block.Id));
     }
 
     public List<Proposal> TakeChildrenOf(BlockId parent)

@@ -17,11 +17,27 @@ internal enum Urgency
     Lane,
 }
 
+/// <summary>When a replica last sent a fragment of blocks or of a snapshot, on any connection. Thread-safe.</summary>
+internal sealed class CatchUpClock(TimeProvider time)
+{
+    private static readonly TimeSpan Recent = TimeSpan.FromMilliseconds(250);
+
+    private long _last = long.MinValue;
+
+    public bool IsRecent => Volatile.Read(ref _last) is var last && last != long.MinValue && time.GetElapsedTime(last) < Recent;
+
+    public void Note() => Volatile.Write(ref _last, time.GetTimestamp());
+}
+
 /// <summary>
 /// The sending side of a connection to a replica. Frames that are not urgent leave only when nothing else waits, in fragments. So a vote
 /// waits for one fragment at most. Thread-safe.
 /// </summary>
-internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCounters counters, TimeProvider time)
+/// <remarks>
+/// Equal shares of a full link would keep a peer as far behind as it is. So while one catches up, the connections to the others rest for
+/// a third of their time.
+/// </remarks>
+internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCounters counters, CatchUpClock anyPeer, TimeProvider time)
     : SendQueue(maxBytes, pieceBytes)
 {
     // With its envelope, the least fills two packets.
@@ -32,12 +48,17 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
     private static readonly TimeSpan Quick = TimeSpan.FromMilliseconds(4);
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(16);
 
+    // A longer write met a peer that did not read, and earns no longer rest.
+    private static readonly TimeSpan LongestWrite = TimeSpan.FromMilliseconds(100);
+
     private readonly int _maxBytes = maxBytes;
 
     // By urgency.
     private readonly Queue<Waiting>[] _queues = [new(), new(), new()];
     private readonly long[] _bytes = new long[3];
+    private readonly CatchUpClock _thisPeer = new(time);
     private Waiting? _present;
+    private bool _isResting;
     private int _sent;
     private int _fragmentBytes = 4 * LeastFragment;
     private (long At, bool IsFull)? _last;
@@ -63,13 +84,35 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
 
     protected override void Refill()
     {
-        if (_last is var (at, isFull) && time.GetElapsedTime(at) is var took && (took > Slow || (isFull && took < Quick)))
-            _fragmentBytes = Math.Clamp(took > Slow ? _fragmentBytes / 2 : 2 * _fragmentBytes, LeastFragment, MostFragment);
+        if (_last is var (at, isFull))
+            Adapt(time.GetElapsedTime(at), isFull);
+        if (_isResting)
+            return;
         var room = _fragmentBytes;
         // Joining costs the peer two copies, so a frame is cut only if it does not fit an empty write.
         while (room > 0 && (_present ??= Next()) is { } waiting && (room == _fragmentBytes || waiting.Frame.Shared.Length <= room))
             room -= Write(waiting, room);
         _last = room == _fragmentBytes ? null : (time.GetTimestamp(), IsFull: room <= 0 || _present is not null);
+    }
+
+    private void Adapt(TimeSpan took, bool isFull)
+    {
+        _last = null;
+        if (took > Slow || (isFull && took < Quick))
+            _fragmentBytes = Math.Clamp(took > Slow ? _fragmentBytes / 2 : 2 * _fragmentBytes, LeastFragment, MostFragment);
+        if (took >= Quick && anyPeer.IsRecent && !_thisPeer.IsRecent)
+        {
+            _isResting = true;
+            _ = RestAsync((took < LongestWrite ? took : LongestWrite) / 2);
+        }
+    }
+
+    private async Task RestAsync(TimeSpan duration)
+    {
+        await Task.Delay(duration, time).ConfigureAwait(false);
+        lock (Gate)
+            _isResting = false;
+        Wake();
     }
 
     private Waiting? Next()
@@ -102,6 +145,12 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
         var outgoing = new Outgoing(head[..(length + prefix)], body, (byte[])[.. suffix, .. AkkaFrameWriter.TailOf(manifest)]);
         if (TrySend(outgoing) == Sent.Taken)
             counters.CountSent(outgoing.Size);
+        if (urgency == Urgency.CatchUp && !isWhole)
+        {
+            _thisPeer.Note();
+            anyPeer.Note();
+        }
+
         _bytes[(int)urgency] -= body.Length;
         (_present, _sent) = isLast ? (null, 0) : (waiting, _sent + body.Length);
         return outgoing.Size;

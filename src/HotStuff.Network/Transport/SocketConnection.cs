@@ -35,7 +35,7 @@ internal sealed class SocketConnection : ConnectionHandle
         IsStranger = secured.IsStranger;
         _transport = transport;
         _reader = new FrameReader(PrefixUpTo((int)transport.MaximumPayloadBytes), transport.LongestNow);
-        _sender = new PeerSendQueue(transport.MaxQueuedBytes, PieceBytes, transport.Counters, TimeProvider.System)
+        _sender = new PeerSendQueue(transport.MaxQueuedBytes, PieceBytes, transport.Counters, transport.CatchUp, TimeProvider.System)
         {
             AcceptsOneOversized = true,
         };

@@ -65,6 +65,8 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
 
     internal TransportCounters Counters { get; }
 
+    internal CatchUpClock CatchUp { get; } = new(TimeProvider.System);
+
     internal RefusalLog Log { get; }
 
     internal int Connections => _connections.Count;

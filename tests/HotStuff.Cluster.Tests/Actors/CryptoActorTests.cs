@@ -213,6 +213,23 @@ public sealed class CryptoActorTests : ActorTests
         Assert.Empty(_counters.Refusals);
     }
 
+    [Fact]
+    public void A_proposal_that_comes_just_before_its_epoch_begins_is_verified_then()
+    {
+        var (chain, leader) = (Validators.Genesis.Committee.Chain, new ReplicaId(1));
+        var block = Block.Create(chain, new Epoch(1), new View(1), new Height(1), leader, Block.GenesisCertificate(chain), []);
+        Tell(WireEncoder.Encode(new Proposal(block, null, Validators.FirstProposal().Signature)));
+        _consensus.ExpectMsg<OtherEpoch>();
+        Assert.Empty(_counters.Refusals);
+
+        var next = NextEpoch.Draft(EpochConfiguration.Of(Validators.Genesis)).Configuration;
+        _actor.Tell(new PresentEpoch(next, new MessageVerifier(Validators.Genesis), Validators.Signers[0]));
+
+        // Its signature is that of another block.
+        Nothing();
+        Assert.Single(_counters.Refusals);
+    }
+
     private Props Props() => CryptoActor.Props(new CryptoActor.Setup(
         new WireDecoder(Validators.Genesis.Committee, Samples.Limits), new MessageVerifier(Validators.Genesis), _peers, _sync, ActorRefs.Nobody, _counters));
 

@@ -14,8 +14,9 @@ public sealed class UplinkTests : IDisposable
     private readonly TransportCounters _counters = new();
     private readonly MemoryStream _arrived = new();
     private readonly SlowUplink _uplink;
+    private readonly CatchUpClock _catchUp;
 
-    public UplinkTests() => _uplink = new SlowUplink(Megabyte, _time);
+    public UplinkTests() => (_uplink, _catchUp) = (new SlowUplink(Megabyte, _time), new CatchUpClock(_time));
 
     public void Dispose() => _arrived.Dispose();
 
@@ -58,6 +59,21 @@ public sealed class UplinkTests : IDisposable
         Run(200);
 
         Assert.Equal([50_001, 50_003, 50_002], Messages().Select(message => message.Length));
+    }
+
+    [Fact]
+    public void A_peer_that_is_behind_gets_more_of_a_full_link_and_the_others_get_all_of_it_afterwards()
+    {
+        using var other = new MemoryStream();
+        Connect(other).SendLater(Envelope, Frame(2 * Megabyte), Urgency.Lane, mayCut: true);
+        Connect(_arrived).SendLater(Envelope, Frame(Megabyte), Urgency.CatchUp, mayCut: true);
+
+        Run(1_000);
+        Assert.InRange(other.Length, 250_000, 420_000);
+        Run(1_100);
+        var before = other.Length;
+        Run(500);
+        Assert.InRange(other.Length - before, 480_000, 520_000);
     }
 
     [Fact]
@@ -113,7 +129,7 @@ public sealed class UplinkTests : IDisposable
     {
         // Without the test's context the queue goes on within each step of the uplink, as on its thread.
         SynchronizationContext.SetSynchronizationContext(null);
-        var queue = new PeerSendQueue(2 * Megabyte, Megabyte, _counters, _time);
+        var queue = new PeerSendQueue(2 * Megabyte, Megabyte, _counters, _catchUp, _time);
         _ = queue.RunAsync(_uplink.Connect(below, TimeSpan.FromMilliseconds(delayMs)), CancellationToken.None);
         return queue;
     }
