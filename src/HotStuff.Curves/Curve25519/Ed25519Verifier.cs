@@ -48,9 +48,9 @@ internal sealed class Ed25519Verifier
 
     /// <summary>Computes the expected R = s B - h A; false if the key or S is invalid.</summary>
     public bool TryExpect(ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature, out EdwardsPoint expected) =>
-        LaneSum.IsSupported
-            ? TryExpect(new LaneSum(), message, signature, out expected)
-            : TryExpect(new PlainSum(), message, signature, out expected);
+        LaneSum.IsSupported ? TryExpect(new LaneSum(), message, signature, out expected)
+        : QuadSum.IsSupported ? TryExpect(new QuadSum(), message, signature, out expected)
+        : TryExpect(new PlainSum(), message, signature, out expected);
 
     /// <summary>Whether the signature's R encodes the expected point, which must not have small order.</summary>
     public static bool IsCommitment(in EdwardsPoint expected, in FieldElement inverseZ, ReadOnlySpan<byte> signature) =>

@@ -12,18 +12,18 @@ namespace HotStuff.Curves;
 internal readonly struct FieldLanes
 {
     // Adding 1.5 * 2^104 rounds to a multiple of 2^52, and leaves the quotient in the low mantissa bits.
-    private const double HighBias = 1.5 * (1UL << 52) * (1UL << 52);
+    internal const double HighBias = 1.5 * (1UL << 52) * (1UL << 52);
 
     // Adding 1.5 * 2^103 rounds to a multiple of 2^51.
-    private const double RoundingBias = 1.5 * (1UL << 52) * (1UL << 51);
+    internal const double RoundingBias = 1.5 * (1UL << 52) * (1UL << 51);
 
     // Adding 2^52 puts an integer from 0 to 2^52 into the mantissa bits.
-    private const double LimbBias = 1UL << 52;
+    internal const double LimbBias = 1UL << 52;
 
     // Columns are below 2^60 in magnitude. Adding 2^60 makes them and their carries non-negative, and each carry 2^9 too large. The extra
     // half limb centres limbs on 0 and rounds the carries.
     private const long ColumnBias = (1L << 60) + (1L << 50);
-    private const double CarryBias = 1UL << 9;
+    internal const double CarryBias = 1UL << 9;
 
     internal readonly Vector512<double> L0, L1, L2, L3, L4;
 
@@ -133,14 +133,19 @@ internal readonly struct FieldLanes
             a.L4 - c4 + (c3 * scale));
     }
 
-    /// <summary><see cref="ColumnBias"/> minus the accumulated biases of column <paramref name="k"/>, modulo 2^64.</summary>
-    private static long Bias(int k)
+    /// <summary>The number with the reduced limbs of one lane.</summary>
+    public static FieldElement ToElement(double l0, double l1, double l2, double l3, double l4)
     {
-        // Two biases per product of the previous column.
-        static long Sum(int column) =>
-            column is < 1 or > 9 ? 0 : unchecked(2 * Math.Min(column, 10 - column) * BitConverter.DoubleToInt64Bits(HighBias));
-        return unchecked(ColumnBias - Sum(k) - (19 * Sum(k + 5)));
+        // Adding 4p makes every limb non-negative.
+        static ulong Limb(double limb, ulong ofP = FieldElement.Mask) => (4 * ofP) + (ulong)(long)limb;
+        FieldElement.Normalize(new FieldElement(Limb(l0, FieldElement.P0), Limb(l1), Limb(l2), Limb(l3), Limb(l4)), out var r);
+        return r;
     }
+
+    /// <summary><see cref="ColumnBias"/> minus the accumulated biases of column <paramref name="k"/>, modulo 2^64.</summary>
+    /// <remarks>Columns k - 1 and k + 4 have k and 5 - k products, and each product brings two biases.</remarks>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static long Bias(int k) => unchecked(ColumnBias - (2 * (k + (19 * (5 - k))) * BitConverter.DoubleToInt64Bits(HighBias)));
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void Product(Vector512<double> a, Vector512<double> b, out Vector512<double> low, out Vector512<long> high)

@@ -15,8 +15,6 @@ namespace HotStuff.Curves;
 /// </remarks>
 internal readonly struct LaneSum : IPointSum
 {
-    private const ulong FourMask = 4 * FieldElement.Mask;
-
     private const int LaneDoubles = 40;
     private const int MemorySize = 3 * LaneDoubles;
 
@@ -158,18 +156,6 @@ internal readonly struct LaneSum : IPointSum
         Z = Coordinate(sums, lane + 3),
     };
 
-    private static FieldElement Coordinate(in FieldLanes point, int lane)
-    {
-        // Adding 4p makes every limb non-negative.
-        var limbs = new FieldElement(
-            Limb(point.L0[lane], 4 * FieldElement.P0),
-            Limb(point.L1[lane], FourMask),
-            Limb(point.L2[lane], FourMask),
-            Limb(point.L3[lane], FourMask),
-            Limb(point.L4[lane], FourMask));
-        FieldElement.Normalize(limbs, out var r);
-        return r;
-    }
-
-    private static ulong Limb(double limb, ulong more) => more + (ulong)(long)limb;
+    private static FieldElement Coordinate(in FieldLanes point, int lane) =>
+        FieldLanes.ToElement(point.L0[lane], point.L1[lane], point.L2[lane], point.L3[lane], point.L4[lane]);
 }

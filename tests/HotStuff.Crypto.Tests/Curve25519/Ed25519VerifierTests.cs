@@ -230,6 +230,8 @@ public sealed class Ed25519VerifierTests
             && SignatureAlgorithm.Ed25519.Verify(imported!, message, signature);
         Assert.Equal(expected, verifier.Verify(message, signature));
         Assert.Equal(expected, VerifyIn(new PlainSum()));
+        if (QuadSum.IsSupported)
+            Assert.Equal(expected, VerifyIn(new QuadSum()));
         if (LaneSum.IsSupported)
             Assert.Equal(expected, VerifyIn(new LaneSum()));
         return expected;

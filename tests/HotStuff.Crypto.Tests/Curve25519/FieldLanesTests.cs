@@ -15,7 +15,7 @@ public sealed class FieldLanesTests
     public void Products_are_those_of_whole_numbers_and_reduced() => Gen.Select(Limbs(1L << 51), Limbs((1L << 52) - 1)).Sample(
         (a, b) =>
         {
-            FieldLanes.Mul(FromLimbs(a), FromLimbs(b), out var product);
+            var product = Mul(FromLimbs(a), FromLimbs(b));
             for (var lane = 0; lane < Lanes; lane++)
                 Assert.Equal(NumberAt(FromLimbs(a), lane) * NumberAt(FromLimbs(b), lane) % P, NumberAt(product, lane));
             AssertReduced(product);
@@ -29,7 +29,7 @@ public sealed class FieldLanesTests
         {
             var a = FromLimbs([.. Enumerable.Repeat(left, 5 * Lanes)]);
             var b = FromLimbs([.. Enumerable.Repeat(right, 5 * Lanes)]);
-            FieldLanes.Mul(a, b, out var product);
+            var product = Mul(a, b);
             Assert.Equal(NumberAt(a, 0) * NumberAt(b, 0) % P, NumberAt(product, 0));
             AssertReduced(product);
         }
@@ -43,7 +43,7 @@ public sealed class FieldLanesTests
         {
             var one = FromLimbs([.. Enumerable.Repeat(1L, Lanes), .. new long[4 * Lanes]]);
             var number = FromLimbs([.. Enumerable.Repeat(first, Lanes), .. new long[3 * Lanes], .. Enumerable.Repeat(last, Lanes)]);
-            FieldLanes.Mul(one, number, out var product);
+            var product = Mul(one, number);
             Assert.Equal(NumberAt(number, 0), NumberAt(product, 0));
             AssertReduced(product);
         }
@@ -54,12 +54,37 @@ public sealed class FieldLanesTests
         limbs =>
         {
             var a = FromLimbs(limbs);
-            var carried = FieldLanes.Carry(a);
+            var carried = Join(FieldQuad.Carry(Half(a, 0)), FieldQuad.Carry(Half(a, 1)));
+            Assert.Equal(Vectors(FieldLanes.Carry(a)), Vectors(carried));
             for (var lane = 0; lane < Lanes; lane++)
                 Assert.Equal(NumberAt(a, lane), NumberAt(carried, lane));
             AssertReduced(carried);
         },
         iter: 2000);
+
+    /// <summary>Multiplies with AVX2, and requires the same limbs of AVX-512 where there is one.</summary>
+    private static FieldLanes Mul(FieldLanes a, FieldLanes b)
+    {
+        FieldQuad.Mul(Half(a, 0), Half(b, 0), out var lower);
+        FieldQuad.Mul(Half(a, 1), Half(b, 1), out var upper);
+        if (FieldLanes.IsSupported)
+        {
+            FieldLanes.Mul(a, b, out var product);
+            Assert.Equal(Vectors(product), Vectors(Join(lower, upper)));
+        }
+
+        return Join(lower, upper);
+    }
+
+    private static FieldQuad Half(FieldLanes a, int half)
+    {
+        var limbs = Array.ConvertAll(Vectors(a), vector => half == 0 ? vector.GetLower() : vector.GetUpper());
+        return new FieldQuad(limbs[0], limbs[1], limbs[2], limbs[3], limbs[4]);
+    }
+
+    private static FieldLanes Join(FieldQuad a, FieldQuad b) => new(
+        Vector512.Create(a.L0, b.L0), Vector512.Create(a.L1, b.L1), Vector512.Create(a.L2, b.L2),
+        Vector512.Create(a.L3, b.L3), Vector512.Create(a.L4, b.L4));
 
     private static Gen<long[]> Limbs(long bound) =>
         Gen.OneOf(Gen.Long[-bound, bound], OneOf(0L, bound, -bound, bound - 1, (1L << 50) + 1, -(1L << 50) - 1)).Array[5 * Lanes];
@@ -77,12 +102,12 @@ public sealed class FieldLanesTests
         Assert.All(Vectors(a), vector => Assert.True(Vector512.LessThanOrEqualAll(Vector512.Abs(vector), Vector512.Create(Reduced))));
 }
 
-/// <summary>A test of code that runs only where there is AVX-512.</summary>
+/// <summary>A test of code that runs only where there is AVX2.</summary>
 internal sealed class LanesFactAttribute : FactAttribute
 {
     public LanesFactAttribute()
     {
-        if (!FieldLanes.IsSupported)
-            Skip = "needs AVX-512";
+        if (!FieldQuad.IsSupported)
+            Skip = "needs AVX2";
     }
 }

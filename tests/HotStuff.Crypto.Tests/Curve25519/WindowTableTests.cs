@@ -22,6 +22,8 @@ public sealed class WindowTableTests
             {
                 var expected = Encode(Multiply(number % L, point));
                 Assert.Equal(expected, Encode(Sum(table, ToScalar(number % L), new PlainSum())));
+                if (QuadSum.IsSupported)
+                    Assert.Equal(expected, Encode(Sum(table, ToScalar(number % L), new QuadSum())));
                 if (LaneSum.IsSupported)
                     Assert.Equal(expected, Encode(Sum(table, ToScalar(number % L), new LaneSum())));
             },
@@ -29,18 +31,22 @@ public sealed class WindowTableTests
     }
 
     [LanesFact]
-    public void Both_kinds_of_sum_go_on_where_others_ended() => Gen.Select(Scalars, Scalars).Sample(
+    public void All_kinds_of_sum_go_on_where_others_ended() => Gen.Select(Scalars, Scalars).Sample(
         (a, b) =>
         {
             var (spaced, dense) = (new WindowTable(Multiply(77, EdwardsPoint.Base), 4, 2), new WindowTable(EdwardsPoint.Base, 4, 1));
-            var (plain, lanes) = (new PlainSum(), new LaneSum());
-            spaced.AddTo(ref plain, a);
-            spaced.AddTo(ref lanes, a);
-            dense.AddTo(ref plain, b);
-            dense.AddTo(ref lanes, b);
-            plain.ToPoint(out var first);
-            lanes.ToPoint(out var second);
-            Assert.Equal(Encode(first), Encode(second));
+            Assert.Equal(Encode(Both(new PlainSum())), Encode(Both(new QuadSum())));
+            if (LaneSum.IsSupported)
+                Assert.Equal(Encode(Both(new PlainSum())), Encode(Both(new LaneSum())));
+
+            EdwardsPoint Both<T>(T sum)
+                where T : struct, IPointSum
+            {
+                spaced.AddTo(ref sum, a);
+                dense.AddTo(ref sum, b);
+                sum.ToPoint(out var point);
+                return point;
+            }
         },
         iter: 10);
 
