@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics.X86;
 
 namespace HotStuff.Curves;
 
@@ -15,5 +17,13 @@ internal static class CacheLines
         var array = GC.AllocateArray<T>(count + (LineSize / size), pinned: true);
         start = (int)(-Marshal.UnsafeAddrOfPinnedArrayElement(array, 0) & (LineSize - 1)) / size;
         return array;
+    }
+
+    /// <summary>Begins to load a word of an array from <see cref="Allocate"/>. The compiler drops a read whose value is not used.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static unsafe void Prefetch(ref ulong word)
+    {
+        if (Sse.IsSupported)
+            Sse.Prefetch0(Unsafe.AsPointer(ref word));
     }
 }

@@ -65,8 +65,8 @@ internal sealed class WindowTable
         for (var i = 0; i < digits.Length; i++)
         {
             places[i] = PlaceOf(i / _spacing, digits[i]);
-            Volatile.Read(ref _entries[places[i]]);
-            Volatile.Read(ref _entries[places[i] + (EntrySize / 2)]);
+            CacheLines.Prefetch(ref _entries[places[i]]);
+            CacheLines.Prefetch(ref _entries[places[i] + (EntrySize / 2)]);
         }
 
         for (var first = _spacing - 1; first >= 0; first--)
