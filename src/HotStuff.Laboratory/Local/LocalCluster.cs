@@ -30,6 +30,9 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
     /// <summary>An optional command prefix for each replica.</summary>
     public Func<ReplicaId, IReadOnlyList<string>>? Launcher { get; init; }
 
+    /// <summary>Whether each replica has a session of its own, as those of <c>up</c> have.</summary>
+    public bool OwnSessions { get; init; }
+
     /// <summary>The folder for recorded steps; null disables recording.</summary>
     public StepFolder? Steps { get; init; }
 
@@ -60,10 +63,11 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
         string[] record = Steps is { } folder ? ["--record", folder.FileOf(HolderOf(id))] : [];
         var place = (id.Index + _starts[id.Index]++) % 2 == 0 ? "memory" : "disk";
         string[] state = spec.State == ClusterSpec.Alternating ? ["--state", place] : [];
+        string[] session = OwnSessions ? ["--own-session"] : [];
         _replicas[id.Index] = ReplicaProcess.Start(
             HolderOf(id),
             _replicas.Length,
-            [.. Directory.NodeArguments(HolderOf(id), spec.Signers), .. record, .. misbehaviour, .. state, .. further],
+            [.. Directory.NodeArguments(HolderOf(id), spec.Signers), .. record, .. misbehaviour, .. state, .. session, .. further],
             Launcher?.Invoke(id));
     }
 

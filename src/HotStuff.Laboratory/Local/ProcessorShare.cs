@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Runtime.InteropServices;
 
 namespace HotStuff.Laboratory;
@@ -12,11 +13,15 @@ internal static partial class ProcessorShare
     // The capacity of cpu_set_t.
     private const int MostProcessors = 1024;
 
+    // The unit of /proc/stat.
+    private const double TicksPerSecond = 100;
+
+    private static readonly TimeSpan SampleTime = TimeSpan.FromMilliseconds(200);
+
     /// <summary>Starts a process pinned to the replica's share, or unpinned where affinity is unavailable.</summary>
     public static Process? Start(ProcessStartInfo process, int index, int replicas)
     {
-        var all = new byte[MostProcessors / 8];
-        if (!OperatingSystem.IsLinux() || GetAffinity(0, (nuint)all.Length, all) < 0)
+        if (Allowed() is not { } all)
             return Process.Start(process);
 
         // .NET behaves differently if it sees only one processor.
@@ -36,7 +41,7 @@ internal static partial class ProcessorShare
     /// <summary>A replica's affinity mask: an equal share, or one shared processor if there are too few.</summary>
     public static byte[] ShareOf(byte[] all, int index, int replicas)
     {
-        var processors = Enumerable.Range(0, 8 * all.Length).Where(i => (all[i / 8] & (1 << (i % 8))) != 0).ToList();
+        var processors = ProcessorsIn(all);
         var each = Math.Max(1, processors.Count / replicas);
         var share = new byte[all.Length];
         for (var i = 0; i < each; i++)
@@ -47,6 +52,36 @@ internal static partial class ProcessorShare
 
         return share;
     }
+
+    /// <summary>Measures how many of this process's processors other programs keep busy; 0 where replicas are not pinned.</summary>
+    public static async Task<double> UsedByOthersAsync(CancellationToken cancellationToken)
+    {
+        if (Allowed() is not { } all)
+            return 0;
+        var (start, before) = (Stopwatch.GetTimestamp(), SecondsOfOthers());
+        await Task.Delay(SampleTime, cancellationToken);
+        return (SecondsOfOthers() - before) / Stopwatch.GetElapsedTime(start).TotalSeconds;
+
+        double SecondsOfOthers() => BusySeconds(File.ReadLines("/proc/stat"), all) - Environment.CpuUsage.TotalTime.TotalSeconds;
+    }
+
+    /// <summary>The time that the processors of a mask have worked for programs, from the lines of <c>/proc/stat</c>.</summary>
+    public static double BusySeconds(IEnumerable<string> lines, byte[] mask)
+    {
+        var names = ProcessorsIn(mask).Select(processor => $"cpu{processor}").ToHashSet(StringComparer.Ordinal);
+        // The first three columns are user, nice and system.
+        return lines.Select(line => line.Split(' ')).Where(words => names.Contains(words[0]))
+            .Sum(words => words[1..4].Sum(ticks => long.Parse(ticks, CultureInfo.InvariantCulture))) / TicksPerSecond;
+    }
+
+    private static byte[]? Allowed()
+    {
+        var all = new byte[MostProcessors / 8];
+        return OperatingSystem.IsLinux() && GetAffinity(0, (nuint)all.Length, all) >= 0 ? all : null;
+    }
+
+    private static List<int> ProcessorsIn(byte[] mask) =>
+        [.. Enumerable.Range(0, 8 * mask.Length).Where(i => (mask[i / 8] & (1 << (i % 8))) != 0)];
 
     [LibraryImport("libc", EntryPoint = "sched_getaffinity")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

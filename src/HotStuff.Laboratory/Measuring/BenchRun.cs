@@ -18,6 +18,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
     private static readonly TimeSpan StatusBound = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LeaderInterval = TimeSpan.FromMilliseconds(10);
     private const int LeaderAttempts = 100;
+    private const double BusyProcessors = 0.5;
 
     private double? _killedAt;
 
@@ -25,7 +26,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
 
     public async Task<BenchOutcome> RunAsync(CancellationToken cancellationToken)
     {
-        await using var cluster = CreateCluster();
+        await using var cluster = await CreateClusterAsync(cancellationToken);
         var genesis = cluster?.Genesis ?? LoadGenesis(spec.GenesisFile!);
         var members = genesis.Committee.Members.SkipLast(spec.Crashed).ToArray();
         if (cluster is not null)
@@ -95,10 +96,21 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         return genesis;
     }
 
-    private IReplicaCluster? CreateCluster() =>
-        spec.GenesisFile is not null ? null
-        : spec.InProcess ? new InProcessCluster(spec.Cluster)
-        : new LocalCluster(spec.Cluster) { Misbehaviour = spec.Misbehaviour };
+    private async Task<IReplicaCluster?> CreateClusterAsync(CancellationToken cancellationToken)
+    {
+        if (spec.GenesisFile is not null)
+            return null;
+        if (spec.InProcess)
+            return new InProcessCluster(spec.Cluster);
+
+        // Linux divides a processor among sessions first, so pinned replicas of one session together get less of it than one other
+        // program. On an idle machine, a session for each is slower.
+        var others = await ProcessorShare.UsedByOthersAsync(cancellationToken);
+        var cluster = new LocalCluster(spec.Cluster) { Misbehaviour = spec.Misbehaviour, OwnSessions = others >= BusyProcessors };
+        if (cluster.OwnSessions)
+            log($"other programs keep {others:0.0} processors busy, so each replica has a session of its own");
+        return cluster;
+    }
 
     private static async Task<IReadOnlyList<NodeStatus?>> StatusAtAsync(
         HotStuffClient watcher, long timestamp, CancellationToken cancellationToken)

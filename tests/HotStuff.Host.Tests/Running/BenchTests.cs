@@ -30,6 +30,27 @@ public sealed class BenchTests : IDisposable
     }
 
     [Fact]
+    public async Task On_a_busy_machine_each_replica_has_a_session_of_its_own()
+    {
+        if (!OperatingSystem.IsLinux())
+            return;
+        using var other = TestProcess.Start(new("/bin/sh", ["-c", "while :; do :; done & while :; do :; done"]));
+        using var bench = HotStuffProcess.Start(
+            "bench", "--replicas", "2", "--duration", "60", "--durability", "memory", "--base-port", $"{FreePorts.BasePort()}");
+
+        await Processes.LineWithAsync(bench.StandardOutput, "other programs keep");
+        var files = (await Processes.LineWithAsync(bench.StandardOutput, "replicas run after")).Split("files in ")[1];
+
+        var replicas = Processes.ChildrenOf(bench.Id);
+        Assert.Equal(2, replicas.Count);
+        Assert.All(replicas, replica => Assert.Equal(replica.Id, replica.Session));
+        await Processes.SignalAsync(bench.Id, "INT");
+        await bench.WaitForExitAsync().WaitAsync(RunningCluster.Bound);
+        Assert.DoesNotContain(replicas, replica => Processes.IsRunning(replica.Id));
+        Assert.False(Directory.Exists(files));
+    }
+
+    [Fact]
     public async Task An_open_loop_from_two_client_processes_sends_what_is_due_and_accounts_for_it()
     {
         var result = await HotStuffProcess.RunAsync(

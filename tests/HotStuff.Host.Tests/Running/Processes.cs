@@ -25,6 +25,28 @@ internal static partial class Processes
         }
     }
 
+    /// <summary>The children of a process, with their sessions. Linux only.</summary>
+    public static List<(int Id, int Session)> ChildrenOf(int parent)
+    {
+        var children = new List<(int, int)>();
+        foreach (var id in Directory.GetDirectories("/proc").Select(Path.GetFileName).Where(name => name!.All(char.IsAsciiDigit)))
+        {
+            try
+            {
+                // After the name: state, parent, group, session.
+                var fields = File.ReadAllText($"/proc/{id}/stat").Split(") ")[^1].Split(' ');
+                if (fields[1] == $"{parent}")
+                    children.Add((int.Parse(id!), int.Parse(fields[3])));
+            }
+            catch (IOException)
+            {
+                // The process has ended.
+            }
+        }
+
+        return children;
+    }
+
     /// <summary>Waits until none of the processes runs; fails, and ends them, when that takes too long.</summary>
     public static async Task AllEndedAsync(IReadOnlyCollection<int> ids)
     {

@@ -16,4 +16,22 @@ public class ProcessorShareTests
         Assert.Equal(expected.Split(' ').Select(share => Convert.ToByte(share, 2)), shares.Select(share => share[0]));
         Assert.All(shares, share => Assert.Equal(0, share[1]));
     }
+
+    [Theory]
+    [InlineData(0b01, 1.23)]
+    [InlineData(0b10, 4.56)]
+    [InlineData(0b11, 5.79)]
+    public void Only_the_work_of_programs_on_allowed_processors_counts_as_busy(byte allowed, double seconds)
+    {
+        string[] lines =
+        [
+            "cpu  1500 70 9 27000 21 0 24 27 0 0",
+            "cpu0 100 20 3 9000 7 0 8 9 0 0",
+            "cpu1 400 50 6 9000 7 0 8 9 0 0",
+            "cpu10 1000 0 0 9000 7 0 8 9 0 0",
+            "ctxt 12345",
+        ];
+
+        Assert.Equal(seconds, ProcessorShare.BusySeconds(lines, [allowed, 0]), precision: 6);
+    }
 }
