@@ -9,6 +9,21 @@ namespace HotStuff.Cluster;
 /// <content>Status reports.</content>
 public sealed partial class ReplicaNode
 {
+    /// <summary>Waits until consensus and executor have answered; false if the node ends first.</summary>
+    internal async Task<bool> HasStartedAsync()
+    {
+        // A full mailbox drops the request.
+        while (Volatile.Read(ref _stopping) == 0)
+        {
+            var answer = _consensus.Ask<StatusInquiry>(new StatusInquiry(this, 0, WithDigest: false), AnswerBound);
+            await Task.WhenAny(answer, WhenStopped);
+            if (answer.IsCompletedSuccessfully)
+                return true;
+        }
+
+        return false;
+    }
+
     private NodeStatus DescribeNode(StatusInquiry inquiry)
     {
         using var process = Process.GetCurrentProcess();

@@ -47,6 +47,30 @@ public sealed class RunningHostTests : IDisposable
     }
 
     [Fact]
+    public async Task A_replica_that_fails_while_it_executes_its_stored_blocks_never_says_that_it_is_ready()
+    {
+        var before = Environment.ExitCode;
+        Task cursed;
+        using (var first = _chain.Host())
+        {
+            await first.StartAsync();
+            cursed = Counter.CurseAsync(first.Services.GetRequiredService<IHotStuffClient>());
+            await first.WaitForShutdownAsync().WaitAsync(TestChain.Bound);
+        }
+
+        await Assert.ThrowsAsync<HotStuffClientException>(() => cursed.WaitAsync(TestChain.Bound));
+        using var second = _chain.Host();
+        var log = second.Services.GetRequiredService<LogLines>();
+
+        await second.StartAsync();
+        await second.WaitForShutdownAsync().WaitAsync(TestChain.Bound);
+
+        Environment.ExitCode = before;
+        Assert.Contains(Counter.Complaint, Assert.Single(log.All, line => line.Level == LogLevel.Critical).Text, StringComparison.Ordinal);
+        Assert.DoesNotContain(log.All, line => line.Text.StartsWith("ready: ", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_second_host_with_the_same_key_does_not_start()
     {
         using var first = _chain.Host();

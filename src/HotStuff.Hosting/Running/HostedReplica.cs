@@ -1,4 +1,5 @@
 using HotStuff.Cluster;
+using Microsoft.Extensions.Logging;
 
 namespace HotStuff.Hosting;
 
@@ -6,6 +7,8 @@ namespace HotStuff.Hosting;
 internal sealed class HostedReplica(ReplicaNode node, NodeServices services) : IAsyncDisposable
 {
     public const string LogCategory = "HotStuff.Hosting";
+
+    private static readonly TimeSpan ReadyBound = TimeSpan.FromSeconds(5);
 
     private bool _isGivenUp;
 
@@ -20,11 +23,10 @@ internal sealed class HostedReplica(ReplicaNode node, NodeServices services) : I
     public static async Task<HostedReplica> StartAsync(ReplicaSetup setup, CancellationToken cancellationToken)
     {
         var log = setup.Loggers.CreateLogger(LogCategory);
-        var genesis = setup.Identity.Genesis;
         var node = await ReplicaNode.StartCheckedAsync(
             address => NodeServices.CheckPorts(setup, address),
             setup.Settings with { Log = AkkaLog.To(setup.Loggers) },
-            genesis,
+            setup.Identity.Genesis,
             setup.Identity.Signer,
             setup.StateMachine,
             loggers: null,
@@ -34,8 +36,8 @@ internal sealed class HostedReplica(ReplicaNode node, NodeServices services) : I
         try
         {
             var services = await NodeServices.StartAsync(node, setup, log, cancellationToken);
-            var address = node.Description.Address;
-            log.Ready(genesis.ToString(), Environment.ProcessId, address.At(address.Ports.Client));
+            // A long replay of blocks must not hold up the host, whose health checks have to answer.
+            await SayReadyAsync(node, log).WaitAsync(ReadyBound, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return new HostedReplica(node, services);
         }
         catch
@@ -62,5 +64,14 @@ internal sealed class HostedReplica(ReplicaNode node, NodeServices services) : I
         // Do not wait again after StopAsync gave up.
         if (!_isGivenUp)
             await Node.StopAsync();
+    }
+
+    /// <summary>The actors restore the state after the ports have opened, and may still fail.</summary>
+    private static async Task SayReadyAsync(ReplicaNode node, ILogger log)
+    {
+        if (!await node.HasStartedAsync())
+            return;
+        var address = node.Description.Address;
+        log.Ready(node.Genesis.ToString(), Environment.ProcessId, address.At(address.Ports.Client));
     }
 }
