@@ -55,6 +55,8 @@ public sealed partial class ConsensusActor
 
         internal StepRecorder? Recorder { get; init; }
 
+        internal bool RecordsMetrics { get; init; } = true;
+
         /// <summary>Reads the keys of blocks during their vote.</summary>
         internal States.StoredState? Stored { get; init; }
     }

@@ -219,7 +219,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
 
     private void RecordBlockSizes(Effect.Commit commit)
     {
-        if (!NodeInstruments.BlockCommands.Enabled)
+        if (!NodeInstruments.BlockCommands.Enabled || !setup.RecordsMetrics)
             return;
         foreach (var block in commit.Blocks)
             NodeInstruments.BlockCommands.Record(block.CommandCount, _tag);

@@ -55,6 +55,8 @@ public sealed partial class GatewayActor : UntypedActor
 
         internal int Replicas { get; init; } = 1;
 
+        internal bool RecordsMetrics { get; init; } = true;
+
         /// <summary>The epoch, which replies name where clients sign their commands.</summary>
         public Epoch Epoch { get; init; }
     }
@@ -197,7 +199,7 @@ public sealed partial class GatewayActor : UntypedActor
     private void RecordLatency(Waiting answered)
     {
         var took = TimeProvider.System.GetElapsedTime(answered.At);
-        if (NodeInstruments.CommitLatency.Enabled)
+        if (NodeInstruments.CommitLatency.Enabled && _setup.RecordsMetrics)
             NodeInstruments.CommitLatency.Record(took.TotalSeconds, _tag);
         _setup.Traces?.Received(answered.Segment, took);
     }
