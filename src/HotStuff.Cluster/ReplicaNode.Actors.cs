@@ -38,6 +38,7 @@ public sealed partial class ReplicaNode
         {
             SignedCommands = genesis.Limits.SignedCommands,
             Replicas = committee.Size,
+            RecordsMetrics = settings.RecordsMetrics,
             Epoch = committee.Epoch,
         }).WithDispatcher(ConsensusSystem.ConsensusDispatcher));
         var peers = Start("peers", PeersActor.Props(new PeersActor.Setup(
@@ -117,6 +118,7 @@ public sealed partial class ReplicaNode
                 next => OnInvited(next, peers)),
             Misbehave = misbehave,
             Recorder = _recorder,
+            RecordsMetrics = settings.RecordsMetrics,
             SpreadAbove = settings.SpreadAbove,
             ExecutesQuickly = stateMachine is KeyValueStore && !settings.State.IsOnDisk,
             Views = new ViewLengths(settings.Pacemaker, settings.ViewsInTimeout),

@@ -123,12 +123,16 @@ public sealed partial class ReplicaNode : IAsyncDisposable
         ActorSystem system;
         NodeEpochs epochs;
         StepRecorder? recorder = null;
+        string? warmedUp = null;
         try
         {
             recorder = settings.RecordFile is { } recordFile ? new StepRecorder(recordFile) : null;
             epochs = NodeEpochs.Open(settings, genesis, signer, store, next?.Configuration, stateMachine.LatestVersion);
             RequireKnownAddress(settings.Consensus, AddressOf(epochs.Self));
             check(epochs.Self.Address);
+            // A replica that has voted before is missed by the others, so it does not wait.
+            if (settings.WarmUp > TimeSpan.Zero && store.LoadRecord() is null)
+                warmedUp = await WarmUp.RunAsync(settings, genesis, cancellation);
             await epochs.LookAheadAsync(() => AskEpochsAsync(settings, genesis, cancellation));
             system = ConsensusSystem.Start(
                 settings,
@@ -150,6 +154,8 @@ public sealed partial class ReplicaNode : IAsyncDisposable
             throw;
         }
 
+        if (warmedUp is not null)
+            system.Log.Info("{0}", warmedUp);
         var node = new ReplicaNode(signer.Replica, genesis, settings, store, system, epochs, loggers) { _recorder = recorder };
         try
         {

@@ -43,6 +43,9 @@ public sealed record NodeSettings
     /// <summary>The usual views that a view timeout covers at least; 0 keeps all timers as they are set.</summary>
     internal int ViewsInTimeout { get; init; }
 
+    /// <summary>The longest <see cref="Cluster.WarmUp"/> before a replica's first start; zero for none.</summary>
+    internal TimeSpan WarmUp { get; init; }
+
     /// <summary>The durability of writes.</summary>
     public required Durability Durability { get; init; }
 
@@ -100,6 +103,9 @@ public sealed record NodeSettings
     /// <summary>The log sink, unless loggers are named; null for the console.</summary>
     internal ActorLog? Log { get; init; }
 
+    /// <summary>Whether the replica records to <see cref="NodeInstruments"/>, which the whole process shares.</summary>
+    internal bool RecordsMetrics { get; init; } = true;
+
     /// <summary>Reads and checks all settings.</summary>
     /// <param name="config">
     /// As <see cref="NodeConfiguration.Load(string, System.Collections.IDictionary, IReadOnlyDictionary{string, string})"/> gives it.
@@ -130,6 +136,7 @@ public sealed record NodeSettings
         DataDirectory = read.File("data-directory"),
         RecordFile = read.OptionalFile("record-file"),
         RehearsalFile = read.OptionalFile("rehearsal-file"),
+        WarmUp = read.Duration("warm-up", "0 ms", "10 m"),
         Durability = Enum.Parse<Durability>(read.OneOf("durability", "fsync", "os", "memory"), ignoreCase: true),
         State = new StateSettings(read.OneOf("state.store", "memory", "disk") == "disk", read.Bytes("state.cache", "8 MiB", "1024 GiB")),
         LogLevel = read.OneOf("log-level", "debug", "info", "warning", "error", "off"),
