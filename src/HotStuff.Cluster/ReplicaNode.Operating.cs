@@ -175,7 +175,7 @@ public sealed partial class ReplicaNode : IOperatedNode
     private bool IsHere(Validator joining) => ConsensusSystem.IsConnected(_system, AddressOf(joining));
 
     private static BlockDescription Describe(Block block, BlockState state) => new(
-        block.Id, block.Parent, block.Height, block.View, block.Proposer, block.CommandCount, block.Encoded.Length, state);
+        block.Id, block.Parent, block.Height, block.View, block.Proposer, block.CommandCount, block.Size, state);
 
     private async Task<StatusInquiry> AskAsync(bool withDigest, CancellationToken cancellation)
     {

@@ -43,7 +43,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
     {
         entries.DropWritten();
         // Reading a block from the store takes about as long as 20 commands, and so do 5 KB of it.
-        _work += 20 + block.CommandCount + (block.Encoded.Length / 256);
+        _work += 20 + block.CommandCount + (block.Size / 256);
         var hasRead = entries.Reads >= MostReads + (_progressBytes / ProgressBytesOfRead) && _thread.Count == 0
             && TimeProvider.System.GetElapsedTime(_written) >= ReadingTime;
         if ((entries.ChangedBytes >= setup.BatchBytes || _work >= setup.BatchCommands || hasRead) && setup.State.CanResume)

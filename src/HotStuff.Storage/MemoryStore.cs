@@ -145,7 +145,7 @@ public sealed class MemoryStore : IReplicaStore
             {
                 _blocks[block.Id] = block;
                 _committed.Add(block.Height, block);
-                _committedBytes += block.Encoded.Length;
+                _committedBytes += block.Size;
                 (_tip, _certificate) = (block, certificate);
             }
 
@@ -176,7 +176,7 @@ public sealed class MemoryStore : IReplicaStore
                 _blocks.Remove(id);
             _blocks[root.Id] = root;
             _committed.Add(root.Height, root);
-            _committedBytes = root.Encoded.Length;
+            _committedBytes = root.Size;
             _tip = root;
             _oldest = root.Height;
         }
@@ -205,7 +205,7 @@ public sealed class MemoryStore : IReplicaStore
         if (_committed.Remove(_oldest, out var block))
         {
             _blocks.Remove(block.Id);
-            _committedBytes -= block.Encoded.Length;
+            _committedBytes -= block.Size;
         }
 
         _oldest = _oldest.Next;

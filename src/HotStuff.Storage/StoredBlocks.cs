@@ -276,11 +276,11 @@ internal sealed class BlockCache(long maxBytes)
             if (!_blocks.TryAdd(block.Id, block))
                 return;
             _order.Enqueue(block);
-            _bytes += block.Encoded.Length;
+            _bytes += block.Size;
             while (_bytes > maxBytes)
             {
                 var oldest = _order.Dequeue();
-                _bytes -= oldest.Encoded.Length;
+                _bytes -= oldest.Size;
 
                 // A re-added block is queued twice; drop only the matching instance.
                 if (_blocks.TryGetValue(oldest.Id, out var current) && ReferenceEquals(current, oldest))

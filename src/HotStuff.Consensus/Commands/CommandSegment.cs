@@ -67,12 +67,8 @@ public sealed class CommandSegment
     /// <summary>Client authentication; null if unsigned.</summary>
     public SegmentProof? Proof => IsSigned ? SegmentProof.Read(EncodedProof) : null;
 
-    /// <summary>Takes the cached digest of an equal body, since comparing is much quicker than hashing.</summary>
-    internal void ShareDigest(CommandSegment original)
-    {
-        if (original._bodyDigest is { } digest && Body.Span.SequenceEqual(original.Body.Span))
-            _bodyDigest = digest;
-    }
+    /// <summary>The same batch in an array of its own, which keeps no longer message in memory.</summary>
+    internal CommandSegment Copy() => new(Client, FirstSequence, Count, IsSigned, Encoded.ToArray());
 
     internal ReadOnlyMemory<byte> EncodedProof => Encoded[HeaderSize.._bodyStart];
 

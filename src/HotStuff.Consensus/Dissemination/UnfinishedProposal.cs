@@ -6,19 +6,14 @@ namespace HotStuff.Consensus;
 /// <summary>A short proposal with all its batches, and not yet verified.</summary>
 internal sealed record AssembledProposal(ReplicaId From, ShortProposal Short, ImmutableArray<CommandSegment> Segments)
 {
-    /// <summary>The block's encoding. Decoding it checks the payload's length and digest.</summary>
-    public byte[] Encode()
-    {
-        var bytes = GC.AllocateUninitializedArray<byte>(Short.Header.Length + Segments.Sum(segment => segment.Encoded.Length));
-        var writer = new CanonicalWriter(bytes);
-        writer.Bytes(Short.Header.Span);
-        foreach (var segment in Segments)
-            writer.Bytes(segment.Encoded.Span);
-        return bytes;
-    }
+    /// <summary>The block, which retains the batches; null if they are not those of the header, or exceed the limits.</summary>
+    public Block? TryDecode(ChainId chain, ProtocolLimits limits) => Block.TryDecode(chain, limits, Short.Header, Segments);
+
+    public byte[] Encode() => Payload.Join(Short.Header.Span, Segments);
 }
 
 /// <summary>Collects the batches of a short proposal from the lanes, and from its proposer.</summary>
+/// <remarks>The proposer's batches are copied. Otherwise it could pad their messages, which would stay in memory with the block.</remarks>
 internal sealed class UnfinishedProposal
 {
     private readonly ShortProposal _short;
@@ -37,7 +32,7 @@ internal sealed class UnfinishedProposal
         foreach (var (position, place) in proposal.Order.Index())
         {
             if (place == BatchPlace.Whole)
-                _segments[position] = proposal.Whole[whole++];
+                _segments[position] = proposal.Whole[whole++].Copy();
             else
                 (_open[place.Use] ??= []).Add(position);
         }
@@ -107,7 +102,7 @@ internal sealed class UnfinishedProposal
         foreach (var (position, segment) in parts.Positions.Zip(parts.Segments))
         {
             if (position >= 0 && position < _segments.Length && _segments[position] is null)
-                Fill(position, segment);
+                Fill(position, segment.Copy());
         }
     }
 

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 
 namespace HotStuff.Consensus;
 
-/// <summary>A block, encoded once for all peers and the store.</summary>
+/// <summary>A block. It refers to the bytes of its batches as they arrived, without a copy.</summary>
 /// <remarks>
 /// Encoding, big-endian: version (1 byte, 2), epoch (8), view (8), height (8), time (8, Unix milliseconds; not in version 1), proposer (4),
 /// exclusion count (1), exclusions (replica 4, until 8, failures 1), justify (epoch 8, view 8, block 32, phase 1, signature length 2,
@@ -23,6 +23,9 @@ public sealed class Block
     // The last millisecond of the year 9999.
     private const long MaxTime = 253_402_300_799_999;
 
+    // Empty unless the block was decoded from one piece.
+    private readonly ReadOnlyMemory<byte> _whole;
+
     private Block(
         Epoch epoch,
         View view,
@@ -33,7 +36,8 @@ public sealed class Block
         QuorumCertificate justify,
         IReadOnlyList<CommandSegment> segments,
         BlockId id,
-        ReadOnlyMemory<byte> encoded)
+        ReadOnlyMemory<byte> head,
+        ReadOnlyMemory<byte> whole)
     {
         Epoch = epoch;
         View = view;
@@ -44,7 +48,9 @@ public sealed class Block
         Justify = justify;
         Segments = segments;
         Id = id;
-        Encoded = encoded;
+        Head = head;
+        Size = head.Length + segments.Sum(segment => segment.Encoded.Length);
+        _whole = whole;
     }
 
     /// <summary>Maximum bytes besides the payload.</summary>
@@ -81,8 +87,14 @@ public sealed class Block
     /// <summary>SHA-256 of tag, chain and header.</summary>
     public BlockId Id { get; }
 
-    /// <summary>The whole encoding.</summary>
-    public ReadOnlyMemory<byte> Encoded { get; }
+    /// <summary>The whole encoding. Each call copies the batches, unless the block was decoded from it.</summary>
+    public ReadOnlyMemory<byte> Encoded => _whole.IsEmpty ? Payload.Join(Head.Span, Segments) : _whole;
+
+    /// <summary>Bytes of the whole encoding.</summary>
+    public int Size { get; }
+
+    /// <summary>The encoding up to the payload.</summary>
+    internal ReadOnlyMemory<byte> Head { get; }
 
     /// <summary>The parent's id.</summary>
     public BlockId Parent => Justify.Block;
@@ -144,16 +156,8 @@ public sealed class Block
         var milliseconds = time?.ToUnixTimeMilliseconds();
         var signature = justify.Signature.Bytes.Span;
         var header = FixedHeader + (time is null ? 0 : TimeSize) + (suspensions.Length * SuspensionSize) + signature.Length;
-        var payloadLength = segments.Sum(segment => segment.Encoded.Length);
-        var encoded = new byte[header + 4 + payloadLength];
-        var payload = encoded.AsSpan(header + 4);
-        foreach (var segment in segments)
-        {
-            segment.Encoded.Span.CopyTo(payload);
-            payload = payload[segment.Encoded.Length..];
-        }
-
-        var writer = new CanonicalWriter(encoded);
+        var head = new byte[header + 4];
+        var writer = new CanonicalWriter(head);
         writer.Byte(time is null ? Untimed : Timed);
         writer.Int64(epoch.Number);
         writer.Int64(view.Number);
@@ -175,18 +179,23 @@ public sealed class Block
         writer.Byte((byte)justify.Statement.Phase);
         writer.UInt16((ushort)signature.Length);
         writer.Bytes(signature);
-        writer.Digest(Digest.Of(encoded.AsSpan(header + 4)));
-        writer.Int32(payloadLength);
+        writer.Digest(Payload.DigestOfBytes(segments));
+        writer.Int32(segments.Sum(segment => segment.Encoded.Length));
 
-        var id = IdOf(chain, encoded.AsSpan(0, header));
-        return new Block(epoch, view, height, TimeOf(milliseconds), proposer, suspensions, justify, segments, id, encoded);
+        var id = IdOf(chain, head.AsSpan(0, header));
+        return new Block(epoch, view, height, TimeOf(milliseconds), proposer, suspensions, justify, segments, id, head, whole: default);
     }
 
     /// <summary>
     /// Decodes untrusted bytes; null if format, payload digest or limits are violated. The block retains <paramref name="encoded"/>, which
     /// must not change.
     /// </summary>
-    public static Block? TryDecode(ChainId chain, ProtocolLimits limits, ReadOnlyMemory<byte> encoded)
+    public static Block? TryDecode(ChainId chain, ProtocolLimits limits, ReadOnlyMemory<byte> encoded) =>
+        TryDecode(chain, limits, encoded, batches: null);
+
+    /// <summary>The same checks for a block whose <paramref name="batches"/> came apart from its encoded <see cref="Head"/>.</summary>
+    internal static Block? TryDecode(
+        ChainId chain, ProtocolLimits limits, ReadOnlyMemory<byte> encoded, IReadOnlyList<CommandSegment>? batches)
     {
         var reader = new CanonicalReader(encoded.Span);
         var version = reader.Byte();
@@ -205,7 +214,7 @@ public sealed class Block
         var header = reader.Position;
         var payloadLength = reader.Int32();
         var payloadStart = reader.Position;
-        reader.Take(payloadLength);
+        reader.Take(batches is null ? payloadLength : 0);
         if (!reader.AtEnd || version != (limits.TimedBlocks ? Timed : Untimed) || time is < 0 or > MaxTime
             || signatureLength > Signature.MaxSize || certified.Phase > Phase.Status
             || payloadLength > limits.MaxBlockBytes)
@@ -213,15 +222,16 @@ public sealed class Block
             return null;
         }
 
-        var payload = encoded.Slice(payloadStart, payloadLength);
-        if (Digest.Of(payload.Span) != payloadDigest)
+        if (batches is not null && !Payload.IsValid(batches, payloadLength, limits))
             return null;
-        if (CommandSegment.TryReadAll(payload, limits) is not { } segments)
+        var segments = batches ?? CommandSegment.TryReadAll(encoded[payloadStart..], limits);
+        if (segments is null || Payload.DigestOfBytes(segments) != payloadDigest)
             return null;
 
         var justify = new QuorumCertificate(certified, new Signature(encoded.Slice(signatureStart, signatureLength)));
         var id = IdOf(chain, encoded.Span[..header]);
-        return new Block(epoch, view, height, TimeOf(time), proposer, suspensions, justify, segments, id, encoded);
+        var whole = batches is null ? encoded : default;
+        return new Block(epoch, view, height, TimeOf(time), proposer, suspensions, justify, segments, id, encoded[..payloadStart], whole);
     }
 
     /// <summary>Peeks at the epoch, which determines the limits. Arbitrary for malformed input.</summary>

@@ -73,14 +73,8 @@ internal partial struct WireCodec
         return message is null ? null : new SpreadFrame(token, from, message);
     }
 
-    public Proposal? Read(AssembledProposal assembled)
-    {
-        if (Block(assembled.Encode()) is not { } block)
-            return null;
-        foreach (var (copy, original) in block.Segments.Zip(assembled.Segments))
-            copy.ShareDigest(original);
-        return new Proposal(block, assembled.Short.EntryCertificate, assembled.Short.Signature);
-    }
+    public Proposal? Read(AssembledProposal assembled) =>
+        Block(assembled) is { } block ? new Proposal(block, assembled.Short.EntryCertificate, assembled.Short.Signature) : null;
 
     public static Wire.PassOn Write(PassOn passOn, ReadOnlyMemory<byte> segments) =>
         new() { Token = Write(passOn.Token), From = Write(passOn.From), Segments = Wrap(segments) };

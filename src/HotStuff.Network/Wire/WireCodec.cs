@@ -48,9 +48,15 @@ internal partial struct WireCodec(
     private ComplaintStatement Read(Wire.ComplaintStatement? wire) =>
         wire is null ? Fail<ComplaintStatement>() : new(Epoch(wire.Epoch), View(wire.View));
 
-    private Block? Block(ReadOnlyMemory<byte> bytes)
+    private Block? Block(ReadOnlyMemory<byte> bytes) => Checked(Consensus.Block.TryDecode(chain, LimitsOf(bytes), bytes));
+
+    private Block? Block(AssembledProposal assembled) => Checked(assembled.TryDecode(chain, LimitsOf(assembled.Short.Header)));
+
+    private readonly ProtocolLimits LimitsOf(ReadOnlyMemory<byte> block) => limitsIn(Consensus.Block.EpochOf(block.Span));
+
+    private Block? Checked(Block? block)
     {
-        if (Consensus.Block.TryDecode(chain, limitsIn(Consensus.Block.EpochOf(bytes.Span)), bytes) is not { } block || !IsPlausible(block))
+        if (block is null || !IsPlausible(block))
             return Fail<Block>();
         return isKnown(block.Proposer) ? block : Fail<Block>(Refusal.UnknownReplica);
     }

@@ -135,7 +135,7 @@ public sealed partial class ReplicatedState
     {
         var writer = new CanonicalWriter(destination.GetSpan(1 + 4));
         writer.Byte(version);
-        writer.Int32(Last?.Encoded.Length ?? 0);
+        writer.Int32(Last?.Size ?? 0);
         destination.Advance(writer.Length);
         if (Last is { } last)
             destination.Write(last.Encoded.Span);

@@ -1,0 +1,33 @@
+using System.Security.Cryptography;
+
+namespace HotStuff.Consensus;
+
+/// <summary>The batches of a block, whose bytes need not lie in one piece.</summary>
+internal static class Payload
+{
+    /// <summary>Copies the batches into one array, behind a prefix.</summary>
+    public static byte[] Join(ReadOnlySpan<byte> prefix, IReadOnlyList<CommandSegment> segments)
+    {
+        var bytes = GC.AllocateUninitializedArray<byte>(prefix.Length + segments.Sum(segment => segment.Encoded.Length));
+        var writer = new CanonicalWriter(bytes);
+        writer.Bytes(prefix);
+        foreach (var segment in segments)
+            writer.Bytes(segment.Encoded.Span);
+        return bytes;
+    }
+
+    /// <summary>Whether the batches have this length, and could be read from one piece within these limits.</summary>
+    public static bool IsValid(IReadOnlyList<CommandSegment> segments, int length, ProtocolLimits limits) =>
+        segments.Sum(segment => (long)segment.Encoded.Length) == length
+        && segments.Sum(segment => (long)segment.Count) <= limits.MaxBlockCommands
+        && segments.All(segment => CommandSegment.TryReadAll(segment.Encoded, limits) is not null);
+
+    /// <summary>SHA-256 of the batches' encodings.</summary>
+    public static Digest DigestOfBytes(IReadOnlyList<CommandSegment> segments)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        foreach (var segment in segments)
+            hash.AppendData(segment.Encoded.Span);
+        return new Digest(hash.GetHashAndReset());
+    }
+}
