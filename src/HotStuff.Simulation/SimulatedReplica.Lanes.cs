@@ -60,7 +60,7 @@ public sealed partial class SimulatedReplica
             Spread(next.To, next.Message);
         while (IsUp && _lanes is not null && _lanes.Assembled.TryDequeue(out var assembled))
         {
-            if (Block.TryDecode(Epoch.Committee.Chain, Epoch.Limits, assembled.Encode()) is { } block)
+            if (assembled.TryDecode(Epoch.Committee.Chain, Epoch.Limits) is { } block)
                 Receive(new Posted(new Proposal(block, assembled.Short.EntryCertificate, assembled.Short.Signature)), assembled.From);
             else
                 Count(Refusal.BadPayload);

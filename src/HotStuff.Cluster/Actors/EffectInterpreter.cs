@@ -160,7 +160,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
 
     // Waking another thread takes longer than writing or executing such blocks.
     private static bool AreSmall(ImmutableArray<Block> blocks) =>
-        blocks.Sum(block => block.CommandCount) <= 16 && blocks.Sum(block => (long)block.Encoded.Length) <= 16 * 1024;
+        blocks.Sum(block => block.CommandCount) <= 16 && blocks.Sum(block => (long)block.Size) <= 16 * 1024;
 
     private static void Tell(IActorRef actor, object message, bool isShort)
     {

@@ -44,7 +44,7 @@ internal sealed class BlockFetch(IActorRef client, BlockId head, Height above)
             if (store.Find(Missing) is not { } block || block.Height <= above)
                 return false;
             _newestFirst.Add(block.Id);
-            (_lowest, LargestBytes) = (block.Height, Math.Max(LargestBytes, block.Encoded.Length));
+            (_lowest, LargestBytes) = (block.Height, Math.Max(LargestBytes, block.Size));
             Missing = block.Parent;
         }
 

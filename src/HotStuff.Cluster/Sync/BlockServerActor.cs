@@ -113,10 +113,10 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
         var blocks = new List<Unverified<Block>>();
         var next = _setup.Store.Find(request.Head);
         var budget = BudgetFor(next, request.MaxBytes);
-        while (next is not null && next.Height > request.Above && (blocks.Count == 0 || next.Encoded.Length <= budget))
+        while (next is not null && next.Height > request.Above && (blocks.Count == 0 || next.Size <= budget))
         {
             blocks.Add(new Unverified<Block>(next));
-            budget -= next.Encoded.Length;
+            budget -= next.Size;
             next = _setup.Store.Find(next.Parent);
         }
 
@@ -138,11 +138,11 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
         var next = _setup.Store.FindCommitted(request.First);
         var budget = BudgetFor(next, request.MaxBytes);
         Block? child = null;
-        while (next is not null && blocks.Count < request.Count && (blocks.Count == 0 || next.Encoded.Length <= budget)
+        while (next is not null && blocks.Count < request.Count && (blocks.Count == 0 || next.Size <= budget)
             && (child = _setup.Store.FindCommitted(next.Height.Next)) is not null)
         {
             blocks.Add(new Unverified<Block>(next));
-            budget -= next.Encoded.Length;
+            budget -= next.Size;
             next = child;
         }
 

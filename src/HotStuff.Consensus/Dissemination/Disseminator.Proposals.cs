@@ -74,7 +74,7 @@ internal sealed partial class Disseminator
             return null;
         _proposed.Add((block, []));
         _proposed.RemoveRange(0, Math.Max(0, _proposed.Count - KeptProposals));
-        return new ShortProposal(block.Encoded[..^payload], uses.ToImmutable(), order.ToImmutableArray(), whole)
+        return new ShortProposal(block.Head, uses.ToImmutable(), order.ToImmutableArray(), whole)
         {
             EntryCertificate = proposal.EntryCertificate,
             Signature = proposal.Signature,

@@ -8,8 +8,6 @@ internal sealed record AssembledProposal(ReplicaId From, ShortProposal Short, Im
 {
     /// <summary>The block, which retains the batches; null if they are not those of the header, or exceed the limits.</summary>
     public Block? TryDecode(ChainId chain, ProtocolLimits limits) => Block.TryDecode(chain, limits, Short.Header, Segments);
-
-    public byte[] Encode() => Payload.Join(Short.Header.Span, Segments);
 }
 
 /// <summary>Collects the batches of a short proposal from the lanes, and from its proposer.</summary>
