@@ -18,6 +18,18 @@ internal abstract record SpreadMessage
     private const int LaneBytes = 2 + 8 + 8;
     private const int PlaceBytes = 2 + 2;
 
+    /// <summary>Bytes of the encoding.</summary>
+    public int Size => 1 + Layout.FieldBytes + Layout.Batches.Sum(batch => batch.Encoded.Length);
+
+    private (int FieldBytes, ImmutableArray<CommandSegment> Batches) Layout => this switch
+    {
+        LaneBatch batch => (8, [batch.Segment]),
+        LaneMarks marks => (4 + (8 * marks.Numbers.Length), []),
+        ShortProposal one => (12 + one.Header.Length + (LaneBytes * one.Lanes.Length) + (PlaceBytes * one.Order.Length), one.Whole),
+        PartsRequest request => (Digest.Size + 4 + (4 * request.Positions.Length), []),
+        _ => (Digest.Size + 4 + (4 * ((Parts)this).Positions.Length), ((Parts)this).Segments),
+    };
+
     /// <summary>Decodes untrusted bytes; null if malformed. Batches are slices of them.</summary>
     public static SpreadMessage? TryDecode(ReadOnlyMemory<byte> bytes, ProtocolLimits limits)
     {
@@ -54,21 +66,18 @@ internal abstract record SpreadMessage
     }
 
     /// <summary>The kind, then the fields in order, big-endian. Lists begin with their count (4). Batches come last.</summary>
+    public void WriteTo(Span<byte> destination)
+    {
+        var writer = new CanonicalWriter(destination);
+        WriteFields(ref writer);
+        foreach (var batch in Layout.Batches)
+            writer.Bytes(batch.Encoded.Span);
+    }
+
     public byte[] Encode()
     {
-        var (size, batches) = this switch
-        {
-            LaneBatch batch => (8, [batch.Segment]),
-            LaneMarks marks => (4 + (8 * marks.Numbers.Length), []),
-            ShortProposal one => (12 + one.Header.Length + (LaneBytes * one.Lanes.Length) + (PlaceBytes * one.Order.Length), one.Whole),
-            PartsRequest request => (Digest.Size + 4 + (4 * request.Positions.Length), ImmutableArray<CommandSegment>.Empty),
-            _ => (Digest.Size + 4 + (4 * ((Parts)this).Positions.Length), ((Parts)this).Segments),
-        };
-        var bytes = new byte[1 + size + batches.Sum(batch => batch.Encoded.Length)];
-        var writer = new CanonicalWriter(bytes);
-        WriteFields(ref writer);
-        foreach (var batch in batches)
-            writer.Bytes(batch.Encoded.Span);
+        var bytes = new byte[Size];
+        WriteTo(bytes);
         return bytes;
     }
 

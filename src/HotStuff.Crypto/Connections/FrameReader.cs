@@ -149,7 +149,7 @@ internal sealed class FrameReader(LengthPrefix prefix, Func<int>? longestNow = n
     private void Replace(int size)
     {
         var arrived = _buffer.AsSpan(_start, _end - _start);
-        var other = new byte[size];
+        var other = GC.AllocateUninitializedArray<byte>(size);
         arrived.CopyTo(other);
         (_buffer, _start, _end, _isTaken) = (other, 0, arrived.Length, false);
     }

@@ -7,20 +7,23 @@ namespace HotStuff.Network;
 /// <content>Messages that the node's actors handle: handshake, forwarded commands and catch-up.</content>
 internal partial struct WireCodec
 {
-    public PeerMessage? ReadNodeMessage(string manifest, ReadOnlySpan<byte> frame) => manifest switch
+    // Lanes, mempool and stores count only a batch's own bytes.
+    private const double MaxBufferPerBatch = 1.125;
+
+    public PeerMessage? ReadNodeMessage(string manifest, ReadOnlyMemory<byte> frame) => manifest switch
     {
-        Manifests.Hello => Read(Parse(Wire.Hello.Parser, frame)),
-        Manifests.LinkProof => Read(Parse(Wire.LinkProof.Parser, frame)),
-        Manifests.PassOn => Read(Parse(Wire.PassOn.Parser, frame)),
-        Manifests.BlockRequest => Read(Parse(Wire.BlockRequest.Parser, frame)),
-        Manifests.BlockResponse => Read(Parse(Wire.BlockResponse.Parser, frame)),
-        Manifests.RangeRequest => Read(Parse(Wire.RangeRequest.Parser, frame)),
-        Manifests.RangeResponse => Read(Parse(Wire.RangeResponse.Parser, frame)),
-        Manifests.CheckpointShare => Read(Parse(Wire.CheckpointShare.Parser, frame)),
-        Manifests.CheckpointNotice => Read(Parse(Wire.CheckpointNotice.Parser, frame)),
-        Manifests.SnapshotRequest => Read(Parse(Wire.SnapshotRequest.Parser, frame)),
-        Manifests.SnapshotResponse => Read(Parse(Wire.SnapshotResponse.Parser, frame)),
-        Manifests.Spread => Read(Parse(Wire.Spread.Parser, frame)),
+        Manifests.Hello => Read(Parse(Wire.Hello.Parser, frame.Span)),
+        Manifests.LinkProof => Read(Parse(Wire.LinkProof.Parser, frame.Span)),
+        Manifests.PassOn => Read(Parse(Wire.PassOn.Parser, frame.Span)),
+        Manifests.BlockRequest => Read(Parse(Wire.BlockRequest.Parser, frame.Span)),
+        Manifests.BlockResponse => Read(Parse(Wire.BlockResponse.Parser, frame.Span)),
+        Manifests.RangeRequest => Read(Parse(Wire.RangeRequest.Parser, frame.Span)),
+        Manifests.RangeResponse => Read(Parse(Wire.RangeResponse.Parser, frame.Span)),
+        Manifests.CheckpointShare => Read(Parse(Wire.CheckpointShare.Parser, frame.Span)),
+        Manifests.CheckpointNotice => Read(Parse(Wire.CheckpointNotice.Parser, frame.Span)),
+        Manifests.SnapshotRequest => Read(Parse(Wire.SnapshotRequest.Parser, frame.Span)),
+        Manifests.SnapshotResponse => Read(Parse(Wire.SnapshotResponse.Parser, frame.Span)),
+        Manifests.Spread => ReadSpread(frame),
         _ => null,
     };
 
@@ -54,20 +57,32 @@ internal partial struct WireCodec
         Features = (LinkFeatures)wire.Features,
     };
 
-    public static Wire.Spread Write(ReplicaId from, SpreadMessage message) => new()
+    /// <summary>Encodes all fields but the token. The batches are copied once, straight into the result.</summary>
+    public static byte[] Write(ReplicaId from, SpreadMessage message)
     {
-        From = Write(from),
-        Message = Wrap(message.Encode()),
-        EntryCertificate = Write((message as ShortProposal)?.EntryCertificate),
-        Signature = message is ShortProposal proposal ? Write(proposal.Signature) : ByteString.Empty,
-    };
+        var others = new Wire.Spread
+        {
+            From = Write(from),
+            EntryCertificate = Write((message as ShortProposal)?.EntryCertificate),
+            Signature = message is ShortProposal proposal ? Write(proposal.Signature) : ByteString.Empty,
+        };
+        var (size, othersSize) = (message.Size, others.CalculateSize());
+        var bytes = GC.AllocateUninitializedArray<byte>(1 + Varint.SizeOf(size) + size + othersSize);
+        bytes[0] = FirstTag;
+        message.WriteTo(bytes.AsSpan(1 + Varint.Write(bytes.AsSpan(1), size), size));
+        others.WriteTo(bytes.AsSpan(^othersSize));
+        return bytes;
+    }
 
     public static Wire.Spread SpreadTo(UInt128 token) => new() { Token = Write(token) };
 
-    private SpreadFrame? Read(Wire.Spread wire)
+    private SpreadFrame? ReadSpread(ReadOnlyMemory<byte> frame)
     {
+        if (!TrySliceFirst(frame, MaxBufferPerBatch, out var bytes, out var rest))
+            return null;
+        var wire = Parse(Wire.Spread.Parser, rest);
         var (token, from) = (Token(wire.Token), Replica(wire.From));
-        var message = Failure is null ? SpreadMessage.TryDecode(wire.Message.Memory, largest) : null;
+        var message = Failure is null && wire.Message.IsEmpty ? SpreadMessage.TryDecode(bytes, largest) : null;
         if (message is ShortProposal proposal)
             message = proposal with { EntryCertificate = Read(wire.EntryCertificate), Signature = Signature(wire.Signature) };
         return message is null ? null : new SpreadFrame(token, from, message);

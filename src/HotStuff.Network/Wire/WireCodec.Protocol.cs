@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Google.Protobuf;
 using HotStuff.Consensus;
 
@@ -72,20 +71,11 @@ internal partial struct WireCodec
         Signature = Write(proposal.Signature),
     };
 
-    /// <summary>
-    /// Slices the block, the first field, from the frame to avoid a copy. It copies from a much larger buffer, or a peer's uncounted
-    /// padding would stay in memory.
-    /// </summary>
     private ProtocolMessage? ReadProposal(ReadOnlyMemory<byte> frame)
     {
-        const int BlockTag = (Wire.Proposal.BlockFieldNumber << 3) | (int)WireFormat.WireType.LengthDelimited;
-        var rest = frame.Span;
-        if (!Varint.TryRead(ref rest, out var tag) || tag != BlockTag || !Varint.TryRead(ref rest, out var length) || length > rest.Length)
+        if (!TrySliceFirst(frame, MaxBufferPerBlock, out var block, out var rest))
             return null;
-        var block = frame.Slice(frame.Length - rest.Length, length);
-        if (!MemoryMarshal.TryGetArray(block, out var buffer) || buffer.Array!.Length > MaxBufferPerBlock * (long)length)
-            block = block.ToArray();
-        var others = Parse(Wire.Proposal.Parser, rest[length..]);
+        var others = Parse(Wire.Proposal.Parser, rest);
         return others.Block.IsEmpty && Proposal(block, others) is { } proposal ? new(default, proposal) : null;
     }
 

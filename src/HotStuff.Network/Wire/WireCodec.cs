@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using Google.Protobuf;
 using HotStuff.Consensus;
 
@@ -13,11 +14,32 @@ internal partial struct WireCodec(
 {
     private const int TokenSize = 16;
 
+    // Field 1, with a length.
+    private const byte FirstTag = (1 << 3) | (int)WireFormat.WireType.LengthDelimited;
+
     public Refusal? Failure { get; private set; }
 
     /// <summary>Discards unknown fields, to retain no extra peer bytes.</summary>
     private static T Parse<T>(MessageParser<T> parser, ReadOnlySpan<byte> bytes)
         where T : IMessage<T> => (Discarding<T>.Parser ??= parser.WithDiscardUnknownFields(true)).ParseFrom(bytes);
+
+    /// <summary>
+    /// Slices field 1 off the beginning of a frame, to avoid the parser's copy. It copies from a buffer of more than
+    /// <paramref name="maxBufferRatio"/> times the field's length, or a peer's uncounted padding would stay in memory.
+    /// </summary>
+    private static bool TrySliceFirst(
+        ReadOnlyMemory<byte> frame, double maxBufferRatio, out ReadOnlyMemory<byte> first, out ReadOnlySpan<byte> rest)
+    {
+        first = default;
+        rest = frame.Span is [FirstTag, .. var tagged] ? tagged : [];
+        if (!Varint.TryRead(ref rest, out var length) || length > rest.Length)
+            return false;
+        first = frame.Slice(frame.Length - rest.Length, length);
+        if (!MemoryMarshal.TryGetArray(first, out var buffer) || buffer.Array!.Length > maxBufferRatio * length)
+            first = first.ToArray();
+        rest = rest[length..];
+        return true;
+    }
 
     private static Wire.QuorumCertificate Write(QuorumCertificate certificate) =>
         new() { Statement = Write(certificate.Statement), Signature = Write(certificate.Signature) };

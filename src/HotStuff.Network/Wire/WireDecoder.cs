@@ -47,7 +47,7 @@ public sealed class WireDecoder
         {
             message = Types.TryGetValue(frame.Manifest, out var type)
                 ? codec.ReadMessage(type, frame.Bytes)
-                : codec.ReadNodeMessage(frame.Manifest, frame.Bytes.Span);
+                : codec.ReadNodeMessage(frame.Manifest, frame.Bytes);
         }
         catch (InvalidProtocolBufferException)
         {

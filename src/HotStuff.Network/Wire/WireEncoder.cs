@@ -65,7 +65,7 @@ public static class WireEncoder
                 taken++;
             }
 
-            frames.Add(Frame(Manifests.PassOn, WireCodec.Write(passOn, Join(segments[..taken], (int)bytes))));
+            frames.Add(Frame(Manifests.PassOn, WireCodec.Write(passOn, Join(segments[..taken]))));
             segments = segments[taken..];
         }
 
@@ -75,7 +75,7 @@ public static class WireEncoder
     /// <summary>Encodes the message once, and returns the frame for each recipient's token.</summary>
     internal static Func<UInt128, OutboundFrame> Encode(ReplicaId from, SpreadMessage message)
     {
-        var shared = WireCodec.Write(from, message).ToByteArray();
+        var shared = WireCodec.Write(from, message);
         // Protocol Buffers allow fields in any order, so the token can come last.
         return token => new(Manifests.Spread, shared)
         {
@@ -87,18 +87,6 @@ public static class WireEncoder
 
     private static OutboundFrame Frame(string manifest, IMessage message) => new(manifest, message.ToByteArray());
 
-    private static ReadOnlyMemory<byte> Join(ReadOnlySpan<CommandSegment> segments, int length)
-    {
-        if (segments.Length == 1)
-            return segments[0].Encoded;
-        var joined = new byte[length];
-        var rest = joined.AsSpan();
-        foreach (var segment in segments)
-        {
-            segment.Encoded.Span.CopyTo(rest);
-            rest = rest[segment.Encoded.Length..];
-        }
-
-        return joined;
-    }
+    private static ReadOnlyMemory<byte> Join(ReadOnlySpan<CommandSegment> segments) =>
+        segments is [var one] ? one.Encoded : Payload.Join([], [.. segments]);
 }
