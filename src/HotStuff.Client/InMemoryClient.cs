@@ -31,7 +31,7 @@ public sealed class InMemoryClient : IHotStuffClient
     public InMemoryClient(IStateMachine stateMachine, ProtocolLimits? limits = null, TimeProvider? clock = null)
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
-        _limits = (limits ?? new ProtocolLimits()) with { SignedCommands = false };
+        _limits = (limits ?? new ProtocolLimits()) with { SignedCommands = false, BatchDigests = false };
         if (_limits.Problem() is { } problem)
             throw new ArgumentException(problem, nameof(limits));
         _stateMachine = stateMachine;

@@ -48,6 +48,12 @@ public sealed record ProtocolLimits
     /// <summary>Whether blocks carry timestamps; false on legacy chains.</summary>
     public bool TimedBlocks => SignedCommands;
 
+    /// <summary>
+    /// Whether leaders write blocks of version 3 (<c>blocks</c> in the genesis file), whose payload digest reuses the digests that clients
+    /// sign. Requires <see cref="SignedCommands"/>. False on legacy chains.
+    /// </summary>
+    public bool BatchDigests { get; init; }
+
     /// <summary>Overhead bytes per client batch.</summary>
     public int SegmentOverhead => CommandSegment.HeaderSize + (SignedCommands ? SegmentProof.Size : 0);
 
@@ -92,6 +98,8 @@ public sealed record ProtocolLimits
                 return $"{name} is {value}; allowed are {least} to {most}";
         }
 
+        if (BatchDigests && !SignedCommands)
+            return "blocks of version 3 need clients that sign";
         return MaxCommandBytes + SegmentOverhead + Varint.MaxSize > MaxBlockBytes
             ? $"maxCommandBytes is {MaxCommandBytes}; one command must fit a block of {MaxBlockBytes} bytes"
             : null;

@@ -54,6 +54,7 @@ public sealed record CeremonyTerms(string Chain, int Replicas, string Protocol, 
     [
         ("chain", Chain), ("replicas", $"{Replicas}"), ("protocol", Protocol), ("leaders", Leaders),
         .. ProtocolLimits.Ranges.Keys.Select(key => ($"limits.{key}", $"{GenesisFile.Encode(Limits)[key] ?? "none"}")),
+        ("blocks", Limits.BatchDigests ? $"{GenesisFile.BlockVersion}" : "none"),
         ("checkpoints", Limits.PagedCheckpoints ? GenesisFile.Pages : GenesisFile.Whole),
         ("clients", Limits.Authorities is { } authorities ? $"{authorities}" : Limits.SignedCommands ? GenesisFile.OpenToClients : "none"),
         ("next", Next?.Digest.ToString() ?? "none"),

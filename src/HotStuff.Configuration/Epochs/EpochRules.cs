@@ -16,6 +16,8 @@ internal static class EpochRules
             return $"it is for epoch {next.Epoch.Number}, and epoch {current.Epoch.Next.Number} comes next";
         if (next.Limits.SignedCommands != current.Limits.SignedCommands)
             return "whether clients sign their commands cannot be changed: their identifiers and the chain's blocks depend on it";
+        if (next.Limits.BatchDigests != current.Limits.BatchDigests)
+            return "the version of the chain's blocks cannot be changed: replicas read the blocks of all epochs with it";
         if (next.Limits.Authorities is null != current.Limits.Authorities is null)
             return "whether clients need an authority's grant cannot be changed, only who the authorities are";
         // Limits too small for another epoch change could never be reverted.

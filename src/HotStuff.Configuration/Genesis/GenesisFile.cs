@@ -16,6 +16,9 @@ internal static class GenesisFile
 
     internal const string Whole = "whole";
 
+    /// <summary>Value of <c>blocks</c>, their version. Without the entry it is 2, or 1 where clients do not sign.</summary>
+    internal const int BlockVersion = 3;
+
     private static readonly JsonSerializerOptions Indented =
         new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -103,9 +106,11 @@ internal static class GenesisFile
         return json;
     }
 
-    /// <summary>Adds <c>checkpoints</c> and <c>clients</c>, unless they are as in the first release, which refuses unknown keys.</summary>
+    /// <summary>Adds <c>blocks</c>, <c>checkpoints</c> and <c>clients</c>, if the chain has them: releases refuse unknown keys.</summary>
     internal static void AddChoices(JsonObject json, ProtocolLimits limits)
     {
+        if (limits.BatchDigests)
+            json["blocks"] = BlockVersion;
         if (limits.PagedCheckpoints)
             json["checkpoints"] = Pages;
         if (limits.Authorities is { } authorities)
@@ -158,7 +163,7 @@ internal static class GenesisFile
         int Port(string key) => fields.Integer(key, 1, 65535);
     }
 
-    /// <summary>Decodes the keys <c>limits</c>, <c>checkpoints</c> and <c>clients</c>.</summary>
+    /// <summary>Decodes the keys <c>limits</c>, <c>blocks</c>, <c>checkpoints</c> and <c>clients</c>.</summary>
     internal static ProtocolLimits DecodeLimits(JsonFields terms)
     {
         var fields = terms.Object("limits");
@@ -172,6 +177,7 @@ internal static class GenesisFile
             SnapshotBlocks = Limit("snapshotBlocks"),
             SnapshotBytes = Limit("snapshotBytes"),
             MaxResultBytes = fields.Has("maxResultBytes") ? Limit("maxResultBytes") : null,
+            BatchDigests = terms.Has("blocks") && terms.Integer("blocks", BlockVersion, BlockVersion) == BlockVersion,
             PagedCheckpoints = terms.OptionalText("checkpoints") switch
             {
                 null => false,

@@ -55,7 +55,7 @@ public static class KeyGenerator
         var shares = suite.GenerateKeys(replicas, Committee.Of(protocol, replicas).Quorum, secret);
         var validators = identities.Select((identity, i) =>
             new Validator(new ReplicaId(i), Ed25519Keys.PublicKeyOf(identity), shares.ShareKeys[i], address(i)));
-        limits = (limits ?? new ProtocolLimits()) with { SignedCommands = signedCommands };
+        limits = (limits ?? new ProtocolLimits()) with { SignedCommands = signedCommands, BatchDigests = signedCommands };
         var genesis = Genesis.Create(chain, protocol, leaders, signatures, limits, validators, shares.Commitments);
         var keys = identities
             .Select((identity, i) => new ReplicaKeys(genesis.ChainId, suite, new ReplicaId(i), identity, shares.Secrets[i]))

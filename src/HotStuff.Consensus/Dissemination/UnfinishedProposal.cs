@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Security.Cryptography;
 
 namespace HotStuff.Consensus;
 
@@ -7,7 +6,7 @@ namespace HotStuff.Consensus;
 internal sealed record AssembledProposal(ReplicaId From, ShortProposal Short, ImmutableArray<CommandSegment> Segments)
 {
     /// <summary>The block, which retains the batches; null if they are not those of the header, or exceed the limits.</summary>
-    public Block? TryDecode(ChainId chain, ProtocolLimits limits) => Block.TryDecode(chain, limits, Short.Header, Segments);
+    public Block? TryDecode(ChainId chain, ProtocolLimits limits) => Block.TryAssemble(chain, limits, Short.Header, Segments);
 }
 
 /// <summary>Collects the batches of a short proposal from the lanes, and from its proposer.</summary>
@@ -59,18 +58,8 @@ internal sealed class UnfinishedProposal
     /// Tells whether two replicas mean the same batches, since a gateway can give two contents one number. The block's id is the salt, so
     /// the gateway cannot search for a collision beforehand.
     /// </summary>
-    public static long TagOf(BlockId block, IEnumerable<CommandSegment> segments)
-    {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        hash.AppendData(block.Hash.ToArray());
-        foreach (var segment in segments)
-        {
-            hash.AppendData(segment.Encoded.Span[..^segment.Body.Length]);
-            hash.AppendData(segment.BodyDigest.ToArray());
-        }
-
-        return new CanonicalReader(hash.GetHashAndReset()).Int64();
-    }
+    public static long TagOf(BlockId block, IEnumerable<CommandSegment> segments) =>
+        new CanonicalReader(Payload.DigestOfBatches(segments, salt: block.Hash.ToArray()).ToArray()).Int64();
 
     /// <summary>Takes the batches of each lane that has come far enough. Returns the positions to ask the proposer for.</summary>
     /// <param name="lanes">This replica's lanes.</param>

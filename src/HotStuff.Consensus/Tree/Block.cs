@@ -5,9 +5,10 @@ namespace HotStuff.Consensus;
 
 /// <summary>A block. It refers to the bytes of its batches as they arrived, without a copy.</summary>
 /// <remarks>
-/// Encoding, big-endian: version (1 byte, 2), epoch (8), view (8), height (8), time (8, Unix milliseconds; not in version 1), proposer (4),
-/// exclusion count (1), exclusions (replica 4, until 8, failures 1), justify (epoch 8, view 8, block 32, phase 1, signature length 2,
-/// signature), payload digest (32), payload length (4), payload. The header ends before the payload length.
+/// Encoding, big-endian: version (1 byte, 1 to 3), epoch (8), view (8), height (8), time (8, Unix milliseconds; not in version 1), proposer
+/// (4), exclusion count (1), exclusions (replica 4, until 8, failures 1), justify (epoch 8, view 8, block 32, phase 1, signature length 2,
+/// signature), payload digest (32), payload length (4), payload. The header ends before the payload length. The payload digest is
+/// <see cref="Payload.DigestOfBatches"/> in version 3, and <see cref="Payload.DigestOfBytes"/> before.
 /// </remarks>
 public sealed class Block
 {
@@ -16,6 +17,7 @@ public sealed class Block
 
     private const byte Untimed = 1;
     private const byte Timed = 2;
+    private const byte WithBatchDigests = 3;
     private const int TimeSize = 8;
     private const int FixedHeader = 1 + 8 + 8 + 8 + 4 + 1 + (8 + 8 + 32 + 1 + 2) + Digest.Size;
     private const int SuspensionSize = 4 + 8 + 1;
@@ -151,14 +153,29 @@ public sealed class Block
         ReplicaId proposer,
         QuorumCertificate justify,
         IReadOnlyList<CommandSegment> segments,
-        ImmutableArray<Suspension> suspensions)
+        ImmutableArray<Suspension> suspensions) =>
+        Create(chain, epoch, view, height, time, proposer, justify, segments, suspensions, batchDigests: false);
+
+    /// <summary>Creates a block, of version 3 with <paramref name="batchDigests"/>, which needs a time.</summary>
+    internal static Block Create(
+        ChainId chain,
+        Epoch epoch,
+        View view,
+        Height height,
+        DateTimeOffset? time,
+        ReplicaId proposer,
+        QuorumCertificate justify,
+        IReadOnlyList<CommandSegment> segments,
+        ImmutableArray<Suspension> suspensions,
+        bool batchDigests)
     {
+        var version = time is null ? Untimed : batchDigests ? WithBatchDigests : Timed;
         var milliseconds = time?.ToUnixTimeMilliseconds();
         var signature = justify.Signature.Bytes.Span;
         var header = FixedHeader + (time is null ? 0 : TimeSize) + (suspensions.Length * SuspensionSize) + signature.Length;
         var head = new byte[header + 4];
         var writer = new CanonicalWriter(head);
-        writer.Byte(time is null ? Untimed : Timed);
+        writer.Byte(version);
         writer.Int64(epoch.Number);
         writer.Int64(view.Number);
         writer.Int64(height.Number);
@@ -179,7 +196,7 @@ public sealed class Block
         writer.Byte((byte)justify.Statement.Phase);
         writer.UInt16((ushort)signature.Length);
         writer.Bytes(signature);
-        writer.Digest(Payload.DigestOfBytes(segments));
+        writer.Digest(DigestOf(segments, version));
         writer.Int32(segments.Sum(segment => segment.Encoded.Length));
 
         var id = IdOf(chain, head.AsSpan(0, header));
@@ -191,10 +208,10 @@ public sealed class Block
     /// must not change.
     /// </summary>
     public static Block? TryDecode(ChainId chain, ProtocolLimits limits, ReadOnlyMemory<byte> encoded) =>
-        TryDecode(chain, limits, encoded, batches: null);
+        TryAssemble(chain, limits, encoded, batches: null);
 
     /// <summary>The same checks for a block whose <paramref name="batches"/> came apart from its encoded <see cref="Head"/>.</summary>
-    internal static Block? TryDecode(
+    internal static Block? TryAssemble(
         ChainId chain, ProtocolLimits limits, ReadOnlyMemory<byte> encoded, IReadOnlyList<CommandSegment>? batches)
     {
         var reader = new CanonicalReader(encoded.Span);
@@ -215,7 +232,9 @@ public sealed class Block
         var payloadLength = reader.Int32();
         var payloadStart = reader.Position;
         reader.Take(batches is null ? payloadLength : 0);
-        if (!reader.AtEnd || version != (limits.TimedBlocks ? Timed : Untimed) || time is < 0 or > MaxTime
+        // An epoch's opening block has version 2 on all timed chains.
+        var isOfChain = version == (limits.TimedBlocks ? Timed : Untimed) || (version == WithBatchDigests && limits.BatchDigests);
+        if (!reader.AtEnd || !isOfChain || time is < 0 or > MaxTime
             || signatureLength > Signature.MaxSize || certified.Phase > Phase.Status
             || payloadLength > limits.MaxBlockBytes)
         {
@@ -225,7 +244,7 @@ public sealed class Block
         if (batches is not null && !Payload.IsValid(batches, payloadLength, limits))
             return null;
         var segments = batches ?? CommandSegment.TryReadAll(encoded[payloadStart..], limits);
-        if (segments is null || Payload.DigestOfBytes(segments) != payloadDigest)
+        if (segments is null || DigestOf(segments, version) != payloadDigest)
             return null;
 
         var justify = new QuorumCertificate(certified, new Signature(encoded.Slice(signatureStart, signatureLength)));
@@ -244,6 +263,9 @@ public sealed class Block
 
     /// <inheritdoc/>
     public override string ToString() => $"{Id} {View} {Height}";
+
+    private static Digest DigestOf(IReadOnlyList<CommandSegment> segments, byte version) =>
+        version == WithBatchDigests ? Payload.DigestOfBatches(segments) : Payload.DigestOfBytes(segments);
 
     private static DateTimeOffset? TimeOf(long? milliseconds) =>
         milliseconds is { } known ? DateTimeOffset.FromUnixTimeMilliseconds(known) : null;

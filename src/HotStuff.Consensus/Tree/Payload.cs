@@ -30,4 +30,19 @@ internal static class Payload
             hash.AppendData(segment.Encoded.Span);
         return new Digest(hash.GetHashAndReset());
     }
+
+    /// <summary>SHA-256 of a salt and the batches' encodings, each with its <see cref="CommandSegment.BodyDigest"/> for its body.</summary>
+    /// <remarks>A batch's header tells whether a proof follows, so no two lists of batches give the same input.</remarks>
+    public static Digest DigestOfBatches(IEnumerable<CommandSegment> segments, ReadOnlySpan<byte> salt = default)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        hash.AppendData(salt);
+        foreach (var segment in segments)
+        {
+            hash.AppendData(segment.Encoded.Span[..^segment.Body.Length]);
+            hash.AppendData(segment.BodyDigest.ToArray());
+        }
+
+        return new Digest(hash.GetHashAndReset());
+    }
 }
