@@ -68,7 +68,8 @@ public sealed partial class Replica
         _lastProposedView = view;
         var suspensions = _leaders.SuspensionsAfter(parent, view, _self, _rules.EndsView(justify));
         var block = Block.Create(
-            _committee.Chain, _committee.Epoch, view, parent.Height.Next, _clock.TimeAfter(parent), _self, justify, segments, suspensions);
+            _committee.Chain, _committee.Epoch, view, parent.Height.Next, _clock.TimeAfter(parent), _self, justify, segments, suspensions,
+            _options.Limits.BatchDigests);
         // The view's opening certificate must be persisted first, unless the block carries it.
         var isReserved = _safety.HasReserved(view) && _rules.ViewOpenedBy(justify) == view;
         if (_safety.SignProposal(block) is not { } proposal)
