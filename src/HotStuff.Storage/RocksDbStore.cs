@@ -16,6 +16,7 @@ public sealed class RocksDbStore : IReplicaStore
     private readonly Lock _writing = new();
     private readonly StoredRecord _record;
     private readonly SnapshotFiles _snapshots;
+    private readonly BlockFiles _files;
     private readonly StoredBlocks _blocks;
     private readonly EvidenceList _evidence = new();
     private ImmutableList<Handover> _handovers = [];
@@ -29,8 +30,9 @@ public sealed class RocksDbStore : IReplicaStore
         _isRecordTrusted = database.WasStoppedCleanly;
         _record = new StoredRecord(database, chain);
         _snapshots = new SnapshotFiles(Path.Combine(database.Path, "snapshots"), chain, flushes);
+        _files = new BlockFiles(database);
         // Stored blocks already passed their epoch's limits.
-        _blocks = new StoredBlocks(database, chain, limits.Largest);
+        _blocks = new StoredBlocks(database, _files, chain, limits.Largest);
         while (database.Get(RocksKeys.OfHandover(_handovers.Count), database.Record) is { } encoded)
         {
             _handovers = _handovers.Add(
@@ -149,6 +151,8 @@ public sealed class RocksDbStore : IReplicaStore
         }
 
         _blocks.DropFilesBelow(end);
+        lock (_writing)
+            _files.FreeBelow(end);
     }
 
     /// <inheritdoc/>
@@ -208,6 +212,7 @@ public sealed class RocksDbStore : IReplicaStore
             if (_isRecordTrusted)
                 MarkCleanStop();
             _database.Dispose();
+            _files.Dispose();
         }
     }
 

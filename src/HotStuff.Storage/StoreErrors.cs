@@ -80,7 +80,7 @@ internal static class StoreErrors
     public static StoreException Unwritable(string path, Exception e) =>
         new($"The store in {path} cannot be written ({OneLine(e)}): free disk space or check the disk, then start again.", e);
 
-    public static StoreException Unreadable(string path, RocksDbSharpException e) =>
+    public static StoreException Unreadable(string path, Exception e) =>
         Damaged($"The store in {path}", OneLine(e), e);
 
     private static StoreException WrongDirectory(string message, Exception cause) => new(message, cause) { IsWrongDirectory = true };

@@ -20,10 +20,10 @@ internal sealed class StoredBlocks
     private long _committedHeight;
     private long _oldestHeight = 1;
 
-    public StoredBlocks(RocksDatabase database, ChainId chain, ProtocolLimits limits)
+    public StoredBlocks(RocksDatabase database, BlockFiles files, ChainId chain, ProtocolLimits limits)
     {
         _database = database;
-        _table = new BlockTable(database, chain, limits);
+        _table = new BlockTable(database, files, chain, limits);
         _genesis = Block.Genesis(chain);
         _tip = _genesis.Id;
         if (_table.LastCommitted is { } last)
@@ -156,7 +156,7 @@ internal sealed class StoredBlocks
     private void Add(WriteBatch batch, List<Block> added, bool flush)
     {
         foreach (var block in added)
-            _table.Put(batch, block);
+            _table.Put(batch, block, flush);
         _database.Write(batch, flush);
         foreach (var block in added)
         {
@@ -173,7 +173,7 @@ internal sealed class StoredBlocks
 }
 
 /// <summary>Stored blocks and their indexes. Thread-safe.</summary>
-internal sealed class BlockTable(RocksDatabase database, ChainId chain, ProtocolLimits limits)
+internal sealed class BlockTable(RocksDatabase database, BlockFiles files, ChainId chain, ProtocolLimits limits)
 {
     public Height? FirstCommitted => database.First(database.Committed) is { } first ? RocksKeys.ReadHeight(first) : null;
 
@@ -195,12 +195,15 @@ internal sealed class BlockTable(RocksDatabase database, ChainId chain, Protocol
     public Block? Find(Height height, BlockId id)
     {
         Span<byte> key = stackalloc byte[RocksKeys.BlockSize];
-        if (database.Get(RocksKeys.Write(key, height, id), database.Blocks) is not { } encoded)
+        if (database.Get(RocksKeys.Write(key, height, id), database.Blocks) is not { } value)
             return null;
-        var block = Block.TryDecode(chain, limits, encoded);
-        if (block is null || block.Id != id || block.Height != height)
-            throw StoreErrors.Damaged($"Block {id} {height} in {database.Path}", block is null ? "it is malformed" : "it is another block");
-        return block;
+        var block = Block.TryDecode(chain, limits, BlockFiles.IsPlace(value) ? files.Read(value) : value);
+        if (block is not null && block.Id == id && block.Height == height)
+            return block;
+        // It may have been pruned meanwhile, and its file used again.
+        if (ReadHeight(key[RocksKeys.HeightSize..]) is null)
+            return null;
+        throw StoreErrors.Damaged($"Block {id} {height} in {database.Path}", block is null ? "it is malformed" : "it is another block");
     }
 
     public BlockId? FindCommitted(Height height) =>
@@ -211,11 +214,16 @@ internal sealed class BlockTable(RocksDatabase database, ChainId chain, Protocol
 
     public StoreException Missing(Height height, BlockId id) => database.Damaged($"block {id} {height} is missing");
 
-    public void Put(WriteBatch batch, Block block)
+    /// <remarks>
+    /// A file costs a flush, so only writes that are flushed anyway use one. Releases cannot read the files, but they refuse the genesis
+    /// file of a chain with <see cref="ProtocolLimits.BatchDigests"/>.
+    /// </remarks>
+    public void Put(WriteBatch batch, Block block, bool isFlushed)
     {
+        var usesFile = isFlushed && limits.BatchDigests && block.Size > VoteLog.MaxBatchBytes;
         Span<byte> key = stackalloc byte[RocksKeys.BlockSize];
         RocksKeys.Write(key, block.Height, block.Id);
-        batch.Put(key, block.Encoded.Span, database.Blocks);
+        batch.Put(key, usesFile ? files.Write(batch, block) : block.Encoded.Span, database.Blocks);
         batch.Put(key[RocksKeys.HeightSize..], key[..RocksKeys.HeightSize], database.Heights);
     }
 

@@ -1,0 +1,151 @@
+using System.Globalization;
+using HotStuff.Consensus;
+using Microsoft.Win32.SafeHandles;
+using RocksDbSharp;
+
+namespace HotStuff.Storage;
+
+/// <summary>
+/// Large blocks in numbered files, where they are written once. RocksDB would write them to its log and again to a table, so it gets only
+/// their places. Reads are thread-safe; callers serialize the rest.
+/// </summary>
+/// <remarks>
+/// A file (blocks/0, blocks/1, ...) has encoded blocks, each padded to whole pages. Decoding checks them against their ids. A place,
+/// big-endian: 0 (1 byte, no block's version), file (4), offset (4), length (4). RocksDB also has the highest height in each file.
+/// </remarks>
+internal sealed class BlockFiles : IDisposable
+{
+    /// <summary>A file takes no further block once it has so many bytes.</summary>
+    internal const int FileBytes = 16 * 1024 * 1024;
+
+    private const int Page = 4096;
+    private const int PlaceBytes = 1 + 4 + 4 + 4;
+
+    private static readonly byte[] Padding = new byte[Page];
+
+    private readonly RocksDatabase _database;
+    private readonly string _directory;
+
+    // The highest height in each file that is not free.
+    private readonly Dictionary<int, Height> _used = [];
+    private readonly Stack<int> _free = [];
+    private SafeFileHandle? _file;
+    private int _number;
+    private int _end;
+
+    public BlockFiles(RocksDatabase database)
+    {
+        (_database, _directory) = (database, Path.Combine(database.Path, "blocks"));
+        foreach (var path in Directory.Exists(_directory) ? Directory.GetFiles(_directory) : [])
+        {
+            // A file without a height was begun just before a crash.
+            if (int.TryParse(Path.GetFileName(path), NumberStyles.None, CultureInfo.InvariantCulture, out var number))
+                _used[number] = database.Get(KeyOf(number), database.Record) is { } highest ? RocksKeys.ReadHeight(highest) : default;
+        }
+    }
+
+    public static bool IsPlace(ReadOnlySpan<byte> value) => value is [0, ..] && value.Length == PlaceBytes;
+
+    /// <summary>Writes and flushes a block, and returns its place. So no place reaches the disk before its block.</summary>
+    public byte[] Write(WriteBatch batch, Block block)
+    {
+        var padding = Padding.AsMemory(0, -block.Size & (Page - 1));
+        try
+        {
+            if (_file is null || _end >= FileBytes)
+                BeginFile();
+            RandomAccess.Write(_file!, [block.Head, .. block.Segments.Select(segment => segment.Encoded), padding], _end);
+            DurableFile.FlushData(_file!);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw StoreErrors.Unwritable(_database.Path, e);
+        }
+
+        _used[_number] = block.Height > _used[_number] ? block.Height : _used[_number];
+        batch.Put(KeyOf(_number), RocksKeys.Of(_used[_number]), _database.Record);
+        var place = new byte[PlaceBytes];
+        var writer = new CanonicalWriter(place);
+        writer.Byte(0);
+        writer.Int32(_number);
+        writer.Int32(_end);
+        writer.Int32(block.Size);
+        _end += block.Size + padding.Length;
+        return place;
+    }
+
+    /// <summary>The bytes at a place; none if its file lacks them. After pruning they may be those of other blocks.</summary>
+    public byte[] Read(ReadOnlySpan<byte> place)
+    {
+        var reader = new CanonicalReader(place[1..]);
+        var (number, offset, length) = (reader.Int32(), reader.Int32(), reader.Int32());
+        try
+        {
+            using var file = new FileStream(PathOf(number), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 0);
+            if (offset < 0 || length < 0 || length > file.Length - offset)
+                return [];
+            var bytes = new byte[length];
+            file.Position = offset;
+            file.ReadExactly(bytes);
+            return bytes;
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return [];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw StoreErrors.Unreadable(_database.Path, e);
+        }
+    }
+
+    /// <summary>Frees the files whose blocks are all below a height. Their pruning must be flushed.</summary>
+    /// <remarks>Overwriting is quicker than appending and deleting, so a free file is deleted only if unused at the next pruning.</remarks>
+    public void FreeBelow(Height height)
+    {
+        try
+        {
+            while (_free.TryPop(out var unused))
+                File.Delete(PathOf(unused));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw StoreErrors.Unwritable(_database.Path, e);
+        }
+
+        foreach (var (number, _) in _used.Where(file => file.Value < height).ToList())
+        {
+            if (number == _number)
+                EndFile();
+            _used.Remove(number);
+            _free.Push(number);
+        }
+    }
+
+    public void Dispose()
+    {
+        EndFile();
+        _free.Clear();
+    }
+
+    private static byte[] KeyOf(int number) => [.. "file"u8, .. RocksKeys.Of(number)];
+
+    private string PathOf(int number) => Path.Combine(_directory, number.ToString(CultureInfo.InvariantCulture));
+
+    private void EndFile()
+    {
+        _file?.Dispose();
+        _file = null;
+    }
+
+    private void BeginFile()
+    {
+        EndFile();
+        _number = _free.TryPop(out var free) ? free : Enumerable.Range(0, _used.Count + 1).First(number => !_used.ContainsKey(number));
+        (_used[_number], _end) = (default, 0);
+        Directory.CreateDirectory(_directory);
+        _file = File.OpenHandle(PathOf(_number), FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
+        DurableFile.FlushDirectory(_directory);
+        DurableFile.FlushDirectory(_database.Path);
+    }
+}
