@@ -121,6 +121,26 @@ public sealed class GenesisTests : IDisposable
     }
 
     [Fact]
+    public void Blocks_of_a_new_chain_have_version_3_and_those_of_a_file_that_does_not_name_them_do_not()
+    {
+        KeyGenerator.Generate("new", 4).Genesis.Save(FilePath);
+        Assert.True(Genesis.Load(FilePath).Limits.BatchDigests);
+
+        With(limits: _genesis.Limits with { SignedCommands = true }).Save(FilePath + ".released");
+        Assert.DoesNotContain("\"blocks\"", File.ReadAllText(FilePath + ".released"), StringComparison.Ordinal);
+        Assert.False(Genesis.Load(FilePath + ".released").Limits.BatchDigests);
+    }
+
+    [Fact]
+    public void Blocks_of_version_3_need_clients_that_sign()
+    {
+        var root = JsonNode.Parse(Saved())!;
+        root["blocks"] = 3;
+
+        Assert.Contains("version 3", ProblemWith(root.ToJsonString()), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_chain_id_covers_names_limits_and_keys()
     {
         var limits = _genesis.Limits;
@@ -138,6 +158,7 @@ public sealed class GenesisTests : IDisposable
             With(limits: limits with { SnapshotBlocks = 10_001 }),
             With(limits: limits with { SnapshotBytes = 134_217_729 }),
             With(limits: limits with { SignedCommands = true }),
+            With(limits: limits with { SignedCommands = true, BatchDigests = true }),
             With(validators: [.. validators.Take(3)]),
             With(validators: keys),
             With(validators: validators.SetItem(2, validators[2] with { IdentityKey = keys[6].IdentityKey })),
@@ -189,8 +210,9 @@ public sealed class GenesisTests : IDisposable
         "clients", "\"closed\"",
         "clients is \"closed\"; allowed: open, an object with authorities, or no such key where clients do not sign")]
     [InlineData("clients", "1", "clients is 1; allowed: a text")]
+    [InlineData("blocks", "4", "blocks is 4; allowed: 3")]
     [InlineData("limits.maxSessions", null, "limits.maxSessions is missing")]
-    [InlineData("colour", "1", "colour is not a known key; allowed: version, chain, protocol, leaders, signatures, limits, checkpoints, clients, validators")]
+    [InlineData("colour", "1", "colour is not a known key; allowed: version, chain, protocol, leaders, signatures, limits, blocks, checkpoints, clients, validators")]
     [InlineData("validators", "[]", "validators is a list of 0; allowed: a list of 1 to 256 objects")]
     [InlineData("validators", "[3]", "validators[0] is 3; allowed: an object")]
     [InlineData("validators.1.index", "2", "validators[1].index is 2; allowed: 1, the position in the list")]

@@ -152,7 +152,11 @@ public sealed class NextEpochTests
         Assert.StartsWith("it is for the chain test (", With(terms => terms with { ChainId = default }).Problem(Current), StringComparison.Ordinal);
         Assert.StartsWith(
             "whether clients sign their commands cannot be changed",
-            With(terms => terms with { Limits = terms.Limits with { SignedCommands = false } }).Problem(Current),
+            With(terms => terms with { Limits = terms.Limits with { SignedCommands = false, BatchDigests = false } }).Problem(Current),
+            StringComparison.Ordinal);
+        Assert.StartsWith(
+            "the version of the chain's blocks cannot be changed",
+            With(terms => terms with { Limits = terms.Limits with { BatchDigests = false } }).Problem(Current),
             StringComparison.Ordinal);
         Assert.Equal("nextReplica is 9, and must be 4", With(terms => terms with { NextReplica = 9 }).Problem(Current));
         var second = Replace(3).Configuration;
@@ -174,9 +178,13 @@ public sealed class NextEpochTests
     }
 
     [Fact]
+    public void A_draft_with_new_limits_keeps_the_version_of_the_blocks() => Assert.True(
+        NextEpoch.Draft(Current, limits: new ProtocolLimits { SignedCommands = true }).Configuration.Limits.BatchDigests);
+
+    [Fact]
     public void Limits_may_change_as_long_as_a_later_change_fits_a_block()
     {
-        var small = new ProtocolLimits { SignedCommands = true, MaxBlockBytes = 8 * 1024, MaxCommandBytes = 100, MaxBlockCommands = 100 };
+        var small = Current.Limits with { MaxBlockBytes = 8 * 1024, MaxCommandBytes = 100, MaxBlockCommands = 100 };
         Assert.True(With(terms => terms with { Limits = small }).MayFollow(Current));
 
         foreach (var tooSmall in (ProtocolLimits[])[

@@ -67,7 +67,8 @@ public sealed class ChangedLimitsTests
         Assert.Null(nodes.Nodes[0].Propose(next));
         var epoch = next.Configuration.Epoch;
         await Eventually.Holds(() => nodes.Nodes.Values.All(node => node.Configuration.Epoch == epoch));
-        Assert.All(nodes.Nodes.Values, node => Assert.Equal(limits with { SignedCommands = true }, node.Configuration.Limits));
+        var expected = limits with { SignedCommands = true, BatchDigests = true };
+        Assert.All(nodes.Nodes.Values, node => Assert.Equal(expected, node.Configuration.Limits));
     }
 
     private static Task SameStateAsync(TestNodes nodes) => Eventually.Holds(async () =>
