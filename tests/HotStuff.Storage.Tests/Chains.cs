@@ -10,6 +10,9 @@ internal static class Chains
     public static readonly ChainId Chain = new(Digest.Of("a chain"u8));
     public static readonly ChainId OtherChain = new(Digest.Of("another chain"u8));
     public static readonly ProtocolLimits Limits = new();
+
+    /// <summary>With them a store uses files for large blocks. It does not ask whether clients sign.</summary>
+    public static readonly ProtocolLimits LimitsWithFiles = new() { BatchDigests = true };
     public static readonly Block Genesis = Block.Genesis(Chain);
 
     private static readonly Gen<Signature> Signatures = Gen.Byte.Array[0, 200].Select(bytes => new Signature(bytes));

@@ -65,7 +65,8 @@ internal sealed class ChildProcess : IDisposable
 
     private static int Main(string[] arguments)
     {
-        using var store = RocksDbStore.Open(arguments[1], Chain, Limits, Enum.Parse<Durability>(arguments[2]));
+        var usesFiles = arguments[0] == "vote with files";
+        using var store = RocksDbStore.Open(arguments[1], Chain, usesFiles ? LimitsWithFiles : Limits, Enum.Parse<Durability>(arguments[2]));
         Console.WriteLine("open");
         switch (arguments[0])
         {
@@ -75,8 +76,8 @@ internal sealed class ChildProcess : IDisposable
             case "write":
                 Write(store);
                 return 0;
-            case "vote":
-                Vote(store, new Random(int.Parse(arguments[3], CultureInfo.InvariantCulture)));
+            case "vote" or "vote with files":
+                Vote(store, new Random(int.Parse(arguments[3], CultureInfo.InvariantCulture)), prunes: usesFiles);
                 return 0;
             case "forget":
                 Forget(store);
@@ -108,7 +109,7 @@ internal sealed class ChildProcess : IDisposable
     }
 
     // Says the view of the vote that it finds, and of each that it has persisted: on standard error, which nobody need read.
-    private static void Vote(RocksDbStore store, Random random)
+    private static void Vote(RocksDbStore store, Random random, bool prunes)
     {
         int[] sizes = [0, 0, 10, 500, 3_000, 30_000, 70_000, 300_000];
         var block = store.LoadRecord()?.LastVote is { } vote ? store.Find(vote.Statement.Block)! : Genesis;
@@ -121,6 +122,8 @@ internal sealed class ChildProcess : IDisposable
             Console.Error.WriteLine($"voted {block.View.Number}");
             if (random.Next(3) > 0)
                 store.Commit(Uncommitted(store, parent));
+            if (prunes && random.Next(3) == 0)
+                store.Prune(store.CommittedHeight);
         }
     }
 

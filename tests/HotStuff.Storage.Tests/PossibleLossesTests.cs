@@ -22,9 +22,14 @@ public sealed class PossibleLossesTests(ITestOutputHelper output) : IDisposable
     [StraceFact]
     [Trait("Run", "long")]
     public void A_store_opens_with_the_last_flushed_vote_whatever_a_loss_of_power_leaves() =>
-        LoseAgainAndAgain(seed: 2, starts: 9, losses: 15);
+        LoseAgainAndAgain("vote", seed: 2, starts: 9, losses: 15);
 
-    private void LoseAgainAndAgain(int seed, int starts, int losses)
+    [StraceFact]
+    [Trait("Run", "long")]
+    public void Large_blocks_are_in_their_files_whatever_a_loss_of_power_leaves_also_when_files_are_used_again() =>
+        LoseAgainAndAgain("vote with files", seed: 3, starts: 6, losses: 30);
+
+    private void LoseAgainAndAgain(string work, int seed, int starts, int losses)
     {
         var random = new Random(seed);
         var voted = 0L;
@@ -34,7 +39,7 @@ public sealed class PossibleLossesTests(ITestOutputHelper output) : IDisposable
             var file = Path.Combine(_directory, "calls");
             var disk = new WrittenDisk(data);
             disk.Load();
-            string[] command = [.. ChildProcess.CommandOf("vote", data, Durability.Fsync), $"{random.Next()}"];
+            string[] command = [.. ChildProcess.CommandOf(work, data, Durability.Fsync), $"{random.Next()}"];
             SystemCalls.Record(file, command);
 
             // Opening the store has the most kinds of calls: a third of the losses follow its renames, and a third its other calls.
@@ -88,6 +93,8 @@ public sealed class PossibleLossesTests(ITestOutputHelper output) : IDisposable
                 {
                     var parent = ChildProcess.Uncommitted(store, store.Find(vote.Statement.Block)!)[0].Parent;
                     Assert.Equal(store.FindCommitted(store.CommittedHeight)?.Id ?? Genesis.Id, parent);
+                    for (var height = store.OldestHeight; height <= store.CommittedHeight; height = height.Next)
+                        Assert.NotNull(store.FindCommitted(height));
                 }
             }
 

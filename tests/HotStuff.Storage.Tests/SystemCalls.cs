@@ -8,7 +8,7 @@ namespace HotStuff.Storage.Tests;
 /// <summary>The file operations of a process, recorded by strace.</summary>
 internal static class SystemCalls
 {
-    private const string Traced = "trace=openat,write,pwrite64,ftruncate,fsync,fdatasync,rename,unlink,mkdir";
+    private const string Traced = "trace=openat,write,pwrite64,pwritev,ftruncate,fsync,fdatasync,rename,unlink,mkdir";
     private const string Unfinished = "<unfinished ...>";
     private const string Resumed = "resumed>";
 
@@ -63,6 +63,11 @@ internal static class SystemCalls
             case "pwrite64":
                 var (written, offset) = (Bytes(arguments[1]), Number(arguments[3]));
                 return disk => disk.Write(path, offset, written);
+            case "pwritev":
+                // [{iov_base="\x2f", iov_len=1}, ...], count, offset
+                var pieces = arguments.Where(argument => argument.Contains('"', StringComparison.Ordinal));
+                byte[] gathered = [.. pieces.SelectMany(piece => Bytes(piece.Split('=')[1]))];
+                return disk => disk.Write(path, Number(arguments[^1]), gathered);
             case "ftruncate":
                 var length = Number(arguments[1]);
                 return disk => disk.Truncate(path, length);
