@@ -50,7 +50,7 @@ public sealed record ClientOptions
     public int MaxBatchCommands { get; init; } = 1024;
 
     /// <summary>Maximum bytes per batch. At least 1, capped by the replicas' limit.</summary>
-    public int MaxBatchBytes { get; init; } = 128 * 1024;
+    public int MaxBatchBytes { get; init; } = 255 * 1024;
 
     /// <summary>
     /// Delay before unanswered commands are resent to other replicas. It doubles per attempt, and grows where all answers are slow, up to

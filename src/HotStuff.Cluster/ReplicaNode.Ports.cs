@@ -19,6 +19,7 @@ public sealed partial class ReplicaNode
             Committee = genesis.Committee,
             Replica = _self,
             Limits = genesis.Limits,
+            MaxSegmentBytes = ClientListenerOptions.SegmentBytesOf(genesis.Limits, genesis.Committee.Size),
             Host = settings.Gateway.Host ?? address.Host,
             Port = settings.Gateway.Port == 0 ? address.Ports.Client : settings.Gateway.Port,
             MaxConnections = settings.Gateway.MaxConnections,

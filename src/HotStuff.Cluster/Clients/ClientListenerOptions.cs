@@ -10,6 +10,8 @@ namespace HotStuff.Cluster.Clients;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientListenerOptions
 {
+    private const int ReleasedSegmentBytes = 128 * 1024;
+
     /// <summary>Chain and number of validators, for the Welcome.</summary>
     public required Committee Committee { get; init; }
 
@@ -47,7 +49,7 @@ public sealed record ClientListenerOptions
     public int MaxSegmentCommands { get; init; } = 1024;
 
     /// <summary>Maximum encoded bytes of a client batch, capped by the block limit.</summary>
-    public int MaxSegmentBytes { get; init; } = 128 * 1024;
+    public int MaxSegmentBytes { get; init; } = ReleasedSegmentBytes;
 
     /// <summary>Bytes of unanswered requests and unread replies at which reading from a connection pauses.</summary>
     public int MaxHeldBytes { get; init; } = 4 * 1024 * 1024;
@@ -89,6 +91,14 @@ public sealed record ClientListenerOptions
     internal int SegmentBytes => SegmentBytesIn(PresentLimits);
 
     private ProtocolLimits LargestLimits => Epochs?.Largest() ?? Limits;
+
+    /// <summary>The batch limit of a chain. Each batch costs signatures and messages, so larger ones are cheaper.</summary>
+    /// <remarks>
+    /// A gateway sends a batch to all peers, so larger committees get smaller ones. The largest still fits one fragment. Chains that
+    /// releases can run keep their limit, because clients would send them batches that they refuse.
+    /// </remarks>
+    internal static int SegmentBytesOf(ProtocolLimits limits, int replicas) =>
+        limits.BatchDigests ? Math.Max(ReleasedSegmentBytes, 3 * 255 * 1024 / Math.Max(3, replicas - 1)) : ReleasedSegmentBytes;
 
     private int SegmentBytesIn(ProtocolLimits limits)
     {
