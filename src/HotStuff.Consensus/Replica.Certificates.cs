@@ -168,7 +168,7 @@ public sealed partial class Replica
         foreach (var block in _orphans.NewlyCertified())
         {
             _lanes?.Settle(block);
-            bytes += block.Encoded.Length;
+            bytes += block.Size;
             if (bytes <= _options.Limits.SnapshotBytes)
                 _outbox.Add(new Effect.Keep(block));
         }
