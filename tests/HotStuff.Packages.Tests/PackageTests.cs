@@ -34,7 +34,7 @@ public sealed partial class PackageTests(AllPackages folder) : IClassFixture<All
               </PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="HotStuff.Cluster" Version="{folder.Version}" />
-                <RuntimeHostConfigurationOption Include="System.GC.ConserveMemory" Value="5" />
+                <RuntimeHostConfigurationOption Include="System.GC.ConserveMemory" Value="6" />
               </ItemGroup>
             </Project>
             """);
@@ -53,7 +53,7 @@ public sealed partial class PackageTests(AllPackages folder) : IClassFixture<All
         Assert.Equal(512, properties.GetProperty("System.Runtime.TieredCompilation.CallCountThreshold").GetInt32());
         Assert.Equal(0, properties.GetProperty("System.Runtime.TieredCompilation.CallCountingDelayMs").GetInt32());
         Assert.Equal(7, properties.GetProperty("System.Threading.ThreadPool.MinThreads").GetInt32());
-        Assert.Equal(5, properties.GetProperty("System.GC.ConserveMemory").GetInt32());
+        Assert.Equal(6, properties.GetProperty("System.GC.ConserveMemory").GetInt32());
     }
 
     [Theory]
