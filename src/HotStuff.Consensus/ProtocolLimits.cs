@@ -49,7 +49,7 @@ public sealed record ProtocolLimits
     public bool TimedBlocks => SignedCommands;
 
     /// <summary>
-    /// Whether leaders write blocks of version 3 (<c>blocks</c> in the genesis file), whose payload digest reuses the digests that clients
+    /// Whether leaders write blocks of version 3 (<c>blocks</c> in the genesis file). Their payload digest reuses the digests that clients
     /// sign. Requires <see cref="SignedCommands"/>. False on legacy chains.
     /// </summary>
     public bool BatchDigests { get; init; }

@@ -99,7 +99,7 @@ internal sealed class BlockFiles : IDisposable
         }
     }
 
-    /// <summary>Frees the files whose blocks are all below a height. Their pruning must be flushed.</summary>
+    /// <summary>Frees the files with no block from this height on. The pruning must be flushed.</summary>
     /// <remarks>Overwriting is quicker than appending and deleting, so a free file is deleted only if unused at the next pruning.</remarks>
     public void FreeBelow(Height height)
     {

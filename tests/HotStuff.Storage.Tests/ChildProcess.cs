@@ -66,7 +66,8 @@ internal sealed class ChildProcess : IDisposable
     private static int Main(string[] arguments)
     {
         var usesFiles = arguments[0] == "vote with files";
-        using var store = RocksDbStore.Open(arguments[1], Chain, usesFiles ? LimitsWithFiles : Limits, Enum.Parse<Durability>(arguments[2]));
+        var limits = usesFiles ? LimitsWithFiles : Limits;
+        using var store = RocksDbStore.Open(arguments[1], Chain, limits, Enum.Parse<Durability>(arguments[2]));
         Console.WriteLine("open");
         switch (arguments[0])
         {

@@ -210,7 +210,7 @@ public sealed class Block
     public static Block? TryDecode(ChainId chain, ProtocolLimits limits, ReadOnlyMemory<byte> encoded) =>
         TryAssemble(chain, limits, encoded, batches: null);
 
-    /// <summary>The same checks for a block whose <paramref name="batches"/> came apart from its encoded <see cref="Head"/>.</summary>
+    /// <summary>The same checks for an encoded <see cref="Head"/> and <paramref name="batches"/> that arrived separately.</summary>
     internal static Block? TryAssemble(
         ChainId chain, ProtocolLimits limits, ReadOnlyMemory<byte> encoded, IReadOnlyList<CommandSegment>? batches)
     {

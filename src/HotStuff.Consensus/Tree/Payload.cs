@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 
 namespace HotStuff.Consensus;
 
-/// <summary>The batches of a block, whose bytes need not lie in one piece.</summary>
+/// <summary>The batches of a block. Their bytes need not lie in one piece.</summary>
 internal static class Payload
 {
     /// <summary>Copies the batches into one array, behind a prefix.</summary>

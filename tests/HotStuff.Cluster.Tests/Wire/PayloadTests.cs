@@ -5,7 +5,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Blocks whose batches lie apart, and their payload digests.</summary>
+/// <summary>Assembled blocks, payload digests and spread batches.</summary>
 public sealed class PayloadTests
 {
     private static readonly ProtocolLimits Released = Samples.Limits with { SignedCommands = true };
@@ -16,7 +16,7 @@ public sealed class PayloadTests
     public void The_payload_digest_of_version_3_is_that_of_each_header_and_proof_with_the_digest_of_its_body()
     {
         var head = BlockOf(Batches).Head.ToArray();
-        byte[] input = [.. Batches.SelectMany(batch => (byte[])[.. batch.Encoded.Span[..^batch.Body.Length], .. batch.BodyDigest.ToArray()])];
+        byte[] input = [.. Batches.SelectMany(one => (byte[])[.. one.Encoded.Span[..^one.Body.Length], .. one.BodyDigest.ToArray()])];
 
         Assert.Equal(3, head[0]);
         Assert.Equal(Digest.Of(input).ToArray(), head[^36..^4]);
