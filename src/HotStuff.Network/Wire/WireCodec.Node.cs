@@ -97,9 +97,10 @@ internal partial struct WireCodec
     private PassOn? Read(Wire.PassOn wire)
     {
         var (token, from, bytes) = (Token(wire.Token), Replica(wire.From), wire.Segments.Memory);
+        // A block may keep one batch for long, and with it all others of the message.
         return Failure is null && !bytes.IsEmpty && bytes.Length <= largest.MaxBlockBytes
             && CommandSegment.TryReadAll(bytes, largest) is { } segments
-            ? new PassOn(token, from, [.. segments])
+            ? new PassOn(token, from, [.. segments.Select(segment => segments.Count == 1 ? segment : segment.Copy())])
             : Fail<PassOn>(Refusal.BadPayload);
     }
 

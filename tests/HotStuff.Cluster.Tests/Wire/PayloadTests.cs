@@ -90,6 +90,16 @@ public sealed class PayloadTests
         Assert.All(batches, batch => Assert.Equal(batch.Encoded.Length, ArrayOf(batch).Length));
     }
 
+    [Fact]
+    public void A_forwarded_batch_keeps_no_other_one_in_memory()
+    {
+        var frame = Assert.Single(WireEncoder.Encode(new PassOn(0x77, new ReplicaId(1), [.. Batches]), Limits));
+
+        var forward = Assert.IsType<PassOn>(new WireDecoder(Samples.Committee, Limits).Decode(frame.Received(), out _));
+
+        Assert.Equal(Batches.Select(batch => batch.Encoded.Length), forward.Segments.Select(batch => ArrayOf(batch).Length));
+    }
+
     [Theory]
     [InlineData(50, true)]
     [InlineData(200, false)]
