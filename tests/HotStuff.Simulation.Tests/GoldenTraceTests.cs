@@ -19,8 +19,8 @@ public class GoldenTraceTests
     [InlineData("hotstuff2", 7, "fa6ec83890ea7ab4")]
     [InlineData("basic", 4, "5069daa3600dc86d")]
     [InlineData("basic", 7, "8507d264c4544ff4")]
-    [InlineData("fast", 4, "beac47fb427aa2ff")]
-    [InlineData("fast", 7, "5ef272629bd154b8")]
+    [InlineData("fast", 4, "112477aedb55e07e")]
+    [InlineData("fast", 7, "fbecd11f7bd0206f")]
     public void The_traces_of_a_range_of_seeds_are_the_same_byte_for_byte_in_every_process_and_on_every_machine(string protocol, int replicas, string digest)
     {
         using var all = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
