@@ -38,6 +38,17 @@ public sealed class DistributedKeygenTests : IDisposable
         Assert.All(secrets, secret => Assert.DoesNotContain(secret, exchanged, StringComparison.OrdinalIgnoreCase));
     }
 
+    [Theory]
+    [InlineData("--chain=payments", 4_000)]
+    [InlineData("--wide", 32_000)]
+    public async Task On_the_chain_of_a_ceremony_clients_sign_as_on_every_new_one(string option, int blockCommands)
+    {
+        (await RunAsync(0, "--replicas", "1", option)).Succeeded();
+
+        var limits = Genesis.Load(Out(0, "genesis.json")).Limits;
+        Assert.Equal((true, true, blockCommands), (limits.SignedCommands, limits.BatchDigests, limits.MaxBlockCommands));
+    }
+
     [Fact]
     public async Task A_round_that_waits_says_for_whom_keeps_its_secrets_private_and_can_be_run_again()
     {

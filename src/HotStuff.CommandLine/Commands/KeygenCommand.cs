@@ -217,7 +217,11 @@ internal sealed class KeygenCommand : HostCommand
         Given(arguments, _replicas, agreed?.Replicas),
         Given(arguments, _protocol, agreed?.Protocol),
         Given(arguments, _leaders, agreed?.Leaders ?? LeaderElections.DefaultOf(arguments.GetRequiredValue(_protocol))),
-        Limits(arguments, agreed?.Limits));
+        Limits(arguments, agreed?.Limits) with
+        {
+            SignedCommands = agreed?.Limits.SignedCommands ?? true,
+            BatchDigests = agreed?.Limits.BatchDigests ?? true,
+        });
 
     private ProtocolLimits Limits(ParseResult arguments, ProtocolLimits? agreed) =>
         WithGiven(arguments, arguments.GetValue(_wide) && agreed?.MaxResultBytes is null ? ChangedLimits.Wide(DefaultLimits) : agreed);
