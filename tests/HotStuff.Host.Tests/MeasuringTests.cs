@@ -80,6 +80,14 @@ public sealed class MeasuringTests
     }
 
     [Fact]
+    public void Replicas_that_an_epoch_added_during_the_run_are_reported()
+    {
+        var statuses = new RunStatuses([Status(0)], [Status(0)], [], [Status(0), Status(4)]);
+
+        Assert.Equal(2, NodeFigures.Of(statuses).Count);
+    }
+
+    [Fact]
     public void A_replica_that_did_not_answer_at_the_bounds_is_looked_at_over_the_whole_run()
     {
         var (before, after) = (Used(10, 0, 0, 0, 0, 0, 0), Used(20, 1000, 1, 1, 500, 0, 0));

@@ -50,7 +50,8 @@ internal static class NodeFigures
     {
         if (statuses.After[index] is not { } after)
             return new NodeReport(index, null, null, null, null);
-        var before = statuses.Before[index] is { } earlier && statuses.IsOneProcess(earlier, after) ? earlier : null;
+        // An epoch may have changed the replicas.
+        var before = OfSameReplica(statuses.Before) is { } earlier && statuses.IsOneProcess(earlier, after) ? earlier : null;
         var report = new NodeReport(
             after.Replica.Index,
             Math.Round(after.CpuSeconds - (before?.CpuSeconds ?? 0), 2),
@@ -61,7 +62,7 @@ internal static class NodeFigures
             RssPeakMb = Math.Round(after.Resources.RssPeakBytes / Mebibyte, 1),
         };
         // Falls back to the whole run if a replica was too busy to respond at the window's bounds.
-        var (from, to) = (statuses.From.ElementAtOrDefault(index) ?? before, statuses.To.ElementAtOrDefault(index) ?? after);
+        var (from, to) = (OfSameReplica(statuses.From) ?? before, OfSameReplica(statuses.To) ?? after);
         if (!IsMeasurable(from, to))
             (from, to) = (before, after);
         if (!IsMeasurable(from, to))
@@ -71,6 +72,8 @@ internal static class NodeFigures
         return to.CommandsExecuted == from!.CommandsExecuted && before is not null
             ? WithCommandCosts(report, before, after, sharesProcess)
             : WithCommandCosts(report, from, to, sharesProcess);
+
+        NodeStatus? OfSameReplica(IEnumerable<NodeStatus?> all) => all.FirstOrDefault(status => status?.Replica == after.Replica);
 
         bool IsMeasurable(NodeStatus? first, NodeStatus last) =>
             first is not null && last.Uptime != first.Uptime && statuses.IsOneProcess(first, last);
