@@ -46,6 +46,20 @@ internal sealed class BlockFiles : IDisposable
 
     public static bool IsPlace(ReadOnlySpan<byte> value) => value is [0, ..] && value.Length == PlaceBytes;
 
+    /// <summary>The file of a place, relative to the store.</summary>
+    public static string NameOf(ReadOnlySpan<byte> place) => $"blocks/{new CanonicalReader(place[1..]).Int32()}";
+
+    /// <summary>Throws if a file with blocks from this height on is missing. Otherwise only a peer's request would show it.</summary>
+    public void RequireFrom(Height oldest)
+    {
+        // A new file gets the lowest free number, so the keys have no gaps.
+        for (var number = 0; _database.Get(KeyOf(number), _database.Record) is { } highest; number++)
+        {
+            if (RocksKeys.ReadHeight(highest) >= oldest && !_used.ContainsKey(number))
+                throw _database.Damaged($"its file blocks/{number} is missing");
+        }
+    }
+
     /// <summary>Writes and flushes a block, and returns its place. So no place reaches the disk before its block.</summary>
     public byte[] Write(WriteBatch batch, Block block)
     {

@@ -33,6 +33,7 @@ public sealed class RocksDbStore : IReplicaStore
         _files = new BlockFiles(database);
         // Stored blocks already passed their epoch's limits.
         _blocks = new StoredBlocks(database, _files, chain, limits.Largest);
+        _files.RequireFrom(_blocks.OldestHeight);
         while (database.Get(RocksKeys.OfHandover(_handovers.Count), database.Record) is { } encoded)
         {
             _handovers = _handovers.Add(

@@ -203,7 +203,9 @@ internal sealed class BlockTable(RocksDatabase database, BlockFiles files, Chain
         // It may have been pruned meanwhile, and its file used again.
         if (ReadHeight(key[RocksKeys.HeightSize..]) is null)
             return null;
-        throw StoreErrors.Damaged($"Block {id} {height} in {database.Path}", block is null ? "it is malformed" : "it is another block");
+        var how = BlockFiles.IsPlace(value) ? $"the file {BlockFiles.NameOf(value)} does not have it"
+            : block is null ? "it is malformed" : "it is another block";
+        throw StoreErrors.Damaged($"Block {id} {height} in {database.Path}", how);
     }
 
     public BlockId? FindCommitted(Height height) =>

@@ -119,8 +119,9 @@ public sealed class BlockFilesTests : IDisposable
         if (damage == "deleted")
             File.Delete(file);
 
-        using var again = Open();
-        Assert.Contains("is damaged", Assert.Throws<StoreException>(() => again.Find(block.Id)).Message, StringComparison.Ordinal);
+        using var again = damage == "deleted" ? null : Open();
+        var problem = again is null ? Assert.Throws<StoreException>(() => Open()) : Assert.Throws<StoreException>(() => again.Find(block.Id));
+        Assert.Matches("is damaged .*blocks/0", problem.Message);
     }
 
     [Fact]
