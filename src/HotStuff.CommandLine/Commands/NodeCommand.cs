@@ -89,7 +89,12 @@ internal sealed class NodeCommand : HostCommand
         await using var log = NodeLog.Create(control, identity.Replica.ToString(), settings.LogFile);
 
         var setup = new ReplicaSetup(settings, files, identity, new KeyValueStore(), new SerilogLoggers(), control);
-        await using var replica = await HostedReplica.StartAsync(_extension?.Change(setup, arguments, log) ?? setup, stop);
+        var starting = HostedReplica.StartAsync(_extension?.Change(setup, arguments, log) ?? setup, stop);
+        await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // A warm-up makes the start long enough for a signal.
+        if (starting.IsCanceled && stop.IsCancellationRequested)
+            return ExitCode.Ok;
+        await using var replica = await starting;
 
         var stopped = replica.Node.WhenStopped;
         await Task.WhenAny(stopped, Task.Delay(Timeout.Infinite, stop));
