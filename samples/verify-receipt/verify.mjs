@@ -35,7 +35,8 @@ function chainIdOf(genesis) {
     ...genesis.validators.flatMap(validator => [field(hex(validator.identityKey)), field(hex(validator.shareKey))]),
     ...(genesis.commitments ?? []).map(commitment => field(hex(commitment))),
     ...genesis.checkpoints === undefined ? [] : [field(Buffer.from(genesis.checkpoints))],
-    ...genesis.limits.maxResultBytes === undefined ? [] : [field(Buffer.from(`r${genesis.limits.maxResultBytes}`))]);
+    ...genesis.limits.maxResultBytes === undefined ? [] : [field(Buffer.from(`r${genesis.limits.maxResultBytes}`))],
+    ...genesis.blocks === undefined ? [] : [field(Buffer.from(`b${genesis.blocks}`))]);
 }
 
 // f of 3f+1 validators may be Byzantine; of 5f-1 where blocks commit after one round of votes.

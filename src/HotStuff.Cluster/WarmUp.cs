@@ -74,7 +74,7 @@ internal sealed class WarmUp : IResultSink, IAsyncDisposable
         var ports = FreePorts(5 * Replicas).Chunk(5).Select(five => new ReplicaPorts(five[0], five[1], five[2], five[3], five[4])).ToList();
         var (genesis, keys) = KeyGenerator.Generate(
             "warm-up", Replicas, model.Limits.SignedCommands, index => new ReplicaAddress("127.0.0.1", ports[index]),
-            limits: null, model.Protocol, model.Leaders, model.Signatures);
+            new() { BatchDigests = model.Limits.BatchDigests }, model.Protocol, model.Leaders, model.Signatures);
         // Starting from the defaults keeps the replica's paths, addresses and signer out.
         var defaults = NodeSettings.From(NodeConfiguration.Reference);
         var settings = defaults with

@@ -121,10 +121,12 @@ public sealed class GenesisTests : IDisposable
     }
 
     [Fact]
-    public void Blocks_of_a_new_chain_have_version_3_and_those_of_a_file_that_does_not_name_them_do_not()
+    public void Blocks_have_version_3_only_where_the_limits_and_the_file_name_it()
     {
-        KeyGenerator.Generate("new", 4).Genesis.Save(FilePath);
+        KeyGenerator.Generate("new", 4, limits: new ProtocolLimits { BatchDigests = true }).Genesis.Save(FilePath);
         Assert.True(Genesis.Load(FilePath).Limits.BatchDigests);
+        // A released program may derive its chain from a secret at each start.
+        Assert.False(KeyGenerator.Generate("new", 4).Genesis.Limits.BatchDigests);
 
         With(limits: _genesis.Limits with { SignedCommands = true }).Save(FilePath + ".released");
         Assert.DoesNotContain("\"blocks\"", File.ReadAllText(FilePath + ".released"), StringComparison.Ordinal);

@@ -5,7 +5,8 @@ namespace HotStuff.Crypto.Tests;
 /// <summary>How validators approve the next epoch, and how others follow them there.</summary>
 public sealed class NextEpochTests
 {
-    private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) First = KeyGenerator.Generate("test", 4);
+    private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) First =
+        KeyGenerator.Generate("test", 4, limits: new ProtocolLimits { BatchDigests = true });
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Others = KeyGenerator.Generate("test", 6);
     private static readonly EpochConfiguration Current = EpochConfiguration.Of(First.Genesis);
 

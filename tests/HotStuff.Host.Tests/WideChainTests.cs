@@ -15,6 +15,7 @@ public sealed class WideChainTests : IDisposable
 
         var limits = Genesis.Load(_directory.File("genesis.json")).Limits;
         Assert.Equal((9_000, 16 << 20, 1 << 30), (limits.MaxBlockCommands, limits.MaxBlockBytes, limits.SnapshotBytes));
+        Assert.True(limits.BatchDigests);
         Assert.Equal(64 << 20, new StateMachine.ClientTable(limits).MaxKeptBytes);
     }
 

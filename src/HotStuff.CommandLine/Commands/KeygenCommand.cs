@@ -115,7 +115,7 @@ internal sealed class KeygenCommand : HostCommand
             arguments.GetRequiredValue(_chain),
             replicas,
             CommonOptions.AddressesOf(arguments.GetValue(_hosts), arguments.GetValue(_basePort), replicas),
-            Limits(arguments, null),
+            Limits(arguments, null) with { BatchDigests = true },
             arguments.GetRequiredValue(_protocol),
             CommonOptions.ElectionOf(arguments, _leaders, arguments.GetRequiredValue(_protocol)),
             arguments.GetRequiredValue(_signatures));

@@ -49,13 +49,14 @@ public static class KeyGenerator
         secret ??= System.Security.Cryptography.RandomNumberGenerator.GetBytes;
         var suite = SignatureSuites.Get(signatures);
         leaders ??= LeaderElections.DefaultOf(protocol);
-        GenesisRules.CheckTerms("genesis", chain, protocol, leaders, signatures, limits ?? new ProtocolLimits());
+        limits ??= new ProtocolLimits();
+        limits = limits with { SignedCommands = signedCommands, BatchDigests = signedCommands && limits.BatchDigests };
+        GenesisRules.CheckTerms("genesis", chain, protocol, leaders, signatures, limits);
         GenesisRules.CheckSize("genesis", protocol, replicas);
         var identities = Enumerable.Range(0, replicas).Select(_ => secret(Ed25519Keys.SecretSize)).ToArray();
         var shares = suite.GenerateKeys(replicas, Committee.Of(protocol, replicas).Quorum, secret);
         var validators = identities.Select((identity, i) =>
             new Validator(new ReplicaId(i), Ed25519Keys.PublicKeyOf(identity), shares.ShareKeys[i], address(i)));
-        limits = (limits ?? new ProtocolLimits()) with { SignedCommands = signedCommands, BatchDigests = signedCommands };
         var genesis = Genesis.Create(chain, protocol, leaders, signatures, limits, validators, shares.Commitments);
         var keys = identities
             .Select((identity, i) => new ReplicaKeys(genesis.ChainId, suite, new ReplicaId(i), identity, shares.Secrets[i]))

@@ -67,7 +67,7 @@ public sealed class ChangedLimitsTests
         Assert.Null(nodes.Nodes[0].Propose(next));
         var epoch = next.Configuration.Epoch;
         await Eventually.Holds(() => nodes.Nodes.Values.All(node => node.Configuration.Epoch == epoch));
-        var expected = limits with { SignedCommands = true, BatchDigests = true };
+        var expected = limits with { SignedCommands = true };
         Assert.All(nodes.Nodes.Values, node => Assert.Equal(expected, node.Configuration.Limits));
     }
 

@@ -135,7 +135,7 @@ internal sealed class ProvisionCommand : HostCommand
             arguments.GetRequiredValue(_chain),
             replicas,
             addressOf,
-            limits,
+            limits with { BatchDigests = true },
             protocol,
             signatures: arguments.GetRequiredValue(_signatures));
     }
