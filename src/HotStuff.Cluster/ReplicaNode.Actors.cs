@@ -79,7 +79,8 @@ public sealed partial class ReplicaNode
         gateway.Tell(new GatewayActor.ExecutorReady(executor) { Proofs = proofs });
         var pacemaker = Start("pacemaker", PacemakerActor.Props().WithDispatcher(ConsensusSystem.ConsensusDispatcher));
         var sync = Start("sync", SyncActor.Props(new SyncActor.Setup(
-            _self, genesis.ChainId, _store, verifier, genesis.Limits, settings.Sync, peers, _counters)
+            _self, genesis.ChainId, _store, verifier, genesis.Limits, settings.Sync.FitTo(settings.SpreadAbove, committee.Size), peers,
+            _counters)
         {
             VerifierOf = _epochs.Known.VerifierOf,
             LimitsIn = _epochs.Known.LimitsIn,

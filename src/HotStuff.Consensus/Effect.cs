@@ -77,7 +77,11 @@ public abstract record Effect
     /// Fetch certified <paramref name="Head"/> and its ancestors higher than <paramref name="Above"/>; answer with
     /// <see cref="ReplicaEvent.BlocksFetched"/> events, oldest first.
     /// </summary>
-    public sealed record FetchBlocks(BlockId Head, Height Above) : Effect;
+    public sealed record FetchBlocks(BlockId Head, Height Above) : Effect
+    {
+        /// <summary>Heights at which the store has a certified block already.</summary>
+        internal ImmutableSortedSet<Height> Stored { get; init; } = [];
+    }
 
     /// <summary>Start or restart a timer; answer with <see cref="ReplicaEvent.TimerFired"/>.</summary>
     public sealed record StartTimer(TimerKey Timer, TimeSpan After) : Effect;

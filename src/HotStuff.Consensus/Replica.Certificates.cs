@@ -12,6 +12,7 @@ public sealed partial class Replica
 
     // Bytes of the orphans that were stored since the root reached this height.
     private (Height Root, long Bytes) _storedOrphans;
+    private ImmutableSortedSet<Height> _storedHeights = [];
 
     private void OnCertificateFormed(QuorumCertificate certificate)
     {
@@ -157,7 +158,7 @@ public sealed partial class Replica
         if ((MissingClosingBlock ?? _missing?.Block) is not { } head)
             return;
         StoreCertifiedOrphans();
-        _outbox.Add(new Effect.FetchBlocks(head, _tree.Root.Height));
+        _outbox.Add(new Effect.FetchBlocks(head, _tree.Root.Height) { Stored = _storedHeights });
         EnsureFetchTimer();
     }
 
@@ -169,10 +170,13 @@ public sealed partial class Replica
         {
             _lanes?.Settle(block);
             bytes += block.Size;
-            if (bytes <= _options.Limits.SnapshotBytes)
-                _outbox.Add(new Effect.Keep(block));
+            if (bytes > _options.Limits.SnapshotBytes)
+                continue;
+            _outbox.Add(new Effect.Keep(block));
+            _storedHeights = _storedHeights.Add(block.Height);
         }
 
+        _storedHeights = _storedHeights.Except(_storedHeights.TakeWhile(height => height <= _tree.Root.Height));
         _storedOrphans = (_tree.Root.Height, bytes);
     }
 

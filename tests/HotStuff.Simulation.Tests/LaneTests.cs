@@ -39,6 +39,21 @@ public class LaneTests
     }
 
     [Fact]
+    public void A_peer_with_a_new_link_gets_the_waiting_batches_before_later_ones()
+    {
+        var (lanes, late) = (Run("chained", _ => { }).Replicas[2].Replica.Disseminate(0, 1), new ReplicaId(0));
+        foreach (var (client, link) in new[] { (91, PeerLanes.Absent), (92, PeerLanes.Reads), (93, PeerLanes.Reads) })
+        {
+            lanes.Peers = peer => peer == late ? link : PeerLanes.Reads;
+            lanes.Offer([Commands(client, first: 1)], ownBytes: 1);
+            lanes.Observe([]);
+        }
+
+        Assert.All(lanes.Outgoing.GroupBy(sent => sent.To, sent => ((LaneBatch)sent.Message).Number), all => Assert.Equal([1, 2, 3], all));
+        Assert.Equal(9, lanes.Outgoing.Count);
+    }
+
+    [Fact]
     public void After_a_snapshot_a_gateway_spreads_a_batch_that_its_client_sends_again()
     {
         var cluster = Run("chained", _ => { });

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using Akka.Configuration;
+using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
@@ -121,7 +122,20 @@ public sealed record BoundsSettings(int MempoolCommands, long MempoolBytes, int 
 /// <param name="RequestTimeout">The wait before asking another replica.</param>
 /// <param name="MaxBlocks">Limit of blocks in one fetch.</param>
 /// <param name="ParallelRequests">Limit of concurrent range or snapshot requests.</param>
-public sealed record SyncSettings(int MaxResponseBytes, TimeSpan RequestTimeout, int MaxBlocks, int ParallelRequests = 4);
+public sealed record SyncSettings(int MaxResponseBytes, TimeSpan RequestTimeout, int MaxBlocks, int ParallelRequests = 4)
+{
+    private const int LeastResponseBytes = 32 * 1024;
+
+    /// <summary>Shrinks answers to what a peer's share of the link carries in half a timeout, because late ones are dropped.</summary>
+    /// <param name="spreadAbove">The bytes that the link sends in <see cref="Disseminator.ThresholdTime"/>; 0 if unknown.</param>
+    /// <param name="replicas">The size of the committee.</param>
+    internal SyncSettings FitTo(long spreadAbove, int replicas)
+    {
+        var carried = spreadAbove * (RequestTimeout / 2 / Disseminator.ThresholdTime) / Math.Max(1, replicas - 1);
+        var bytes = spreadAbove == 0 ? MaxResponseBytes : Math.Min(MaxResponseBytes, Math.Max(LeastResponseBytes, carried));
+        return this with { MaxResponseBytes = (int)bytes };
+    }
+}
 
 /// <summary>The place of the state's entries.</summary>
 /// <param name="IsOnDisk">Whether they are on disk, and not in memory.</param>

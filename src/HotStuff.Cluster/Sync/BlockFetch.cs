@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using HotStuff.Consensus;
 using HotStuff.Storage;
@@ -20,6 +21,9 @@ internal sealed class BlockFetch(IActorRef client, BlockId head, Height above)
 
     /// <summary>Whether the executor requested it, to get a snapshot instead of blocks.</summary>
     public bool IsForState { get; init; }
+
+    /// <summary>Heights whose blocks the store probably has.</summary>
+    public ImmutableSortedSet<Height> Stored { get; init; } = [];
 
     /// <summary>The block below those found.</summary>
     public BlockId Missing { get; private set; } = head;

@@ -26,7 +26,7 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
     {
         // The protocol keeps retrying during a snapshot download. A stale request would fetch another snapshot.
         if (_fetch is null && wanted.Above >= _given)
-            Continue(_fetch = new BlockFetch(client, wanted.Head, wanted.Above));
+            Continue(_fetch = new BlockFetch(client, wanted.Head, wanted.Above) { Stored = wanted.Stored });
     }
 
     /// <summary>Fetches a snapshot for an executor that lacks the state below the stored blocks.</summary>

@@ -24,11 +24,15 @@ internal sealed class RangeFetch
     private int _underWay;
     private int _failures;
 
-    private RangeFetch(Height first, Height last, int blocksInAnswer)
+    private RangeFetch(Height first, Height last, int blocksInAnswer, IEnumerable<Height> stored)
     {
         var part = Math.Clamp((last.Number - first.Number + 1) / Parts, Math.Min(SmallestPart, blocksInAnswer), LargestPart);
-        for (var next = first; next <= last; next = new Height(next.Number + part))
-            _todo.Enqueue(new Range(next, (int)Math.Min(part, last.Number - next.Number + 1)));
+        foreach (var end in stored.Where(height => height >= first && height <= last).ToList().Append(last.Next))
+        {
+            for (var next = first; next < end; next = new Height(next.Number + part))
+                _todo.Enqueue(new Range(next, (int)Math.Min(part, end.Number - next.Number)));
+            first = end.Next;
+        }
     }
 
     public bool IsOver => _underWay == 0 && (_todo.Count == 0 || _failures >= MostFailures);
@@ -38,7 +42,7 @@ internal sealed class RangeFetch
     {
         var blocksInAnswer = Math.Clamp(answerBytes / fetch.LargestBytes, 1, LeastBlocks);
         return fetch.Gap is var (first, last) && last.Number - first.Number >= Math.Min(LeastBlocks, LeastAnswers * blocksInAnswer)
-            ? new RangeFetch(first, last, blocksInAnswer)
+            ? new RangeFetch(first, last, blocksInAnswer, fetch.Stored)
             : null;
     }
 

@@ -6,6 +6,7 @@ internal sealed partial class Disseminator
     /// <summary>Takes over the lanes of all who remain validators. Call it first.</summary>
     public void TakeOver(Disseminator earlier)
     {
+        _readers.UnionWith(earlier._readers.Where(committee.Contains));
         var unsent = earlier._unsent.ToHashSet();
         foreach (var member in committee.Members.Where(earlier.Committee.Contains))
         {

@@ -42,13 +42,16 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
     private const int MarksInView = 8;
     private static readonly TimeSpan BetweenMarks = TimeSpan.FromMilliseconds(20);
 
-    // The link takes this long for the bytes of the threshold.
-    private static readonly TimeSpan ThresholdTime = TimeSpan.FromMilliseconds(8);
+    /// <summary>The link takes this long for the bytes of the threshold.</summary>
+    public static readonly TimeSpan ThresholdTime = TimeSpan.FromMilliseconds(8);
 
     private readonly Lanes _lanes = new(committee.Size, MempoolBounds.Of(options, committee).PeerBytes);
     private readonly long _peerBytes = MempoolBounds.Of(options, committee).PeerBytes;
     private readonly ImmutableArray<long>[] _marks = [.. Enumerable.Repeat(ImmutableArray<long>.Empty, committee.Size)];
     private readonly Dictionary<ReplicaId, TimeSpan> _repeatsFrom = [];
+
+    // Peers whose present link has had all sent batches of the own lane.
+    private readonly HashSet<ReplicaId> _readers = [];
 
     // Own batches that peers have no room for yet.
     private readonly Queue<LaneEntry> _unsent = new();
@@ -207,18 +210,39 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
     /// <summary>Sends own batches, as far as the peers' mempools have room for uncommitted ones.</summary>
     private void Release()
     {
+        if (Own.Entries.Count > 0)
+            UpdateReaders();
         while (_unsent.TryPeek(out var next))
         {
             var isWaiting = Own.Entries.ContainsKey(next.Number);
             if (isWaiting && Own.Bytes - _unsentBytes + next.Segment.Encoded.Length > _peerBytes)
                 return;
-            var sent = _unsent.Dequeue();
+            _unsent.Dequeue();
             (_unsentBytes, _lastSent) = (_unsentBytes - next.Segment.Encoded.Length, next.Number);
-            var batch = new LaneBatch(next.Number, next.Segment) { IsObsolete = () => sent.IsCommitted };
-            foreach (var peer in committee.Members.Where(peer => isWaiting && peer != self && Reads(peer)))
+            var batch = BatchOf(next);
+            foreach (var peer in committee.Members.Where(peer => isWaiting && _readers.Contains(peer)))
                 Outgoing.Enqueue((peer, batch));
         }
     }
+
+    /// <summary>A mark covers all earlier batches, so a peer with a new link gets the waiting ones first.</summary>
+    private void UpdateReaders()
+    {
+        foreach (var peer in committee.Members)
+        {
+            if (peer == self || !Reads(peer))
+            {
+                _readers.Remove(peer);
+            }
+            else if (_readers.Add(peer))
+            {
+                foreach (var entry in Own.Entries.Values.TakeWhile(entry => entry.Number <= _lastSent))
+                    Outgoing.Enqueue((peer, BatchOf(entry)));
+            }
+        }
+    }
+
+    private static LaneBatch BatchOf(LaneEntry entry) => new(entry.Number, entry.Segment) { IsObsolete = () => entry.IsCommitted };
 
     private void OnCommit(ImmutableArray<Block> blocks)
     {

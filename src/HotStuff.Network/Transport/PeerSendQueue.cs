@@ -35,7 +35,7 @@ internal sealed class CatchUpClock(TimeProvider time)
 /// </summary>
 /// <remarks>
 /// Equal shares of a full link would keep a peer as far behind as it is. So while one catches up, the connections to the others rest for
-/// a third of their time.
+/// three fifths of their time.
 /// </remarks>
 internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCounters counters, CatchUpClock anyPeer, TimeProvider time)
     : SendQueue(maxBytes, pieceBytes)
@@ -103,7 +103,7 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
         if (took >= Quick && anyPeer.IsRecent && !_thisPeer.IsRecent)
         {
             _isResting = true;
-            _ = RestAsync((took < LongestWrite ? took : LongestWrite) / 2);
+            _ = RestAsync((took < LongestWrite ? took : LongestWrite) * 1.5);
         }
     }
 

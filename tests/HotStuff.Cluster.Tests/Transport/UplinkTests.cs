@@ -69,7 +69,7 @@ public sealed class UplinkTests : IDisposable
         Connect(_arrived).SendLater(Envelope, Frame(Megabyte), Urgency.CatchUp, mayCut: true);
 
         Run(1_000);
-        Assert.InRange(other.Length, 250_000, 420_000);
+        Assert.InRange(other.Length, 150_000, 330_000);
         Run(1_100);
         var before = other.Length;
         Run(500);
