@@ -87,8 +87,11 @@ public sealed class Invariants
     public void Excuse(SimulatedReplica replica)
     {
         _memories[replica.Node].IsExcused = true;
-        _model.End();
+        LeaveModel();
     }
+
+    /// <summary>Replays no further steps.</summary>
+    internal void LeaveModel() => _model.End();
 
     /// <summary>Checks ExecutedOnce on all running honest replicas.</summary>
     public void CheckExecuted()

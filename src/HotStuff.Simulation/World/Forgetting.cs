@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -30,6 +31,7 @@ internal sealed class Forgetting
         _replica = world.Cluster.Replicas[fault.Replica];
         _copies.Enqueue(fault.Empty ? new SimulatedDisk(world.Cluster.Keys.Committee.Chain) : _replica.Disk.Copy());
         world.Cluster.Doing += Watch;
+        world.Cluster.Observe += Foresee;
         world.Cluster.Arrived += Count;
     }
 
@@ -57,14 +59,22 @@ internal sealed class Forgetting
             _answered.Clear();
             _started = _world.Cluster.Now;
         }
-        else if (effect is Effect.TrustRecord { IsLatest: true }
-            && replica.Replica.Record.Floor == View.Genesis
-            && (HaveAllAnswered() || IsLate()))
+        else if (TrustsOldRecord(effect))
         {
             _world.Invariants.Excuse(replica);
             _world.IsOver |= _world.Plan.IsBeyondBound;
         }
     }
+
+    /// <summary>One flush can write the next vote together with earlier records, before the effect runs that trusts the record.</summary>
+    private void Foresee(SimulatedReplica replica, ReplicaEvent happened, ImmutableArray<Effect> effects)
+    {
+        if (_begun && replica == _replica && happened is not ReplicaEvent.Started && effects.Any(TrustsOldRecord))
+            _world.Invariants.LeaveModel();
+    }
+
+    private bool TrustsOldRecord(Effect effect) => effect is Effect.TrustRecord { IsLatest: true }
+        && _replica.Replica.Record.Floor == View.Genesis && (HaveAllAnswered() || IsLate());
 
     /// <summary>Called before each write, so the oldest copy lacks the requested number of records.</summary>
     private void Keep(SimulatedDisk copy)
