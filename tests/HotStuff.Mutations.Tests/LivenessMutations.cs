@@ -88,7 +88,7 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
         new(
             "missing blocks are not fetched",
             Certificates,
-            "_outbox.Add(new Effect.FetchBlocks(head, _tree.Root.Height));",
+            "_outbox.Add(new Effect.FetchBlocks(head, _tree.Root.Height) { Stored = _storedHeights });",
             "",
             ["worlds chained"],
             ["EventualCommit", "ViewSync", "SameState"]),
