@@ -119,8 +119,9 @@ public sealed class BlockFilesTests : IDisposable
         if (damage == "deleted")
             File.Delete(file);
 
+        // A missing file is noticed at the start, other damage at the first read.
         using var again = damage == "deleted" ? null : Open();
-        var problem = again is null ? Assert.Throws<StoreException>(() => Open()) : Assert.Throws<StoreException>(() => again.Find(block.Id));
+        var problem = Assert.Throws<StoreException>(() => again is null ? Open() : again.Find(block.Id));
         Assert.Matches("is damaged .*blocks/0", problem.Message);
     }
 

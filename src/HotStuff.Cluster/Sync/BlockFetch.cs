@@ -22,7 +22,7 @@ internal sealed class BlockFetch(IActorRef client, BlockId head, Height above)
     /// <summary>Whether the executor requested it, to get a snapshot instead of blocks.</summary>
     public bool IsForState { get; init; }
 
-    /// <summary>Heights whose blocks the store probably has.</summary>
+    /// <summary>Heights of stored orphans. Range requests skip them.</summary>
     public ImmutableSortedSet<Height> Stored { get; init; } = [];
 
     /// <summary>The block below those found.</summary>

@@ -50,7 +50,7 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
     private readonly ImmutableArray<long>[] _marks = [.. Enumerable.Repeat(ImmutableArray<long>.Empty, committee.Size)];
     private readonly Dictionary<ReplicaId, TimeSpan> _repeatsFrom = [];
 
-    // Peers whose present link has had all sent batches of the own lane.
+    // Peers that have been sent the own lane without a gap.
     private readonly HashSet<ReplicaId> _readers = [];
 
     // Own batches that peers have no room for yet.

@@ -36,7 +36,7 @@ internal sealed class HostedReplica(ReplicaNode node, NodeServices services) : I
         try
         {
             var services = await NodeServices.StartAsync(node, setup, log, cancellationToken);
-            // A long replay of blocks must not hold up the host, whose health checks have to answer.
+            // A long replay of blocks must not hold up the host's health checks.
             await SayReadyAsync(node, log).WaitAsync(ReadyBound, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return new HostedReplica(node, services);
         }
