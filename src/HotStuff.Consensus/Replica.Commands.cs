@@ -10,10 +10,12 @@ public sealed partial class Replica
     // Whether the last choice of commands left out a batch that is on its way to the others.
     private bool _awaitsLanes;
 
+    internal long MempoolBytes => _options.MempoolBytes;
+
     /// <summary>Lets a new disseminator restrict the batches of this validator's blocks. The host must drive it.</summary>
     internal Disseminator Disseminate(long spreadAbove, long firstNumber, Disseminator? ofEpochBefore = null)
     {
-        _lanes = new Disseminator(_committee, _self, _options, spreadAbove, firstNumber);
+        _lanes = new Disseminator(_committee, _self, _options, spreadAbove, firstNumber) { WasCommitted = _mempool.WasCommitted };
         if (ofEpochBefore is not null)
             _lanes.TakeOver(ofEpochBefore);
         return _lanes;

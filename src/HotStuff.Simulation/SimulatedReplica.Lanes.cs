@@ -7,6 +7,7 @@ public sealed partial class SimulatedReplica
 {
     private static readonly TimeSpan LanePoll = TimeSpan.FromMilliseconds(1);
 
+    private EarlyBatches _earlyBatches = new();
     private Disseminator? _lanes;
     private bool _pollsLanes;
 
@@ -29,7 +30,7 @@ public sealed partial class SimulatedReplica
     {
         var firstNumber = (TimeOfDay - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
         _lanes = HasLanes && IsValidator ? Replica.Disseminate(spreadAbove: 0, firstNumber, ofEpochBefore) : null;
-        _pollsLanes = false;
+        (_pollsLanes, _earlyBatches) = (false, new EarlyBatches());
         _lanes?.Peers = id => _cluster.Replicas[id.Index] switch
         {
             { IsUp: false } => PeerLanes.Absent,
@@ -39,18 +40,14 @@ public sealed partial class SimulatedReplica
 
     private void Receive(SpreadMessage message, ReplicaId sender)
     {
-        if (Lanes is not { } lanes)
+        var batch = message as LaneBatch;
+        if (!HasLanes || (batch is not null && Epoch.Verifier.Verify(new Unverified<CommandSegment>(batch.Segment)).Value is null))
             return;
-        if (message is not LaneBatch batch)
-        {
-            lanes.Receive(sender, message);
-        }
-        else if (Epoch.Verifier.Verify(new Unverified<CommandSegment>(batch.Segment)).Value is not null)
-        {
-            lanes.Receive(sender, message);
+        Lanes?.Receive(sender, message);
+        if (batch is not null && _lanes is null)
+            _earlyBatches.Add(sender, batch, Replica.MempoolBytes);
+        else if (batch is not null)
             Advance(new ReplicaEvent.CommandsArrived([batch.Segment], PassedOn: true) { ForwardedBy = sender });
-        }
-
         FlushLanes();
     }
 

@@ -205,6 +205,7 @@ public sealed partial class SimulatedReplica
         _cluster.Executed(this, opening, []);
         _succession.Note(begin.Handover);
         Array.Clear(_timers);
+        var early = _earlyBatches.TakeAll();
         Recover(stoppedCleanly: begin.KnowsItsPast, _lanes);
         // New members may not learn of the epoch otherwise.
         foreach (var joined in Epoch.Committee.Members.Where(member => member != Id && !before.Contains(member)))
@@ -212,6 +213,8 @@ public sealed partial class SimulatedReplica
         Advance(new ReplicaEvent.Started());
         if (!begin.Waiting.IsEmpty)
             Advance(new ReplicaEvent.CommandsArrived(begin.Waiting, PassedOn: false));
+        foreach (var (from, batch) in early)
+            Receive(batch, from);
     }
 
     private void Answer(ReplicaId to, ConsensusMessage? answer)

@@ -39,6 +39,50 @@ public class LaneTests
     }
 
     [Fact]
+    public void A_new_validator_has_the_batches_that_came_before_it_began_its_epoch()
+    {
+        var cluster = Run("chained", started =>
+        {
+            started.AddReplicas(1);
+            started.Replicas[4].HasLanes = true;
+            var usual = started.Latency;
+            started.Latency = sent => sent is { ToNode: 4, Message: EpochEnd } ? TimeSpan.FromMilliseconds(5) : usual(sent);
+            started.Schedule(Second + TimeSpan.FromMilliseconds(10), () => started.Submit(
+                new ReplicaId(0), ModelEpochs.Create(started.Latest.Committee, [.. started.Replicas.Select(one => one.Id)], "chained")));
+        });
+
+        Assert.Equal(5, cluster.Latest.Committee.Size);
+        Assert.Contains(_sent, sent => sent is { Message: ShortProposal, ToNode: 4 });
+        Assert.DoesNotContain(_sent, sent => sent.Message is PartsRequest);
+    }
+
+    [Fact]
+    public void A_follower_keeps_only_its_latest_early_batches()
+    {
+        var (early, batch) = (new EarlyBatches(), Commands(client: 1, first: 1));
+
+        for (var number = 1; number <= 5; number++)
+            early.Add(new ReplicaId(0), new LaneBatch(number, batch), mostBytes: 2 * batch.Encoded.Length);
+
+        Assert.Equal([4, 5], early.TakeAll().Select(kept => kept.Batch.Number));
+        Assert.Empty(early.TakeAll());
+    }
+
+    [Fact]
+    public void A_batch_that_comes_after_its_commit_is_marked_but_does_not_wait_for_the_next_epoch()
+    {
+        var replica = Run("chained", _ => { }).Replicas[2];
+        var (lanes, waiting) = (replica.Replica.Disseminate(0, 1), Commands(client: 99, first: 1));
+        lanes.Peers = _ => PeerLanes.Reads;
+
+        lanes.Receive(new ReplicaId(0), new LaneBatch(1, waiting));
+        lanes.Receive(new ReplicaId(0), new LaneBatch(2, replica.CommittedSegments().Last()));
+
+        Assert.Equal([waiting], lanes.OfPeers().SelectMany(arrived => arrived.Segments));
+        Assert.Equal(2, lanes.MarksFor(new ReplicaId(1))!.Numbers[0]);
+    }
+
+    [Fact]
     public void A_peer_with_a_new_link_gets_the_waiting_batches_before_later_ones()
     {
         var (lanes, late) = (Run("chained", _ => { }).Replicas[2].Replica.Disseminate(0, 1), new ReplicaId(0));

@@ -1,4 +1,5 @@
 using HotStuff.ClientProtocol;
+using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
 
@@ -21,12 +22,13 @@ internal sealed partial class CommandSession
         {
             if (next.Epoch <= _links.Present.Epoch)
                 return;
+            var before = Committee;
             _links.Enter(next);
             _window.Enter(Outstanding, next.Committee.OneHonest);
             _window.Replicas = next.Committee.Size;
             _window.RollBackTo(next.Start);
             _heights.Enter(next.Committee, next.Start);
-            _segments.Enter();
+            _segments.Enter(before);
             TakeLimits();
             foreach (var link in next.All)
             {
@@ -49,6 +51,19 @@ internal sealed partial class CommandSession
         {
             if (link.ClaimedEpoch == _links.Present.Epoch && _links.Present.PositionOf(link) >= 0)
                 _segments.ResendTo(link);
+        }
+    }
+
+    /// <summary>Answers of an earlier epoch do not count, but show which batches the replicas of this one can answer.</summary>
+    private void AskAgain(SegmentResults[] late)
+    {
+        lock (_lock)
+        {
+            foreach (var results in late)
+            {
+                if (_window.Find(results.FirstSequence, results.Count) is { } segment)
+                    _segments.ResendLate(segment);
+            }
         }
     }
 

@@ -49,6 +49,8 @@ internal sealed partial class CommandSession
         if (position < 0 || WireValues.Epoch(replies.Epoch) != present.Epoch)
         {
             Interlocked.Increment(ref _repliesNotNeeded);
+            if (WireValues.Epoch(replies.Epoch) < present.Epoch && Read(identity.Client, replies) is { } late)
+                AskAgain(late);
             return;
         }
 
@@ -73,9 +75,15 @@ internal sealed partial class CommandSession
 
         lock (_lock)
         {
-            // Meanwhile a new session may have reused the sequence numbers. After an epoch change the replica is asked again.
-            if (identity != _identity || present != _links.Present)
+            // Meanwhile a new session may have reused the sequence numbers.
+            if (identity != _identity)
                 return;
+            if (present != _links.Present)
+            {
+                AskAgain(batch);
+                return;
+            }
+
             _repliesCounted++;
             _usedAt = Math.Max(_usedAt, received);
             _links.Suggest(link.Replica, replies.HasNextProposer ? replies.NextProposer : null);

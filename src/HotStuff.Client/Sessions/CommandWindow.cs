@@ -121,6 +121,7 @@ internal sealed class CommandWindow(int capacity, int needed)
             ref var slot = ref SlotOf(result.Sequence);
             if (slot.Segment is not { } segment || Answer.Of(result, results.Execution, segment) is not { } answer)
                 continue;
+            segment.WasAnswered = true;
             // A receipt needs an answer to the batch as sent, which honest replicas give.
             if (segment.Receipt is not null && results.Count != segment.Count)
                 continue;

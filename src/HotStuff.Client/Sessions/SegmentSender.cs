@@ -79,26 +79,35 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
         SendDue();
     }
 
-    /// <summary>Clears rejections on an epoch change.</summary>
-    public void Enter()
+    /// <summary>Clears rejections on an epoch change, and notes the batches that validators take into the new epoch.</summary>
+    public void Enter(Committee before)
     {
+        var allStay = before.Members.All(Committee.Contains);
         foreach (var segment in _pending)
+        {
             segment.RefusedBy = default;
+            segment.IsCarriedOver = allStay || (segment.Gateway is { } gateway && Committee.Contains(gateway));
+        }
     }
 
     /// <summary>
     /// Resends batches of earlier epochs to a replica that entered the client's epoch: its earlier answers no longer count.
     /// </summary>
+    /// <remarks>A batch that still waits at a validator stays unsent, since each new validator would send it to all.</remarks>
     public void ResendTo(ReplicaLink link)
     {
-        foreach (var segment in _pending)
-        {
-            var isLeft = segment is { Undecided: > 0, Attempts: > 0 } && segment.SentIn < links.Present.Epoch;
-            if (!isLeft || !link.TrySubmit(segment.Message))
-                continue;
-            Resends++;
-            segment.Gateway = null;
-        }
+        foreach (var segment in _pending.Where(segment => segment.WasAnswered || !segment.IsCarriedOver))
+            Resend(segment, link);
+    }
+
+    /// <summary>Resends a batch to all, if its first answer is of an earlier epoch than the client's.</summary>
+    public void ResendLate(PendingSegment segment)
+    {
+        if (segment.WasAnswered)
+            return;
+        segment.WasAnswered = true;
+        foreach (var link in links.Present.All)
+            Resend(segment, link);
     }
 
     public void Postpone(PendingSegment segment, ReplicaId replica, TimeSpan retryAfter)
@@ -143,6 +152,14 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
         _pending.Clear();
         _new.Clear();
         return all;
+    }
+
+    private void Resend(PendingSegment segment, ReplicaLink link)
+    {
+        if (segment is not { Undecided: > 0, Attempts: > 0 } || segment.SentIn >= links.Present.Epoch || !link.TrySubmit(segment.Message))
+            return;
+        Resends++;
+        segment.Gateway = null;
     }
 
     private void Send(PendingSegment segment, long now)
@@ -215,6 +232,12 @@ internal sealed class PendingSegment(long firstSequence, int count, Submit messa
     public ReplicaId? Gateway { get; set; }
 
     public bool WasOverloaded { get; set; }
+
+    /// <summary>Whether a replica has said that it was executed.</summary>
+    public bool WasAnswered { get; set; }
+
+    /// <summary>Whether its recipients stayed validators at the last epoch change.</summary>
+    public bool IsCarriedOver { get; set; }
 
     /// <summary>Whether a replica deferred the batch. It then goes to only one other replica.</summary>
     public bool IsPostponed { get; set; }

@@ -48,5 +48,7 @@ public sealed partial class ConsensusActor
         ReportLostPeers(except: PeersSnapshot.Empty);
         if (!waiting.IsEmpty)
             Step(new ReplicaEvent.CommandsArrived(waiting, PassedOn: false));
+        foreach (var (from, batch) in _earlyBatches.TakeAll())
+            TakeSpread(from, batch);
     }
 }

@@ -6,6 +6,8 @@ namespace HotStuff.Cluster;
 /// <content>Changes of links, and the messages of dissemination on them.</content>
 public sealed partial class ConsensusActor
 {
+    private readonly EarlyBatches _earlyBatches = new();
+
     private void OnPeersChanged(PeersChanged changed)
     {
         var before = _interpreter.Peers;
@@ -23,25 +25,25 @@ public sealed partial class ConsensusActor
 
     private void OnSpread(object message)
     {
-        // Peers send these only while this replica announces lanes.
-        if (_interpreter.Dissemination is not { } dissemination)
-            return;
         _interpreter.SetTime();
         if (message is not SpreadEvent spread)
-        {
-            dissemination.OnPoll();
-        }
+            _interpreter.Dissemination?.OnPoll();
         else if (_group is { IsFull: true })
-        {
             _setup.Counters.Refused(Refusal.OverBound);
-        }
         else
-        {
-            dissemination.Lanes.Receive(spread.From, spread.Message);
-            if (spread.Message is LaneBatch batch)
-                Process(new ReplicaEvent.CommandsArrived([batch.Segment], PassedOn: true) { ForwardedBy = spread.From });
-        }
+            TakeSpread(spread.From, spread.Message);
+        _interpreter.Dissemination?.Flush(Context);
+        DrainFollowUps();
+    }
 
-        dissemination.Flush(Context);
+    private void TakeSpread(ReplicaId from, SpreadMessage message)
+    {
+        _interpreter.Dissemination?.Lanes.Receive(from, message);
+        if (message is not LaneBatch batch)
+            return;
+        if (_interpreter.Dissemination is not null)
+            Step(new ReplicaEvent.CommandsArrived([batch.Segment], PassedOn: true) { ForwardedBy = from });
+        else if (_setup.SpreadAbove > 0)
+            _earlyBatches.Add(from, batch, _setup.Replica.MempoolBytes);
     }
 }

@@ -120,6 +120,9 @@ public sealed class Mempool
         }
     }
 
+    /// <summary>Whether a batch is among the last committed ones.</summary>
+    internal bool WasCommitted(SegmentKey key) => _committed.Contains(key);
+
     /// <summary>Empties the mempool and returns the local batches.</summary>
     internal ImmutableArray<CommandSegment> Clear()
     {

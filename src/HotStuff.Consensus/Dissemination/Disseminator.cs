@@ -69,6 +69,8 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
 
     public Func<ReplicaId, PeerLanes> Peers { get; set; } = _ => PeerLanes.Absent;
 
+    public Func<SegmentKey, bool> WasCommitted { get; init; } = _ => false;
+
     /// <summary>Messages for the host to send. None depends on the disk.</summary>
     public Queue<(ReplicaId To, SpreadMessage Message)> Outgoing { get; } = new();
 
@@ -127,7 +129,10 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
         switch (message)
         {
             case LaneBatch batch:
-                _lanes.Add(_lanes.All[position], batch.Number, batch.Segment, Now);
+                var entry = _lanes.Add(_lanes.All[position], batch.Number, batch.Segment, Now);
+                // The leader's copy was quicker. The next epoch would take this one for waiting, and no peer would have it.
+                if (WasCommitted(batch.Segment.Key))
+                    _lanes.Remove(entry);
                 RenewMarks();
                 break;
             case LaneMarks marks when marks.Numbers.Length == committee.Size:

@@ -88,7 +88,7 @@ internal sealed class Lanes(int count, long mostBytes)
 
     public void Clear(Lane lane) => RemoveWhile(lane, _ => true);
 
-    /// <summary>Drops batches that have expired, or came after their commit.</summary>
+    /// <summary>Drops batches that have expired.</summary>
     public void DropBefore(TimeSpan time)
     {
         foreach (var lane in _lanes)
@@ -101,9 +101,10 @@ internal sealed class Lanes(int count, long mostBytes)
             Remove(oldest);
     }
 
-    private void Remove(LaneEntry entry)
+    public void Remove(LaneEntry entry)
     {
-        entry.Lane.Entries.Remove(entry.Number);
+        if (!entry.Lane.Entries.Remove(entry.Number))
+            return;
         entry.Lane.Bytes -= entry.Segment.Encoded.Length;
         var entries = _byKey[entry.Segment.Key];
         entries.Remove(entry);
