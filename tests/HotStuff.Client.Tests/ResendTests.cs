@@ -55,20 +55,27 @@ public abstract class ResendTests(bool isSigned)
     }
 
     [Fact]
-    public async Task Megabytes_of_unanswered_commands_are_sent_again_in_parts()
+    public async Task Megabytes_of_unanswered_commands_are_sent_again_in_parts_that_wait_for_answers()
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync();
         cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
         await using var client = await ConnectAsync(cluster, time, preferred: 0);
-        for (var i = 0; i < 40; i++)
+        var first = client.SubmitAsync(new byte[60_000]).AsTask();
+        for (var i = 1; i < 40; i++)
             _ = client.SubmitAsync(new byte[60_000]).AsTask();
         await Eventually.Holds(() => cluster[0].Received.Sum(batch => batch.Count) == 40, "all commands");
 
         time.Advance(ResendAfter);
-        Assert.InRange(client.Statistics.Resends, 1, cluster[0].Received.Count / 3);
+        var part = client.Statistics.Resends;
+        Assert.InRange(part, 1, cluster[0].Received.Count / 3);
         time.Advance(1.75 * ResendAfter);
-        Assert.Equal(cluster[0].Received.Count, client.Statistics.Resends);
+        Assert.Equal(part, client.Statistics.Resends);
+
+        cluster.Execute(cluster[0].Received.First());
+        await first.Soon();
+        time.Advance(0.24 * ResendAfter);
+        Assert.InRange(client.Statistics.Resends, part + 1, 2 * part);
     }
 
     [Fact]

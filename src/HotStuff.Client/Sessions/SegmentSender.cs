@@ -48,13 +48,18 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
         _new.Clear();
     }
 
-    /// <summary>Sends due batches, oldest first. Copies of a large window would swamp a slow chain, so they go in parts.</summary>
+    /// <summary>Sends due batches, oldest first.</summary>
+    /// <remarks>
+    /// Each recipient of a copy may send it to all replicas, which swamps a slow chain. So only a part of a large window is copied, and the
+    /// next part waits for its answers.
+    /// </remarks>
     public void SendDue()
     {
         var (now, room) = (_time.GetTimestamp(), default(long?));
-        foreach (var segment in _pending.Where(segment => segment.DueAt <= now && segment.Undecided > 0))
+        foreach (var segment in _pending.Where(segment => segment.Undecided > 0))
         {
-            if (segment is { Attempts: > 0, IsPostponed: false, IsCutOff: false })
+            var isDue = segment.DueAt <= now;
+            if (segment is { IsPostponed: false, IsCutOff: false } && segment.Attempts > (isDue ? 0 : 1))
             {
                 room ??= Math.Max(LeastResentBytes, _pending.Sum(one => (long)one.Message.CalculateSize()) / PartsOfWindow);
                 if (room <= 0)
@@ -62,7 +67,8 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
                 room -= segment.Message.CalculateSize();
             }
 
-            Send(segment, now);
+            if (isDue)
+                Send(segment, now);
         }
     }
 
