@@ -27,6 +27,9 @@ internal sealed class Dissemination
     private (SpreadMessage Message, Func<UInt128, OutboundFrame> Frames)? _last;
     private bool _isPolling;
 
+    // Connections read it on their own threads.
+    private long _certifiedView;
+
     private Dissemination(ConsensusActor.Setup setup, Func<PeersSnapshot> peers, Disseminator? ofEpochBefore)
     {
         (_setup, _peers) = (setup, peers);
@@ -54,6 +57,27 @@ internal sealed class Dissemination
         if (!ReferenceEquals(_last?.Message, message))
             _last = (message, WireEncoder.Encode(_setup.Replica.Self, message));
         peer.Target.Tell(_last!.Value.Frames(peer.Own), ActorRefs.NoSender);
+    }
+
+    /// <summary>Sends a large block of a view change behind votes and proposals, unless a certificate makes it needless first.</summary>
+    /// <remarks>Most peers have the block. Ahead of their votes, its copies would make each further view time out.</remarks>
+    public void SendLater(ReplicaId to, ForwardedProposal forwarded)
+    {
+        if (_peers().Find(to) is not { } peer)
+            return;
+        var (frame, view) = (WireEncoder.Encode(forwarded, peer.Own), forwarded.Proposal.Block.View.Number);
+        var later = new OutboundFrame(frame.Manifest, frame.Bytes)
+        {
+            Urgency = Urgency.Lane,
+            IsObsolete = () => Volatile.Read(ref _certifiedView) >= view,
+        };
+        peer.Target.Tell(later, ActorRefs.NoSender);
+    }
+
+    public void Follow(Effect.EnteredView entered)
+    {
+        if (entered.Reason == EntryReason.QuorumCertificate)
+            Volatile.Write(ref _certifiedView, entered.View.Previous.Number);
     }
 
     public void OnPoll()

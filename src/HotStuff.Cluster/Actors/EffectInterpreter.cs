@@ -73,6 +73,10 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
             case Effect.Keep keep:
                 setup.Store.Put([keep.Block]);
                 break;
+            case Effect.Send { Message: ForwardedProposal forwarded } send
+                when Dissemination?.Lanes.MayWait(send.To, [.. forwarded.Proposal.Block.Segments]) == true:
+                Dissemination.SendLater(send.To, forwarded);
+                break;
             case Effect.Send send:
                 if (send.Message is Vote && Dissemination is { } spread && send.To == setup.Replica.NextProposer
                     && spread.Lanes.MarksFor(send.To) is { } marks)
@@ -129,6 +133,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
                 break;
             case Effect.EnteredView entered:
                 setup.Views.Follow(entered, Now);
+                Dissemination?.Follow(entered);
                 OnViewEntered(entered);
                 break;
             case Effect.RecordWasOld old:

@@ -281,6 +281,26 @@ public sealed class ConsensusActorTests : ActorTests
         Assert.Equal([passed], Frames());
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2_000, true)]
+    public void A_large_block_of_a_view_change_waits_behind_votes_until_its_view_is_certified(int bytes, bool waits)
+    {
+        var frames = new List<OutboundFrame>();
+        var peer = Proven(2, Recorder(frame => frames.Add((OutboundFrame)frame))) with { Features = LinkFeatures.Lanes };
+        var interpreter = new EffectInterpreter(SetupOf(0, Store()) with { SpreadAbove = 1_024 }, Log) { Peers = Changed(peer).Peers };
+        interpreter.OpenLanes(ofEpochBefore: null);
+        var (self, proposal) = (new ReplicaId(0), TestValidators.Four.FirstProposal(TestValidators.Segment(7, 1, new byte[bytes])));
+
+        interpreter.Run(new Effect.Send(peer.Address.Replica, new ForwardedProposal(self, proposal)));
+        interpreter.Run(new Effect.EnteredView(new View(2), self, EntryReason.TimeoutCertificate));
+
+        var sent = Assert.Single(frames);
+        Assert.Equal((waits ? Urgency.Lane : Urgency.Protocol, false), (sent.Urgency, sent.IsObsolete?.Invoke() == true));
+        interpreter.Run(new Effect.EnteredView(new View(3), self, EntryReason.QuorumCertificate));
+        Assert.Equal(waits, sent.IsObsolete?.Invoke() == true);
+    }
+
     private IActorRef Start(int replica, IReplicaStore store) => ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(replica, store)));
 
     private ConsensusActor.Setup SetupOf(int replica, IReplicaStore store, TestValidators? validators = null) => new(
