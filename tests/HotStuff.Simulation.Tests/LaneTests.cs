@@ -57,6 +57,20 @@ public class LaneTests
     }
 
     [Fact]
+    public void A_replica_that_is_behind_stores_a_block_that_only_statuses_show_once_its_child_is_certified()
+    {
+        var committed = Run("fast", started => started.Deliver = sent => sent is not { Message: Proposal or ShortProposal, FromNode: 3 })
+            .Replicas[0].Committed;
+        var chain = committed.Skip(committed.ToList().FindIndex(block => block.Justify.Statement.Phase == Phase.Status) - 1).ToList();
+        var orphans = new Orphans();
+
+        chain.Take(2).ToList().ForEach(block => orphans.Add(new Proposal(block, null, default)));
+        Assert.Empty(orphans.NewlyCertified());
+        orphans.Add(new Proposal(chain[2], null, default));
+        Assert.Equal(chain.Take(2), orphans.NewlyCertified().OrderBy(block => block.Height));
+    }
+
+    [Fact]
     public void A_follower_keeps_only_its_latest_early_batches()
     {
         var (early, batch) = (new EarlyBatches(), Commands(client: 1, first: 1));

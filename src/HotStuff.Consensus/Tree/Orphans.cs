@@ -30,11 +30,18 @@ internal sealed class Orphans
             Count -= kept.RemoveAll(proposal => proposal.Block.View <= committed);
     }
 
-    /// <summary>The blocks that another orphan certifies. Each is returned once.</summary>
+    /// <summary>The blocks that another orphan certifies, and their ancestors. Each is returned once.</summary>
     public List<Block> NewlyCertified()
     {
         var blocks = _byProposer.Values.SelectMany(kept => kept).Select(proposal => proposal.Block).ToList();
-        var certified = blocks.Where(block => block.Justify.Statement.Phase != Phase.Status).Select(block => block.Parent).ToHashSet();
+        var certified = new HashSet<BlockId>();
+        foreach (var block in blocks.OrderByDescending(block => block.Height))
+        {
+            // Statuses certify nothing. In the one-round protocol they follow each turn of a replica that is behind.
+            if (block.Justify.Statement.Phase != Phase.Status || certified.Contains(block.Id))
+                certified.Add(block.Parent);
+        }
+
         _reported.IntersectWith(blocks.Select(block => block.Id));
         return blocks.FindAll(block => certified.Contains(block.Id) && _reported.Add(block.Id));
     }
