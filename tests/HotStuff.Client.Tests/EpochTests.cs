@@ -58,6 +58,8 @@ public abstract class EpochTests(bool isSigned)
         await Eventually.Holds(() => client.Statistics.Connected == 5, "the client in the new epoch");
         Assert.Equal(0, client.Statistics.Resends);
 
+        cluster[1].Execute(segment);
+        await Eventually.Holds(() => client.Statistics.RepliesCounted == 1, "a vote in epoch 1");
         cluster.Replicas.Skip(1).ToList().ForEach(replica => replica.OnSubmitted = (_, again) => replica.Execute(again));
         cluster[0].Execute(segment);
         Assert.Equal(Command, (await submitted.Soon()).Result.ToArray());

@@ -22,7 +22,7 @@ internal sealed partial class CommandSession
         {
             if (next.Epoch <= _links.Present.Epoch)
                 return;
-            var before = Committee;
+            var before = _links.Present;
             _links.Enter(next);
             _window.Enter(Outstanding, next.Committee.OneHonest);
             _window.Replicas = next.Committee.Size;

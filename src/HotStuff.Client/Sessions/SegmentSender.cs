@@ -86,13 +86,15 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
     }
 
     /// <summary>Clears rejections on an epoch change, and notes the batches that validators take into the new epoch.</summary>
-    public void Enter(Committee before)
+    public void Enter(EpochLinks before)
     {
-        var allStay = before.Members.All(Committee.Contains);
+        // Answers can be missed on new links.
+        var kept = before.All.Intersect(links.Present.All).Select(link => link.Replica).ToList();
         foreach (var segment in _pending)
         {
             segment.RefusedBy = default;
-            segment.IsCarriedOver = allStay || (segment.Gateway is { } gateway && Committee.Contains(gateway));
+            segment.IsCarriedOver = !segment.WasAnswered && kept.Count >= Committee.OneHonest
+                && (kept.Count == before.All.Length || (segment.Gateway is { } gateway && kept.Contains(gateway)));
         }
     }
 
@@ -102,16 +104,16 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
     /// <remarks>A batch that still waits at a validator stays unsent, since each new validator would send it to all.</remarks>
     public void ResendTo(ReplicaLink link)
     {
-        foreach (var segment in _pending.Where(segment => segment.WasAnswered || !segment.IsCarriedOver))
+        foreach (var segment in _pending.Where(segment => !segment.IsCarriedOver))
             Resend(segment, link);
     }
 
-    /// <summary>Resends a batch to all, if its first answer is of an earlier epoch than the client's.</summary>
+    /// <summary>Resends a batch to all once, if an answer of an earlier epoch shows that it was not carried over.</summary>
     public void ResendLate(PendingSegment segment)
     {
-        if (segment.WasAnswered)
+        if (!segment.IsCarriedOver)
             return;
-        segment.WasAnswered = true;
+        (segment.WasAnswered, segment.IsCarriedOver) = (true, false);
         foreach (var link in links.Present.All)
             Resend(segment, link);
     }
@@ -242,7 +244,7 @@ internal sealed class PendingSegment(long firstSequence, int count, Submit messa
     /// <summary>Whether a replica has said that it was executed.</summary>
     public bool WasAnswered { get; set; }
 
-    /// <summary>Whether its recipients stayed validators at the last epoch change.</summary>
+    /// <summary>Whether it had no answer at the last epoch change, and its recipients stayed validators.</summary>
     public bool IsCarriedOver { get; set; }
 
     /// <summary>Whether a replica deferred the batch. It then goes to only one other replica.</summary>

@@ -19,6 +19,8 @@ public sealed partial class ConsensusActor
             return;
         }
 
+        // The snapshot may have them.
+        _earlyBatches.TakeAll();
         EnterEpoch(epochs.GoOnFrom(checkpoint.Root.Value), [], lanes: null);
         DrainFollowUps();
     }
