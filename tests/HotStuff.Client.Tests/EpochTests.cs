@@ -44,12 +44,13 @@ public abstract class EpochTests(bool isSigned)
     }
 
     [Fact]
-    public async Task A_batch_that_waits_at_a_validator_goes_to_the_others_only_after_an_answer_of_the_old_epoch()
+    public async Task A_large_batch_that_waits_at_a_validator_goes_to_the_others_only_after_an_answer_of_the_old_epoch()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned);
         await using var client = await cluster.ConnectToAllAsync();
         cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
-        var submitted = client.SubmitAsync(Command).AsTask();
+        var large = new byte[8_000];
+        var submitted = client.SubmitAsync(large).AsTask();
         await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Received.Count) == 1, "the command");
         var segment = cluster.Replicas.SelectMany(replica => replica.Received).Single();
         var next = await cluster.NextAsync(EpochChain.Of(cluster.Genesis), [0, 1, 2, 3, 4]);
@@ -62,7 +63,7 @@ public abstract class EpochTests(bool isSigned)
         await Eventually.Holds(() => client.Statistics.RepliesCounted == 1, "a vote in epoch 1");
         cluster.Replicas.Skip(1).ToList().ForEach(replica => replica.OnSubmitted = (_, again) => replica.Execute(again));
         cluster[0].Execute(segment);
-        Assert.Equal(Command, (await submitted.Soon()).Result.ToArray());
+        Assert.Equal(large, (await submitted.Soon()).Result.ToArray());
     }
 
     [Fact]

@@ -61,9 +61,7 @@ public abstract class ResendTests(bool isSigned)
         await using var cluster = await StartAsync();
         cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
         await using var client = await ConnectAsync(cluster, time, preferred: 0);
-        var first = client.SubmitAsync(new byte[60_000]).AsTask();
-        for (var i = 1; i < 40; i++)
-            _ = client.SubmitAsync(new byte[60_000]).AsTask();
+        var submitted = Enumerable.Range(0, 40).Select(_ => client.SubmitAsync(new byte[60_000]).AsTask()).ToList();
         await Eventually.Holds(() => cluster[0].Received.Sum(batch => batch.Count) == 40, "all commands");
 
         time.Advance(ResendAfter);
@@ -72,10 +70,12 @@ public abstract class ResendTests(bool isSigned)
         time.Advance(1.75 * ResendAfter);
         Assert.Equal(part, client.Statistics.Resends);
 
-        cluster.Execute(cluster[0].Received.First());
-        await first.Soon();
+        var copied = cluster[0].Received.Take((int)part).ToList();
+        copied.ForEach(batch => cluster.Execute(batch));
+        foreach (var command in submitted.Take(copied.Sum(batch => batch.Count)))
+            await command.Soon();
         time.Advance(0.24 * ResendAfter);
-        Assert.InRange(client.Statistics.Resends, part + 1, 2 * part);
+        Assert.InRange(client.Statistics.Resends - part, 1, 9);
     }
 
     [Fact]

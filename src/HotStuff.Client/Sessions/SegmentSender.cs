@@ -18,6 +18,9 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
     private const int LeastResentBytes = 512 * 1024;
     private const int PartsOfWindow = 32;
 
+    // Smaller batches go to all at an epoch change. That costs little, and helps if their gateway hangs.
+    private const int LeastCarriedBytes = 4 * 1024;
+
     private readonly TimeProvider _time = options.TimeProvider;
     private readonly List<PendingSegment> _pending = [];
     private readonly List<PendingSegment> _new = [];
@@ -93,7 +96,8 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
         foreach (var segment in _pending)
         {
             segment.RefusedBy = default;
-            segment.IsCarriedOver = !segment.WasAnswered && kept.Count >= Committee.OneHonest
+            segment.IsCarriedOver = !segment.WasAnswered && segment.Message.CalculateSize() >= LeastCarriedBytes
+                && kept.Count >= Committee.OneHonest
                 && (kept.Count == before.All.Length || (segment.Gateway is { } gateway && kept.Contains(gateway)));
         }
     }
@@ -244,7 +248,7 @@ internal sealed class PendingSegment(long firstSequence, int count, Submit messa
     /// <summary>Whether a replica has said that it was executed.</summary>
     public bool WasAnswered { get; set; }
 
-    /// <summary>Whether it had no answer at the last epoch change, and its recipients stayed validators.</summary>
+    /// <summary>Whether it is large, had no answer at the last epoch change, and its recipients stayed validators.</summary>
     public bool IsCarriedOver { get; set; }
 
     /// <summary>Whether a replica deferred the batch. It then goes to only one other replica.</summary>
