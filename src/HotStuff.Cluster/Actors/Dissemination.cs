@@ -66,12 +66,7 @@ internal sealed class Dissemination
         if (_peers().Find(to) is not { } peer)
             return;
         var (frame, view) = (WireEncoder.Encode(forwarded, peer.Own), forwarded.Proposal.Block.View.Number);
-        var later = new OutboundFrame(frame.Manifest, frame.Bytes)
-        {
-            Urgency = Urgency.Lane,
-            IsObsolete = () => Volatile.Read(ref _certifiedView) >= view,
-        };
-        peer.Target.Tell(later, ActorRefs.NoSender);
+        peer.Target.Tell(frame.InLane(() => Volatile.Read(ref _certifiedView) >= view), ActorRefs.NoSender);
     }
 
     public void Follow(Effect.EnteredView entered)

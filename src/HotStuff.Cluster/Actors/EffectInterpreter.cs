@@ -208,10 +208,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
         var segments = Dissemination?.Lanes.StillNeeded(passOn) ?? passOn.Segments;
         var mayWait = Dissemination?.Lanes.MayWait(passOn.To, segments) == true;
         foreach (var frame in WireEncoder.Encode(new PassOn(peer.Own, setup.Replica.Self, segments), setup.Replica.Limits))
-        {
-            var sent = mayWait ? new OutboundFrame(frame.Manifest, frame.Bytes) { Urgency = Urgency.Lane } : frame;
-            peer.Target.Tell(sent, ActorRefs.NoSender);
-        }
+            peer.Target.Tell(mayWait ? frame.InLane() : frame, ActorRefs.NoSender);
     }
 
     private void StoreEvidence(Evidence evidence)

@@ -41,6 +41,10 @@ public sealed class OutboundFrame(string manifest, byte[] bytes) : IWireMessage
     /// <summary>Whether a frame that has waited need not be sent any more.</summary>
     internal Func<bool>? IsObsolete { get; init; }
 
+    /// <summary>The same frame, to wait behind votes and proposals as a lane does.</summary>
+    internal OutboundFrame InLane(Func<bool>? isObsolete = null) =>
+        new(Manifest, Shared) { Suffix = Suffix, Urgency = Urgency.Lane, IsObsolete = isObsolete };
+
     /// <summary>The frame as a peer receives it.</summary>
     public InboundFrame Received() => new(Manifest, Bytes);
 }
