@@ -16,7 +16,7 @@ public abstract class ResendTests(bool isSigned)
     private static readonly TimeSpan ResendAfter = TimeSpan.FromSeconds(1);
 
     [Fact]
-    public async Task A_silent_gateway_leads_to_a_resend_to_f_plus_1_others()
+    public async Task A_silent_gateway_leads_to_a_resend_to_two_others()
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync();
@@ -30,7 +30,45 @@ public abstract class ResendTests(bool isSigned)
         time.Advance(ResendAfter);
         Assert.Equal(Command, (await submitted.Soon()).Result.ToArray());
         Assert.Equal(1, client.Statistics.Resends);
-        await Eventually.Holds(() => ReceivedBy(cluster) == "0:1 1:0 2:1 3:1" || ReceivedBy(cluster) == "0:1 1:1 2:1 3:0", "two others");
+        await Eventually.Holds(() => cluster.Replicas.Count(replica => replica.Received.Count == 1) == 3, "two others");
+    }
+
+    [Fact]
+    public async Task The_copies_of_an_unanswered_batch_double_until_all_replicas_get_one()
+    {
+        var time = new ManualTime();
+        await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned, size: 13);
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
+        await using var client = await ConnectAsync(cluster, time, preferred: 0);
+        _ = client.SubmitAsync(Command).AsTask();
+
+        var total = 0;
+        foreach (var (wait, copies) in new[] { (0, 1), (1, 2), (2, 4), (4, 8), (8, 13) })
+        {
+            time.Advance(wait * ResendAfter);
+            total += copies;
+            await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Received.Count) == total, $"{copies} copies");
+        }
+    }
+
+    [Fact]
+    public async Task The_first_copies_get_past_silent_neighbours_of_the_gateway()
+    {
+        var time = new ManualTime();
+        await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned, size: 13);
+        cluster.Replicas[..4].ForEach(replica => replica.OnSubmitted = (_, _) => { });
+        await using var client = await ConnectAsync(cluster, time, preferred: 0);
+        var submitted = new List<Task>();
+        while (submitted.Count < 10)
+        {
+            submitted.Add(client.SubmitAsync(Command).AsTask());
+            await Eventually.Holds(() => cluster[0].Received.Count == submitted.Count, "a batch of its own");
+        }
+
+        time.Advance(ResendAfter);
+
+        // Both copies of a batch go to silent replicas once in 22 times.
+        await Task.WhenAny(submitted).Soon();
     }
 
     [Fact]

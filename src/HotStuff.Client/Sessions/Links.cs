@@ -157,8 +157,9 @@ internal sealed class Links : IAsyncDisposable
 
     /// <summary>Sends a batch to up to <paramref name="copies"/> replicas. Returns their count and the last one. Not thread-safe.</summary>
     /// <remarks>
-    /// It starts at the next replica in turn or, if requested and known, the next proposer. Replicas in an earlier epoch accept no
-    /// commands, so they follow the others. <paramref name="avoid"/> comes last.
+    /// One copy goes to the next replica in turn or, if requested and known, the next proposer. Several go to random replicas, since
+    /// neighbours may fail together. Replicas in an earlier epoch accept no commands, so they follow the others. <paramref name="avoid"/>
+    /// comes last.
     /// </remarks>
     public (int Sent, ReplicaId Last) Send(Submit message, int copies, ReplicaId? avoid, bool toProposer)
     {
@@ -167,10 +168,10 @@ internal sealed class Links : IAsyncDisposable
         var proposer = toProposer && _suggestedBy.Count >= committee.OneHonest ? committee.PositionOf(WireValues.Replica(_suggested)) : -1;
         var next = proposer >= 0 ? proposer : _last + 1;
         var first = _options.Gateways == GatewayChoice.Sticky && avoid is null ? _last : next;
-        var (sent, last) = (0, -1);
+        var (order, sent, last) = (copies > 1 ? Shuffled(all.Length) : null, 0, -1);
         for (var i = 0; i < 2 * all.Length && sent < copies; i++)
         {
-            var position = (first + i) % all.Length;
+            var position = order?[i % all.Length] ?? (first + i) % all.Length;
             var isLate = all[position].ClaimedEpoch < _present.Epoch;
             if (position == avoided || isLate != (i >= all.Length) || !all[position].TrySubmit(message))
                 continue;
@@ -202,6 +203,8 @@ internal sealed class Links : IAsyncDisposable
         await Task.WhenAll(running);
         _stop.Dispose();
     }
+
+    private int[] Shuffled(int count) => [.. Enumerable.Range(0, count).OrderBy(_ => _options.Runtime.RandomBelow(int.MaxValue))];
 
     /// <summary>Reuses a link if key and address are unchanged.</summary>
     private EpochLinks LinksTo(EpochConfiguration configuration, Height start = default)

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>Sends an unanswered batch to one replica, then to f+1 (one is honest), then to all, with backoff. Not thread-safe.</summary>
+/// <summary>Sends an unanswered batch to one replica, then to twice as many each time, with backoff. Not thread-safe.</summary>
 internal sealed class SegmentSender(ClientOptions options, Links links)
 {
     // A replica's retry hint is clamped between this and ResendAfter.
@@ -176,7 +176,8 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
 
     private void Send(PendingSegment segment, long now)
     {
-        var copies = segment.Attempts == 0 || segment.IsPostponed ? 1 : segment.Attempts == 1 ? Committee.OneHonest : Committee.Size;
+        // Each recipient may send it to all. With f+1 at once, the copies of a large committee would keep a slow chain slow.
+        var copies = segment.IsPostponed ? 1 : (int)Math.Min(Math.Pow(2, segment.Attempts), Committee.Size);
         if (segment.Attempts > 0)
             Identity?.Refresh(segment);
         var (sent, last) = links.Send(segment.Message, copies, segment.Gateway, toProposer: segment.Attempts == 0 && IsAlone(segment));

@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests.Support;
 
-/// <summary>Four replicas on loopback whose consensus is this object.</summary>
+/// <summary>Replicas on loopback whose consensus is this object.</summary>
 internal sealed class FakeCluster : IAsyncDisposable
 {
     private readonly List<ReplicaSigner> _signers = [];
@@ -23,9 +23,10 @@ internal sealed class FakeCluster : IAsyncDisposable
         string chain = "test",
         ProtocolLimits? limits = null,
         Func<ClientListenerOptions, ClientListenerOptions>? configure = null,
-        bool isSigned = false)
+        bool isSigned = false,
+        int size = 4)
     {
-        var (genesis, keys) = KeyGenerator.Generate(chain, 4, isSigned, limits: limits);
+        var (genesis, keys) = KeyGenerator.Generate(chain, size, isSigned, limits: limits);
         var cluster = new FakeCluster(genesis);
         foreach (var key in keys)
         {
@@ -112,11 +113,11 @@ internal sealed class FakeCluster : IAsyncDisposable
         return HotStuffClient.ConnectAsync(configure?.Invoke(options) ?? options).Soon();
     }
 
-    /// <summary>A client that is connected to all four.</summary>
+    /// <summary>A client that is connected to all replicas of the genesis file.</summary>
     public async Task<HotStuffClient> ConnectToAllAsync(Func<ClientOptions, ClientOptions>? configure = null)
     {
         var client = await ConnectAsync(configure);
-        await Eventually.Holds(() => client.Statistics.Connected == 4, "four connections");
+        await Eventually.Holds(() => client.Statistics.Connected == Genesis.Committee.Size, "all connections");
         return client;
     }
 
