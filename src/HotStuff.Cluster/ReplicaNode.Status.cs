@@ -9,6 +9,10 @@ namespace HotStuff.Cluster;
 /// <content>Status reports.</content>
 public sealed partial class ReplicaNode
 {
+    private static readonly TimeSpan BetweenPeaks = TimeSpan.FromSeconds(1);
+
+    private PeakMemory? _peak;
+
     /// <summary>Waits until consensus and executor have answered; false if the node ends first.</summary>
     internal async Task<bool> HasStartedAsync()
     {
@@ -26,8 +30,7 @@ public sealed partial class ReplicaNode
 
     private NodeStatus DescribeNode(StatusInquiry inquiry)
     {
-        using var process = Process.GetCurrentProcess();
-        var evidence = _store.Evidence;
+        var (evidence, processor, resident) = (_store.Evidence, Environment.CpuUsage, Environment.WorkingSet);
         return new NodeStatus
         {
             Replica = _self,
@@ -52,15 +55,15 @@ public sealed partial class ReplicaNode
             Blocks = _counters.BlocksCommitted,
             Version = ProgramVersion.Text,
             Uptime = TimeProvider.System.GetElapsedTime(_started),
-            CpuSeconds = process.TotalProcessorTime.TotalSeconds,
-            RssBytes = process.WorkingSet64,
+            CpuSeconds = processor.TotalTime.TotalSeconds,
+            RssBytes = resident,
             OpsMembers = Ops?.Members.Count ?? 0,
             Checkpoint = _store.Snapshots.All.LastOrDefault(snapshot => snapshot.Certificate is not null)?.Height ?? Height.Genesis,
             Oldest = _store.OldestHeight,
             BlocksFetched = _counters.BlocksFetched,
             SnapshotsFetched = _counters.SnapshotsFetched,
             EvidenceCount = evidence.Count,
-            Resources = Resources(process),
+            Resources = Resources(processor.UserTime, resident),
             Evidence = inquiry.WithEvidence
                 ? [.. evidence.Take(NodeStatus.MaxEvidence)
                     .Select(piece => (ReadOnlyMemory<byte>)EvidenceCodec.Encode(Genesis.ChainId, piece))]
@@ -73,13 +76,13 @@ public sealed partial class ReplicaNode
 
     private bool IsConnected(IActorRef peer) => OutboundConnections.Of(_system).Find(peer.Path.Address) is not null;
 
-    private NodeResources Resources(Process process)
+    private NodeResources Resources(TimeSpan userTime, long resident)
     {
         var transport = TransportCounters.Of(_system);
         return new NodeResources
         {
-            CpuUserSeconds = process.UserProcessorTime.TotalSeconds,
-            RssPeakBytes = process.PeakWorkingSet64,
+            CpuUserSeconds = userTime.TotalSeconds,
+            RssPeakBytes = Math.Max(resident, RecentPeak()),
             GcPause = GC.GetTotalPauseDuration(),
             GcCount = GC.CollectionCount(0),
             AllocatedBytes = GC.GetTotalAllocatedBytes(),
@@ -90,4 +93,15 @@ public sealed partial class ReplicaNode
             Flushes = _counters.Flushes,
         };
     }
+
+    // On Linux, Process reads a file for each thread. That must be rare, since each client that was idle asks for a status.
+    private long RecentPeak()
+    {
+        if (_peak is { } known && Stopwatch.GetElapsedTime(known.At) < BetweenPeaks)
+            return known.Bytes;
+        using var process = Process.GetCurrentProcess();
+        return (_peak = new PeakMemory(process.PeakWorkingSet64, Stopwatch.GetTimestamp())).Bytes;
+    }
+
+    private sealed record PeakMemory(long Bytes, long At);
 }
