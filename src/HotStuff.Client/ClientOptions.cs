@@ -54,7 +54,7 @@ public sealed record ClientOptions
 
     /// <summary>
     /// Delay before unanswered commands are resent to other replicas. It doubles per attempt, and grows where all answers are slow, up to
-    /// eightfold.
+    /// eightfold. A query is asked again after it; this wait also doubles, while fewer than n-f replicas answer in time.
     /// </summary>
     public TimeSpan ResendAfter { get; init; } = TimeSpan.FromSeconds(1);
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using HotStuff.Client.Tests.Support;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
@@ -13,6 +14,7 @@ public sealed class UnsignedQuestionTests() : QuestionTests(isSigned: false);
 public abstract class QuestionTests(bool isSigned)
 {
     private static readonly byte[] Query = "get a"u8.ToArray();
+    private static readonly TimeSpan ResendAfter = TimeSpan.FromSeconds(1);
 
     [Fact]
     public async Task A_query_is_answered_when_f_plus_1_replicas_agree_at_the_lowest_of_their_heights()
@@ -43,6 +45,42 @@ public abstract class QuestionTests(bool isSigned)
 
         await using var client = await cluster.ConnectToAllAsync();
         Assert.Equal([50], (await client.QueryAsync(Query).Soon()).Result.ToArray());
+    }
+
+    [Fact]
+    public async Task Replicas_that_are_slower_than_ResendAfter_get_more_time_for_a_query()
+    {
+        var (time, held) = (new ManualTime(), new ConcurrentQueue<Action>());
+        await using var cluster = await StartAsync();
+        cluster.Replicas.ForEach(replica => replica.OnAnswer = held.Enqueue);
+        await using var client = await cluster.ConnectToAllAsync(given => given with { TimeProvider = time, ResendAfter = ResendAfter });
+        var asked = client.QueryAsync(Query);
+        time.Advance(ResendAfter);
+        await Eventually.Holds(() => held.Count == 8, "a second round");
+
+        time.Advance(1.5 * ResendAfter);
+        foreach (var send in held.Take(8))
+            send();
+
+        Assert.Equal(Query, (await asked.Soon()).Result.ToArray());
+    }
+
+    [Fact]
+    public async Task A_silent_replica_delays_no_round_of_a_query_beyond_ResendAfter()
+    {
+        var (time, asked) = (new ManualTime(), new int[4]);
+        await using var cluster = await StartAsync();
+        cluster[3].OnQuery = _ => null;
+        foreach (var (index, replica) in cluster.Replicas.Take(3).Index())
+            replica.OnQuery = _ => (new Height(1), new[] { ++asked[index] <= 2 ? (byte)index : (byte)50 });
+        await using var client = await cluster.ConnectToAllAsync(given => given with { TimeProvider = time, ResendAfter = ResendAfter });
+        var answer = client.QueryAsync(Query);
+        time.Advance(ResendAfter);
+        await Eventually.Holds(() => asked.Sum() == 6, "a second round");
+
+        time.Advance(ResendAfter);
+
+        Assert.Equal([50], (await answer.Soon()).Result.ToArray());
     }
 
     [Fact]

@@ -8,6 +8,9 @@ namespace HotStuff.Client.Sessions;
 /// <summary>Requests that bypass consensus, such as queries and status.</summary>
 internal sealed class Questions(ClientOptions options, Links links)
 {
+    // In multiples of ResendAfter.
+    private const int LongestRound = 8;
+
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(5);
 
     // Round.Answer of each open request, by request id.
@@ -123,15 +126,20 @@ internal sealed class Questions(ClientOptions options, Links links)
     /// <summary>Retries with exponential backoff. <paramref name="problem"/> builds the timeout message from f+1.</summary>
     private async Task RepeatAsync(Func<TimeSpan, Task<bool>> ask, Func<int, string> problem, CancellationToken cancellation)
     {
-        var start = _time.GetTimestamp();
+        var (start, patience) = (_time.GetTimestamp(), 1);
         for (var pause = Shorter(FirstPause, options.ResendAfter); ; pause = Shorter(pause * 2, options.ResendAfter))
         {
             var left = options.OverallTimeout - _time.GetElapsedTime(start);
             if (left <= TimeSpan.Zero)
                 throw Unanswered(problem);
             var asked = _time.GetTimestamp();
-            if (await ask(Shorter(left, options.ResendAfter)))
+            var wait = left / patience < options.ResendAfter ? left : options.ResendAfter * patience;
+            if (await ask(wait))
                 return;
+
+            // Late answers do not count. With a fixed wait, slow replicas would be asked forever, and get slower by that.
+            if (_time.GetElapsedTime(asked) > wait / 2)
+                patience = Math.Min(2 * patience, LongestRound);
 
             // The wait for answers counts as a pause, so a query for the next block is always with the replicas.
             left = Shorter(options.OverallTimeout - _time.GetElapsedTime(start), pause - _time.GetElapsedTime(asked));
@@ -153,9 +161,14 @@ internal sealed class Questions(ClientOptions options, Links links)
         Round<TReply, TResult> round, FrameType type, ulong id, IMessage request, TimeSpan timeout, CancellationToken cancellation)
     {
         _open[id] = new Action<ReplicaLink, TReply>(round.Answer);
+        // A silent replica must not prolong a query's round: the others may know more by now.
+        using var lowering = type == FrameType.QueryRequest && timeout > options.ResendAfter
+            ? _time.CreateTimer(
+                _ => round.AwaitAtMost(round.Replicas.Committee.Quorum), null, ClientOptions.ForTimer(options.ResendAfter), TimeSpan.Zero)
+            : null;
         try
         {
-            round.Asked(round.Replicas.All.Count(link =>
+            round.AwaitAtMost(round.Replicas.All.Count(link =>
                 (type != FrameType.AddressNotices || link.Welcome is { KnowsAddresses: true }) && link.TrySend(type, request)));
             return await options.Runtime.Relay(round.Completion.Task).WaitAsync(ClientOptions.ForTimer(timeout), _time, cancellation);
         }

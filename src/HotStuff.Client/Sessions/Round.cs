@@ -19,8 +19,8 @@ internal abstract class Round<TReply, TResult>(EpochLinks replicas, int enough =
 
     protected Lock Gate { get; } = new();
 
-    /// <summary>Sets the number of replicas that the request was sent to. Replies may arrive before this call.</summary>
-    public void Asked(int count)
+    /// <summary>Lowers the number of replies that ends an undecided round. Replies may arrive before this call.</summary>
+    public void AwaitAtMost(int count)
     {
         lock (Gate)
         {

@@ -70,6 +70,9 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     /// <summary>Whether it proves more checkpoints than it was asked for.</summary>
     public bool Lies { get; set; }
 
+    /// <summary>Takes the sending of a query's answer, and may put it off.</summary>
+    public Action<Action> OnAnswer { get; set; } = send => send();
+
     /// <summary>Whether it answers when it is asked for its status.</summary>
     public bool SaysStatus { get; set; } = true;
 
@@ -155,7 +158,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
         try
         {
             if (OnQuery(query) is var (height, result))
-                connection.TrySendQueryReply(id, height, result);
+                OnAnswer(() => connection.TrySendQueryReply(id, height, result));
         }
         catch (InvalidOperationException)
         {
