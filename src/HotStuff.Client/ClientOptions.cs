@@ -11,6 +11,7 @@ public enum GatewayChoice
     RoundRobin,
 
     /// <summary>All batches go to the first connected replica, starting at <see cref="ClientOptions.PreferredGateway"/>.</summary>
+    /// <remarks>If it lets a batch wait, they go to the next one for eight times <see cref="ClientOptions.ResendAfter"/>.</remarks>
     Sticky,
 }
 

@@ -76,20 +76,49 @@ public abstract class ResendTests(bool isSigned)
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync();
-        cluster[2].OnSubmitted = (_, _) => { };
         await using var client = await ConnectAsync(cluster, time, preferred: 2);
-        var first = client.SubmitAsync(Command).AsTask();
-        await Eventually.Holds(() => cluster[2].Received.Count == 1, "the command at the silent gateway");
-        time.Advance(ResendAfter);
-        await first.Soon();
+        await PassSilentGatewayAsync(cluster[2], client, time);
         time.Advance(ResendAfter / 4);
 
+        cluster[3].OnSubmitted = (_, _) => { };
         var second = client.SubmitAsync(Command).AsTask();
-        await Eventually.Holds(() => cluster[2].Received.Count == 2, "the next command there");
+        await Eventually.Holds(() => cluster[3].Received.Any(batch => batch.FirstSequence == 2), "the next command");
         time.Advance(3 * ResendAfter);
         Assert.Equal(1, client.Statistics.Resends);
         time.Advance(ResendAfter);
         await second.Soon();
+    }
+
+    [Fact]
+    public async Task A_client_shuns_its_silent_gateway_for_a_while_and_then_waits_no_longer_for_it_than_before()
+    {
+        var time = new ManualTime();
+        await using var cluster = await StartAsync();
+        await using var client = await ConnectAsync(cluster, time, preferred: 2);
+        await PassSilentGatewayAsync(cluster[2], client, time);
+
+        await client.SubmitAsync(Command).Soon();
+        time.Advance(8 * ResendAfter);
+        await client.SubmitAsync(Command).Soon();
+        Assert.Single(cluster[2].Received);
+
+        await PassSilentGatewayAsync(cluster[2], client, time);
+    }
+
+    [Fact]
+    public async Task With_the_longest_ResendAfter_nothing_is_sent_again()
+    {
+        var time = new ManualTime();
+        await using var cluster = await StartAsync();
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
+        await using var client = await cluster.ConnectToAllAsync(
+            options => options with { TimeProvider = time, ResendAfter = TimeSpan.MaxValue });
+        _ = client.SubmitAsync(Command).AsTask();
+        await Eventually.Holds(() => client.Statistics.SegmentsSent == 1, "the command");
+
+        time.Advance(TimeSpan.FromSeconds(5));
+
+        Assert.Equal(0, client.Statistics.Resends);
     }
 
     [Fact]
@@ -279,6 +308,16 @@ public abstract class ResendTests(bool isSigned)
             Gateways = GatewayChoice.Sticky,
             PreferredGateway = preferred,
         });
+    }
+
+    private static async Task PassSilentGatewayAsync(FakeReplica gateway, HotStuffClient client, ManualTime time)
+    {
+        gateway.OnSubmitted = (_, _) => { };
+        var had = gateway.Received.Count;
+        var submitted = client.SubmitAsync(Command).AsTask();
+        await Eventually.Holds(() => gateway.Received.Count > had, "the command at the silent gateway");
+        time.Advance(ResendAfter);
+        await submitted.Soon();
     }
 
     private static Task<HotStuffClientException> FailureOf(Task submitted) =>

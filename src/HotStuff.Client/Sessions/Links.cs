@@ -17,6 +17,7 @@ internal sealed class Links : IAsyncDisposable
     private readonly Dictionary<ReplicaLink, (CancellationTokenSource Ending, Task Running)> _running = [];
     private readonly List<Task> _ended = [];
     private readonly HashSet<ReplicaId> _suggestedBy = [];
+    private readonly Dictionary<ReplicaId, long> _shunnedUntil = [];
     private readonly EpochLinks? _guides;
     private readonly AddressBook _addresses = new();
     private volatile EpochLinks _present;
@@ -155,11 +156,14 @@ internal sealed class Links : IAsyncDisposable
         _suggestedBy.Add(from);
     }
 
+    /// <summary>Prefers other replicas until a timestamp, and for at least one batch. Not thread-safe.</summary>
+    public void Shun(ReplicaId replica, long until) => _shunnedUntil[replica] = until;
+
     /// <summary>Sends a batch to up to <paramref name="copies"/> replicas. Returns their count and the last one. Not thread-safe.</summary>
     /// <remarks>
     /// One copy goes to the next replica in turn or, if requested and known, the next proposer. Several go to random replicas, since
-    /// neighbours may fail together. Replicas in an earlier epoch accept no commands, so they follow the others. <paramref name="avoid"/>
-    /// comes last.
+    /// neighbours may fail together. Shunned replicas follow the others, as do those in an earlier epoch, which accept no commands.
+    /// <paramref name="avoid"/> comes last.
     /// </remarks>
     public (int Sent, ReplicaId Last) Send(Submit message, int copies, ReplicaId? avoid, bool toProposer)
     {
@@ -167,12 +171,13 @@ internal sealed class Links : IAsyncDisposable
         var avoided = avoid is { } replica ? committee.PositionOf(replica) : -1;
         var proposer = toProposer && _suggestedBy.Count >= committee.OneHonest ? committee.PositionOf(WireValues.Replica(_suggested)) : -1;
         var next = proposer >= 0 ? proposer : _last + 1;
-        var first = _options.Gateways == GatewayChoice.Sticky && avoid is null ? _last : next;
+        var sticks = _options.Gateways == GatewayChoice.Sticky && avoid is null;
+        var first = sticks ? _last : next;
         var (order, sent, last) = (copies > 1 ? Shuffled(all.Length) : null, 0, -1);
         for (var i = 0; i < 2 * all.Length && sent < copies; i++)
         {
             var position = order?[i % all.Length] ?? (first + i) % all.Length;
-            var isLate = all[position].ClaimedEpoch < _present.Epoch;
+            var isLate = all[position].ClaimedEpoch < _present.Epoch || _shunnedUntil.ContainsKey(all[position].Replica);
             if (position == avoided || isLate != (i >= all.Length) || !all[position].TrySubmit(message))
                 continue;
             sent++;
@@ -186,7 +191,13 @@ internal sealed class Links : IAsyncDisposable
         }
 
         if (sent > 0 && copies == 1)
-            _last = last;
+        {
+            // A stall of the chain must not move a client away from its near gateway for good.
+            if (!sticks || !_shunnedUntil.ContainsKey(all[_last % all.Length].Replica))
+                _last = last;
+            EndShunning();
+        }
+
         return (sent, last >= 0 ? committee.MemberAt(last) : new ReplicaId(-1));
     }
 
@@ -202,6 +213,15 @@ internal sealed class Links : IAsyncDisposable
         await _stop.CancelAsync();
         await Task.WhenAll(running);
         _stop.Dispose();
+    }
+
+    private void EndShunning()
+    {
+        foreach (var (replica, until) in _shunnedUntil)
+        {
+            if (until <= _options.TimeProvider.GetTimestamp())
+                _shunnedUntil.Remove(replica);
+        }
     }
 
     private int[] Shuffled(int count) => [.. Enumerable.Range(0, count).OrderBy(_ => _options.Runtime.RandomBelow(int.MaxValue))];

@@ -10,7 +10,7 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
     private static readonly TimeSpan ShortestRetry = TimeSpan.FromMilliseconds(10);
 
     // A copy for a slow chain would only fill its links. So a batch waits three times as long as the quickest of the last answers took.
-    // Faulty gateways can delay only their own batches, so they do not raise that.
+    // A faulty gateway does not raise that: after a batch that it delayed, the next ones go elsewhere.
     private const int AnswersInWait = 3;
     private const int KeptAnswers = 8;
     private const int LongestWait = 8;
@@ -22,6 +22,7 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
     private const int LeastCarriedBytes = 4 * 1024;
 
     private readonly TimeProvider _time = options.TimeProvider;
+    private readonly TimeSpan _resendAfter = ClientOptions.ForTimer(options.ResendAfter);
     private readonly List<PendingSegment> _pending = [];
     private readonly List<PendingSegment> _new = [];
     private readonly Queue<TimeSpan> _answers = new();
@@ -130,7 +131,7 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
 
         segment.WasOverloaded = true;
         segment.IsPostponed = true;
-        var longest = options.ResendAfter > ShortestRetry ? options.ResendAfter : ShortestRetry;
+        var longest = _resendAfter > ShortestRetry ? _resendAfter : ShortestRetry;
         segment.DueAt = _time.GetTimestamp()
             + Timestamps(TimeSpan.FromTicks(Math.Clamp(retryAfter.Ticks, ShortestRetry.Ticks, longest.Ticks)));
     }
@@ -180,10 +181,12 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
         var copies = segment.IsPostponed ? 1 : (int)Math.Min(Math.Pow(2, segment.Attempts), Committee.Size);
         if (segment.Attempts > 0)
             Identity?.Refresh(segment);
+        if (segment is { IsPostponed: false, Gateway: { } slow })
+            links.Shun(slow, now + Timestamps(_resendAfter * LongestWait));
         var (sent, last) = links.Send(segment.Message, copies, segment.Gateway, toProposer: segment.Attempts == 0 && IsAlone(segment));
         if (sent == 0)
         {
-            segment.DueAt = now + Timestamps(options.ResendAfter / 4);
+            segment.DueAt = now + Timestamps(_resendAfter / 4);
             return;
         }
 
@@ -197,8 +200,8 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
             Resends++;
         }
 
-        var usual = _answers.Count == 0 ? 0 : AnswersInWait * _answers.Min() / options.ResendAfter;
-        segment.DueAt = now + Timestamps(options.ResendAfter * Math.Min(Math.Max(1, usual) * Math.Pow(2, segment.Attempts), LongestWait));
+        var usual = _answers.Count == 0 ? 0 : AnswersInWait * _answers.Min() / _resendAfter;
+        segment.DueAt = now + Timestamps(_resendAfter * Math.Min(Math.Max(1, usual) * Math.Pow(2, segment.Attempts), LongestWait));
         segment.Attempts++;
         segment.Gateway = sent == 1 ? last : null;
         (segment.IsPostponed, segment.IsCutOff) = (false, false);
