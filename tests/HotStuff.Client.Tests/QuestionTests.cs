@@ -84,6 +84,31 @@ public abstract class QuestionTests(bool isSigned)
     }
 
     [Fact]
+    public async Task A_replica_that_comes_back_gets_a_query_that_waits_for_slow_ones()
+    {
+        var (time, held) = (new ManualTime(), new ConcurrentQueue<Action>());
+        await using var cluster = await StartAsync();
+        cluster.Replicas.ForEach(replica => replica.OnAnswer = held.Enqueue);
+        await using var client = await cluster.ConnectToAllAsync(given => given with { TimeProvider = time, ResendAfter = ResendAfter });
+        var asked = client.QueryAsync(Query);
+        time.Advance(ResendAfter);
+        await Eventually.Holds(() => held.Count == 8, "a second round");
+
+        cluster.Replicas.ForEach(replica => replica.OnAnswer = send => send());
+        cluster.Replicas.ForEach(replica => replica.CloseConnections());
+        await Eventually.Holds(() => client.Statistics.Connected == 0, "no connection");
+        var steps = 0;
+        await Eventually.Holds(() =>
+        {
+            // The client connects again after a pause. The round does not end meanwhile.
+            time.Advance(steps++ < 150 ? ResendAfter / 100 : TimeSpan.Zero);
+            return asked.IsCompleted;
+        });
+
+        Assert.Equal(Query, (await asked.Soon()).Result.ToArray());
+    }
+
+    [Fact]
     public async Task Replicas_that_never_agree_are_an_explicit_error()
     {
         await using var cluster = await StartAsync();

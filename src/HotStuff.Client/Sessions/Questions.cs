@@ -15,6 +15,9 @@ internal sealed class Questions(ClientOptions options, Links links)
 
     // Round.Answer of each open request, by request id.
     private readonly ConcurrentDictionary<ulong, Delegate> _open = new();
+
+    // Requests that outlast ResendAfter, for links that come up meanwhile.
+    private readonly ConcurrentDictionary<ulong, (FrameType Type, IMessage Request)> _prolonged = new();
     private readonly TimeProvider _time = options.TimeProvider;
     private ulong _lastId;
 
@@ -34,7 +37,7 @@ internal sealed class Questions(ClientOptions options, Links links)
             {
                 var request = new QueryRequest { Id = NextId(), Query = bytes, LeastHeight = (ulong)atLeast.Number };
                 var round = new QueryRound(links.Present, atLeast);
-                result = await AskAsync(round, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
+                result = await AskPatientlyAsync(round, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
                 return result is not null;
             },
             needed => $"no {needed} replicas gave the same answer to the query in time",
@@ -56,7 +59,7 @@ internal sealed class Questions(ClientOptions options, Links links)
             {
                 var request = new QueryRequest { Id = NextId(), Query = bytes, Checkpoints = (uint)checkpoints };
                 var round = new ProofRound(links.Present, key, atLeast);
-                proof = await AskAsync(round, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
+                proof = await AskPatientlyAsync(round, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
                 // The latest checkpoints differ, so request the previous ones too.
                 if (proof is null && round.IsProven())
                     checkpoints = KeyProofValues.MostCheckpoints;
@@ -80,7 +83,8 @@ internal sealed class Questions(ClientOptions options, Links links)
         {
             var (replicas, request) = (links.Present, new StatusRequest { Id = NextId() });
             var round = new AnswerRound<NodeStatus>(replicas, enough: replicas.Committee.Quorum);
-            return take(replicas, await AskEachAsync(round, FrameType.StatusRequest, request.Id, request, timeout, CancellationToken.None));
+            await AskPatientlyAsync(round, FrameType.StatusRequest, request.Id, request, timeout, CancellationToken.None);
+            return take(replicas, round.Answers());
         },
         needed => $"no {needed} replicas said in time how far the chain is",
         CancellationToken.None);
@@ -97,6 +101,12 @@ internal sealed class Questions(ClientOptions options, Links links)
     {
         var request = new AddressNotices { Id = NextId(), Encoded = { notices } };
         return AskEachAsync<AddressNotices>(new(replicas), FrameType.AddressNotices, request.Id, request, timeout, cancellation);
+    }
+
+    public void LinkUp(ReplicaLink link)
+    {
+        foreach (var (type, request) in _prolonged.Values)
+            link.TrySend(type, request);
     }
 
     public void Answered(ReplicaLink from, AddressNotices notices) => Find<AddressNotices>(notices.Id)?.Invoke(from, notices);
@@ -156,16 +166,30 @@ internal sealed class Questions(ClientOptions options, Links links)
         return round.Answers();
     }
 
+    /// <summary>One round of <see cref="RepeatAsync"/>. It outlasts ResendAfter only while a quorum has not answered.</summary>
+    private async Task<TResult?> AskPatientlyAsync<TReply, TResult>(
+        Round<TReply, TResult> round, FrameType type, ulong id, IMessage request, TimeSpan timeout, CancellationToken cancellation)
+    {
+        if (timeout <= options.ResendAfter)
+            return await AskAsync(round, type, id, request, timeout, cancellation);
+        using var lowering = _time.CreateTimer(
+            _ => round.AwaitAtMost(round.Replicas.Committee.Quorum), null, ClientOptions.ForTimer(options.ResendAfter), TimeSpan.Zero);
+        _prolonged[id] = (type, request);
+        try
+        {
+            return await AskAsync(round, type, id, request, timeout, cancellation);
+        }
+        finally
+        {
+            _prolonged.TryRemove(id, out _);
+        }
+    }
+
     /// <summary>Sends a request to the round's replicas. Returns the round's result; null on timeout.</summary>
     private async Task<TResult?> AskAsync<TReply, TResult>(
         Round<TReply, TResult> round, FrameType type, ulong id, IMessage request, TimeSpan timeout, CancellationToken cancellation)
     {
         _open[id] = new Action<ReplicaLink, TReply>(round.Answer);
-        // A silent replica must not prolong a query's round: the others may know more by now.
-        using var lowering = type == FrameType.QueryRequest && timeout > options.ResendAfter
-            ? _time.CreateTimer(
-                _ => round.AwaitAtMost(round.Replicas.Committee.Quorum), null, ClientOptions.ForTimer(options.ResendAfter), TimeSpan.Zero)
-            : null;
         try
         {
             round.AwaitAtMost(round.Replicas.All.Count(link =>

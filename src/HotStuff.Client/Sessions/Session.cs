@@ -103,6 +103,7 @@ internal sealed class Session : IAsyncDisposable
     public void LinkUp(ReplicaLink link)
     {
         Commands.LinkUp(link);
+        Questions.LinkUp(link);
         GoOn();
     }
 

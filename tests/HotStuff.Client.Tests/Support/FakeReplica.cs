@@ -128,6 +128,12 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
             connection.TrySendReplies([results], Signature.None, next: null);
     }
 
+    public void CloseConnections()
+    {
+        foreach (var connection in _connections.Keys)
+            connection.Close();
+    }
+
     public void Release(CommandSegment segment) => _clients[segment.Client].Release(segment);
 
     public void Connected(ClientConnection connection)
