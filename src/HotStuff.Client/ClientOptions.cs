@@ -11,7 +11,10 @@ public enum GatewayChoice
     RoundRobin,
 
     /// <summary>All batches go to the first connected replica, starting at <see cref="ClientOptions.PreferredGateway"/>.</summary>
-    /// <remarks>If it lets a batch wait, they go to the next one for eight times <see cref="ClientOptions.ResendAfter"/>.</remarks>
+    /// <remarks>
+    /// If it lets a batch wait, they go to the next one for eight times <see cref="ClientOptions.ResendAfter"/>,
+    /// and until it answers again.
+    /// </remarks>
     Sticky,
 }
 
@@ -60,6 +63,7 @@ public sealed record ClientOptions
     public TimeSpan ResendAfter { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Time after which an unanswered command or query fails.</summary>
+    /// <remarks>Before it is sent, a command may wait as long again for room in the window, or for its session.</remarks>
     public TimeSpan OverallTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long <see cref="HotStuffClient.ConnectAsync(ClientOptions, CancellationToken)"/> waits for f+1 replicas.</summary>

@@ -90,19 +90,71 @@ public abstract class ResendTests(bool isSigned)
     }
 
     [Fact]
-    public async Task A_client_shuns_its_silent_gateway_for_a_while_and_then_waits_no_longer_for_it_than_before()
+    public async Task A_client_shuns_a_silent_gateway_until_it_answers_again_and_then_waits_no_longer_for_it_than_before()
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync();
         await using var client = await ConnectAsync(cluster, time, preferred: 2);
+        cluster[2].Replies = false;
         await PassSilentGatewayAsync(cluster[2], client, time);
-
-        await client.SubmitAsync(Command).Soon();
         time.Advance(8 * ResendAfter);
+        await client.SubmitAsync(Command).Soon();
         await client.SubmitAsync(Command).Soon();
         Assert.Single(cluster[2].Received);
 
+        // Only two answer, so the result shows that the client has heard the gateway.
+        cluster[3].OnSubmitted = (_, segment) =>
+        {
+            cluster[2].Replies = true;
+            cluster.Replicas[2..].ForEach(replica => replica.Execute(segment));
+        };
+        await client.SubmitAsync(Command).Soon();
+        time.Advance(ResendAfter / 4);
+
         await PassSilentGatewayAsync(cluster[2], client, time);
+    }
+
+    [Fact]
+    public async Task A_gateway_that_lets_a_batch_wait_but_answers_keeps_its_turn()
+    {
+        var time = new ManualTime();
+        await using var cluster = await StartAsync();
+        await using var client = await cluster.ConnectToAllAsync(given => given with { TimeProvider = time, ResendAfter = ResendAfter });
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
+        var first = client.SubmitAsync(Command).AsTask();
+        await Eventually.Holds(() => cluster.Replicas.Exists(replica => replica.Received.Count > 0), "the command");
+        var slow = cluster.Replicas.Single(replica => replica.Received.Count > 0);
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, segment) => cluster.Execute(segment));
+        cluster.Replicas.Where(replica => replica != slow).Skip(1).ToList().ForEach(replica => replica.Replies = false);
+        time.Advance(ResendAfter);
+        await first.Soon();
+
+        for (var i = 0; i < 8; i++)
+            await client.SubmitAsync(Command).Soon();
+
+        Assert.Equal(3, slow.Received.Count);
+    }
+
+    [Fact]
+    public async Task Megabytes_at_a_gateway_that_hangs_while_others_answer_are_sent_again_at_once()
+    {
+        var time = new ManualTime();
+        await using var cluster = await StartAsync();
+        await using var client = await cluster.ConnectToAllAsync(given => given with { TimeProvider = time, ResendAfter = ResendAfter });
+        (cluster[0].Replies, cluster[1].Replies) = (false, false);
+        await client.SubmitAsync(Command).Soon();
+        (cluster[0].Replies, cluster[2].Replies, cluster[2].OnSubmitted) = (true, false, (_, _) => { });
+        time.Advance(ResendAfter / 4);
+
+        var submitted = Enumerable.Range(0, 120).Select(_ => client.SubmitAsync(new byte[60_000]).AsTask()).ToList();
+        await Eventually.Holds(
+            () => submitted.Count(one => one.IsCompleted) + cluster[2].Received.Where(IsLarge).Sum(batch => batch.Count) == 120);
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
+        time.Advance(ResendAfter);
+
+        Assert.Equal(cluster[2].Received.Count(IsLarge), client.Statistics.Resends);
+
+        static bool IsLarge(CommandSegment batch) => batch.FirstSequence > 1;
     }
 
     [Fact]

@@ -17,7 +17,6 @@ internal sealed class Links : IAsyncDisposable
     private readonly Dictionary<ReplicaLink, (CancellationTokenSource Ending, Task Running)> _running = [];
     private readonly List<Task> _ended = [];
     private readonly HashSet<ReplicaId> _suggestedBy = [];
-    private readonly Dictionary<ReplicaId, long> _shunnedUntil = [];
     private readonly EpochLinks? _guides;
     private readonly AddressBook _addresses = new();
     private volatile EpochLinks _present;
@@ -156,9 +155,6 @@ internal sealed class Links : IAsyncDisposable
         _suggestedBy.Add(from);
     }
 
-    /// <summary>Prefers other replicas until a timestamp, and for at least one batch. Not thread-safe.</summary>
-    public void Shun(ReplicaId replica, long until) => _shunnedUntil[replica] = until;
-
     /// <summary>Sends a batch to up to <paramref name="copies"/> replicas. Returns their count and the last one. Not thread-safe.</summary>
     /// <remarks>
     /// One copy goes to the next replica in turn or, if requested and known, the next proposer. Several go to random replicas, since
@@ -177,7 +173,7 @@ internal sealed class Links : IAsyncDisposable
         for (var i = 0; i < 2 * all.Length && sent < copies; i++)
         {
             var position = order?[i % all.Length] ?? (first + i) % all.Length;
-            var isLate = all[position].ClaimedEpoch < _present.Epoch || _shunnedUntil.ContainsKey(all[position].Replica);
+            var isLate = all[position].ClaimedEpoch < _present.Epoch || all[position].IsShunned;
             if (position == avoided || isLate != (i >= all.Length) || !all[position].TrySubmit(message))
                 continue;
             sent++;
@@ -190,14 +186,9 @@ internal sealed class Links : IAsyncDisposable
             last = avoided;
         }
 
-        if (sent > 0 && copies == 1)
-        {
-            // A stall of the chain must not move a client away from its near gateway for good.
-            if (!sticks || !_shunnedUntil.ContainsKey(all[_last % all.Length].Replica))
-                _last = last;
-            EndShunning();
-        }
-
+        // A stall of the chain must not move a client away from its near gateway for good.
+        if (sent > 0 && copies == 1 && !(sticks && all[_last % all.Length].IsShunned))
+            _last = last;
         return (sent, last >= 0 ? committee.MemberAt(last) : new ReplicaId(-1));
     }
 
@@ -213,15 +204,6 @@ internal sealed class Links : IAsyncDisposable
         await _stop.CancelAsync();
         await Task.WhenAll(running);
         _stop.Dispose();
-    }
-
-    private void EndShunning()
-    {
-        foreach (var (replica, until) in _shunnedUntil)
-        {
-            if (until <= _options.TimeProvider.GetTimestamp())
-                _shunnedUntil.Remove(replica);
-        }
     }
 
     private int[] Shuffled(int count) => [.. Enumerable.Range(0, count).OrderBy(_ => _options.Runtime.RandomBelow(int.MaxValue))];

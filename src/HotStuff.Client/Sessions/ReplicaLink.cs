@@ -35,6 +35,7 @@ internal sealed class ReplicaLink(Validator validator, ClientOptions options, Cl
     private volatile FrameSender? _sender;
     private volatile Asked? _asked;
     private long _claimedEpoch;
+    private long _repliedAt;
 
     /// <summary>The expected replica. Only signatures prove its identity.</summary>
     public ReplicaId Replica => _validator.Replica;
@@ -45,6 +46,14 @@ internal sealed class ReplicaLink(Validator validator, ClientOptions options, Cl
     /// The latest epoch claimed on this connection, or 0. The claim may be unauthenticated, if the replica has a new key.
     /// </summary>
     public Epoch ClaimedEpoch => new(Volatile.Read(ref _claimedEpoch));
+
+    /// <summary>The timestamp of its last results, or 0. Every working replica sends those of every batch.</summary>
+    public long RepliedAt => Volatile.Read(ref _repliedAt);
+
+    /// <summary>Batches go to other replicas until this one replies at or after this timestamp.</summary>
+    public long ShunnedUntil { get; set; }
+
+    public bool IsShunned => RepliedAt < ShunnedUntil;
 
     /// <summary>Whether <see cref="TryAskHandovers"/> awaits an answer.</summary>
     public bool IsAsked => _asked is { } asked && asked.Sender == _sender;
@@ -277,6 +286,7 @@ internal sealed class ReplicaLink(Validator validator, ClientOptions options, Cl
                 _dialer.IsTlsRequired |= refused.Reason == Refused.Types.Reason.TlsRequired;
                 return true;
             case (FrameType.Replies, true) when Frame.TryParse(Parsers.Replies, bytes, out var replies):
+                Volatile.Write(ref _repliedAt, _time.GetTimestamp());
                 NoteEpochClaim(replies.Epoch);
                 handler.Replied(this, replies);
                 return true;

@@ -10,7 +10,7 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
     private static readonly TimeSpan ShortestRetry = TimeSpan.FromMilliseconds(10);
 
     // A copy for a slow chain would only fill its links. So a batch waits three times as long as the quickest of the last answers took.
-    // A faulty gateway does not raise that: after a batch that it delayed, the next ones go elsewhere.
+    // A faulty gateway does not raise that, since the next batches go elsewhere.
     private const int AnswersInWait = 3;
     private const int KeptAnswers = 8;
     private const int LongestWait = 8;
@@ -26,6 +26,9 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
     private readonly List<PendingSegment> _pending = [];
     private readonly List<PendingSegment> _new = [];
     private readonly Queue<TimeSpan> _answers = new();
+
+    // When the newest answered batch was created.
+    private long _newestAnswered;
 
     public long Sent { get; private set; }
 
@@ -55,7 +58,7 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
     /// <summary>Sends due batches, oldest first.</summary>
     /// <remarks>
     /// Each recipient of a copy may send it to all replicas, which swamps a slow chain. So only a part of a large window is copied, and the
-    /// next part waits for its answers.
+    /// next part waits for its answers. The batches of a lost or hung gateway all go at once.
     /// </remarks>
     public void SendDue()
     {
@@ -63,7 +66,7 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
         foreach (var segment in _pending.Where(segment => segment.Undecided > 0))
         {
             var isDue = segment.DueAt <= now;
-            if (segment is { IsPostponed: false, IsCutOff: false } && segment.Attempts > (isDue ? 0 : 1))
+            if (segment is { IsPostponed: false, IsCutOff: false } && segment.Attempts > (isDue ? 0 : 1) && !HasHungGateway(segment))
             {
                 room ??= Math.Max(LeastResentBytes, _pending.Sum(one => (long)one.Message.CalculateSize()) / PartsOfWindow);
                 if (room <= 0)
@@ -149,7 +152,11 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
     public IReadOnlyList<PendingSegment> TakeTimedOut()
     {
         foreach (var answered in _pending.Where(segment => segment.Undecided == 0).TakeLast(KeptAnswers))
+        {
             _answers.Enqueue(_time.GetElapsedTime(answered.CreatedAt));
+            _newestAnswered = Math.Max(_newestAnswered, answered.CreatedAt);
+        }
+
         while (_answers.Count > KeptAnswers)
             _answers.Dequeue();
         _pending.RemoveAll(segment => segment.Undecided == 0);
@@ -181,8 +188,10 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
         var copies = segment.IsPostponed ? 1 : (int)Math.Min(Math.Pow(2, segment.Attempts), Committee.Size);
         if (segment.Attempts > 0)
             Identity?.Refresh(segment);
-        if (segment is { IsPostponed: false, Gateway: { } slow })
-            links.Shun(slow, now + Timestamps(_resendAfter * LongestWait));
+        // Where gateways take turns, one that is only slow must stay in use. The others would get its share, and become slow too.
+        var shunned = options.Gateways == GatewayChoice.Sticky ? _resendAfter * LongestWait : TimeSpan.Zero;
+        if (!segment.IsPostponed)
+            GatewayOf(segment)?.ShunnedUntil = now + Timestamps(shunned);
         var (sent, last) = links.Send(segment.Message, copies, segment.Gateway, toProposer: segment.Attempts == 0 && IsAlone(segment));
         if (sent == 0)
         {
@@ -212,6 +221,12 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
     /// changes before a batch arrives, so the replicas share the work.
     /// </summary>
     private bool IsAlone(PendingSegment segment) => _pending.TrueForAll(other => other == segment || other.Undecided == 0);
+
+    private ReplicaLink? GatewayOf(PendingSegment segment) =>
+        segment.Gateway is { } gateway && Committee.PositionOf(gateway) is >= 0 and var position ? links.Present.All[position] : null;
+
+    /// <summary>Whether its gateway has replied before, but not in all the time that another batch took.</summary>
+    private bool HasHungGateway(PendingSegment segment) => GatewayOf(segment)?.RepliedAt is > 0 and var at && at < _newestAnswered;
 
     private long Timestamps(TimeSpan duration) => (long)(duration.TotalSeconds * _time.TimestampFrequency);
 }
