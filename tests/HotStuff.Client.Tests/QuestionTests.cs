@@ -50,13 +50,10 @@ public abstract class QuestionTests(bool isSigned)
     [Fact]
     public async Task Replicas_that_are_slower_than_ResendAfter_get_more_time_for_a_query()
     {
-        var (time, held) = (new ManualTime(), new ConcurrentQueue<Action>());
+        var time = new ManualTime();
         await using var cluster = await StartAsync();
-        cluster.Replicas.ForEach(replica => replica.OnAnswer = held.Enqueue);
-        await using var client = await cluster.ConnectToAllAsync(given => given with { TimeProvider = time, ResendAfter = ResendAfter });
-        var asked = client.QueryAsync(Query);
-        time.Advance(ResendAfter);
-        await Eventually.Holds(() => held.Count == 8, "a second round");
+        await using var client = await ConnectAsync(cluster, time);
+        var (asked, held) = await HoldTwoRoundsAsync(cluster, client, time);
 
         time.Advance(1.5 * ResendAfter);
         foreach (var send in held.Take(8))
@@ -73,7 +70,7 @@ public abstract class QuestionTests(bool isSigned)
         cluster[3].OnQuery = _ => null;
         foreach (var (index, replica) in cluster.Replicas.Take(3).Index())
             replica.OnQuery = _ => (new Height(1), new[] { ++asked[index] <= 2 ? (byte)index : (byte)50 });
-        await using var client = await cluster.ConnectToAllAsync(given => given with { TimeProvider = time, ResendAfter = ResendAfter });
+        await using var client = await ConnectAsync(cluster, time);
         var answer = client.QueryAsync(Query);
         time.Advance(ResendAfter);
         await Eventually.Holds(() => asked.Sum() == 6, "a second round");
@@ -86,13 +83,10 @@ public abstract class QuestionTests(bool isSigned)
     [Fact]
     public async Task A_replica_that_comes_back_gets_a_query_that_waits_for_slow_ones()
     {
-        var (time, held) = (new ManualTime(), new ConcurrentQueue<Action>());
+        var time = new ManualTime();
         await using var cluster = await StartAsync();
-        cluster.Replicas.ForEach(replica => replica.OnAnswer = held.Enqueue);
-        await using var client = await cluster.ConnectToAllAsync(given => given with { TimeProvider = time, ResendAfter = ResendAfter });
-        var asked = client.QueryAsync(Query);
-        time.Advance(ResendAfter);
-        await Eventually.Holds(() => held.Count == 8, "a second round");
+        await using var client = await ConnectAsync(cluster, time);
+        var (asked, _) = await HoldTwoRoundsAsync(cluster, client, time);
 
         cluster.Replicas.ForEach(replica => replica.OnAnswer = send => send());
         cluster.Replicas.ForEach(replica => replica.CloseConnections());
@@ -157,6 +151,20 @@ public abstract class QuestionTests(bool isSigned)
         var status = await HotStuffClient.AskStatusAsync(cluster.Genesis, includeDigest: false, TimeSpan.FromSeconds(20)).Soon();
 
         Assert.Equal([null, null, null, 3], status.Select(words => words?.Replica.Index));
+    }
+
+    private static Task<HotStuffClient> ConnectAsync(FakeCluster cluster, ManualTime time) =>
+        cluster.ConnectToAllAsync(options => options with { TimeProvider = time, ResendAfter = ResendAfter });
+
+    private static async Task<(Task<QueryResult> Asked, ConcurrentQueue<Action> Held)> HoldTwoRoundsAsync(
+        FakeCluster cluster, HotStuffClient client, ManualTime time)
+    {
+        var held = new ConcurrentQueue<Action>();
+        cluster.Replicas.ForEach(replica => replica.OnAnswer = held.Enqueue);
+        var asked = client.QueryAsync(Query);
+        time.Advance(ResendAfter);
+        await Eventually.Holds(() => held.Count == 8, "a second round");
+        return (asked, held);
     }
 
     private Task<FakeCluster> StartAsync(

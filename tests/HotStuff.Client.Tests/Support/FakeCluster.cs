@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests.Support;
 
-/// <summary>Replicas on loopback whose consensus is this object.</summary>
+/// <summary>Replicas on loopback. This object stands in for their consensus.</summary>
 internal sealed class FakeCluster : IAsyncDisposable
 {
     private readonly List<ReplicaSigner> _signers = [];
