@@ -121,6 +121,9 @@ public abstract record ReplicaEvent
         /// <summary>Authenticated peer charged for the mempool space; null if local or unnamed.</summary>
         public ReplicaId? ForwardedBy { get; init; }
 
+        /// <summary>Whether the client has sent these batches to another replica before, which is probably disseminating them.</summary>
+        internal bool IsRetry { get; init; }
+
         internal override Epoch? InEpoch => null;
     }
 
