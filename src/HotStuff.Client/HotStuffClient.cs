@@ -197,6 +197,10 @@ public sealed class HotStuffClient : IHotStuffClient
                     return later;
             }
         }
+        catch (HotStuffClientException failure) when (!failure.MayHaveRun)
+        {
+            throw Failures.AfterEarlierSend(failure);
+        }
         finally
         {
             _longReads.Release();

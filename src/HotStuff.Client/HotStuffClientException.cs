@@ -15,7 +15,7 @@ public enum ClientFailure
     /// <summary>The replicas speak another version of the client protocol.</summary>
     WrongVersion,
 
-    /// <summary>A command is longer than the chain allows. It was not executed.</summary>
+    /// <summary>A command is longer than the chain allows. It was not sent.</summary>
     CommandTooLarge,
 
     /// <summary>The replicas were overloaded until the timeout. The command may still execute.</summary>
@@ -25,12 +25,13 @@ public enum ClientFailure
     TimedOut,
 
     /// <summary>
-    /// The replicas have forgotten the session. The command may have executed. With signed commands the client starts a new session itself;
-    /// otherwise, connect again.
+    /// The session has ended: the replicas evicted it, or f+1 of them rejected one of its batches. The command may have executed, or may
+    /// still execute. With signed commands the client starts a new session itself; otherwise, connect again.
     /// </summary>
     SessionExpired,
 
-    /// <summary>f+1 replicas refuse the command. It was not executed.</summary>
+    /// <summary>The command was rejected and not executed.</summary>
+    /// <remarks><see cref="HotStuffClient"/> cannot know this of a sent command, and reports <see cref="SessionExpired"/>.</remarks>
     Rejected,
 
     /// <summary>The caller canceled before the command was sent. It was not executed.</summary>

@@ -341,10 +341,10 @@ public abstract class ResendTests(bool isSigned)
         await Eventually.Holds(() => client.Statistics.Rejections == 1);
 
         cluster.Replicas.ForEach(Refuse);
-        Assert.Equal(ClientFailure.CommandTooLarge, (await FailureOf(client.SubmitAsync(Command).AsTask())).Reason);
+        Assert.Equal(ClientFailure.SessionExpired, (await FailureOf(client.SubmitAsync(Command).AsTask())).Reason);
         // The numbers have a gap now. Only where clients sign their commands they can go on with a new session.
-        var next = isSigned ? ClientFailure.CommandTooLarge : ClientFailure.SessionExpired;
-        Assert.Equal(next, (await FailureOf(client.SubmitAsync(Command).AsTask())).Reason);
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, segment) => cluster.Execute(segment));
+        Assert.Equal(isSigned, await Record.ExceptionAsync(() => client.SubmitAsync(Command).Soon()) is null);
 
         static void Refuse(FakeReplica replica) => replica.OnSubmitted = (connection, segment) =>
             connection.TrySendRejected(segment, RejectReason.TooLarge, "too large", TimeSpan.Zero);

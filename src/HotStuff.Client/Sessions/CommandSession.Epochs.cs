@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using HotStuff.ClientProtocol;
 using HotStuff.StateMachine;
 
@@ -18,6 +19,7 @@ internal sealed partial class CommandSession
     public void Enter(EpochLinks next)
     {
         List<(ReplicaLink Link, Replies Replies)> early;
+        var deliveries = new Deliveries();
         lock (_lock)
         {
             if (next.Epoch <= _links.Present.Epoch)
@@ -30,6 +32,7 @@ internal sealed partial class CommandSession
             _heights.Enter(next.Committee, next.Start);
             _segments.Enter(before);
             TakeLimits();
+            AbandonOversized(deliveries);
             foreach (var link in next.All)
             {
                 TakeHeight(link);
@@ -40,8 +43,9 @@ internal sealed partial class CommandSession
             (early, _early, _earlyBytes) = (_early, [], 0);
         }
 
+        deliveries.Flush(_delivering);
         foreach (var (link, replies) in early)
-            CountReplies(link, replies, new Deliveries());
+            CountReplies(link, replies, deliveries);
     }
 
     /// <summary>Resends to a replica that entered the epoch after the client: its answers now count.</summary>
@@ -51,6 +55,16 @@ internal sealed partial class CommandSession
         {
             if (link.ClaimedEpoch == _links.Present.Epoch && _links.Present.PositionOf(link) >= 0)
                 _segments.ResendTo(link);
+        }
+    }
+
+    /// <summary>Fails unsent commands above the epoch's limit. Once sent, they would end the session with unknown outcomes.</summary>
+    private void AbandonOversized(Deliveries deliveries)
+    {
+        foreach (var submission in _waiting)
+        {
+            if (MemoryMarshal.ToEnumerable(submission.Commands[submission.Admitted..]).Any(command => command.Length > _maxCommandBytes))
+                Abandon(submission, ClientFailure.CommandTooLarge, deliveries);
         }
     }
 

@@ -29,7 +29,7 @@ internal sealed partial class CommandSession
             else if (rejected.Reason == ClientProtocol.Rejected.Types.Reason.Expired)
                 SignAgain(segment, link.Replica, position, WireValues.Height(rejected.Height));
             else
-                Refuse(segment, position, rejected.Reason, deliveries);
+                Refuse(segment, position, deliveries);
             Flush();
             _segments.SendDue();
         }
@@ -145,18 +145,19 @@ internal sealed partial class CommandSession
         _segments.Retry(segment, replica);
     }
 
-    private void Refuse(PendingSegment segment, int position, Rejected.Types.Reason reason, Deliveries deliveries)
+    /// <summary>Ends the session once f+1 replicas reject a batch: replicas execute at most one window of commands beyond a gap.</summary>
+    /// <remarks>
+    /// The outcome of the batch stays unknown. A rejection concerns one copy under the current limits. An earlier copy may have run, and a
+    /// faulty gateway can keep its copy until an epoch allows it.
+    /// </remarks>
+    private void Refuse(PendingSegment segment, int position, Deliveries deliveries)
     {
         segment.RefusedBy.Add(position);
         segment.DueAt = _time.GetTimestamp();
         if (segment.RefusedBy.Count < Committee.OneHonest)
             return;
 
-        var isTooLarge = reason == ClientProtocol.Rejected.Types.Reason.TooLarge;
-        var failure = isTooLarge ? ClientFailure.CommandTooLarge : ClientFailure.Rejected;
-        _window.Fail(segment, failure, isFinal: true, deliveries);
-
-        // Replicas execute at most one window of commands beyond the gap.
+        _window.Fail(segment, ClientFailure.SessionExpired, isFinal: true, deliveries);
         if (IsSigned)
             Renew(deliveries);
         else

@@ -232,7 +232,8 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
         submission.IsAbandoned = true;
         for (var i = submission.Admitted; i < submission.Commands.Length; i++)
             deliveries.Add(submission.Owner, new CommandOutcome(0, submission.Tag, i, default, default, failure));
-        submission.Done.TrySetException(Failures.OfWaiting(failure));
+        var unsent = Failures.OfWaiting(failure);
+        submission.Done.TrySetException(submission.Admitted == 0 ? unsent : Failures.AfterEarlierSend(unsent));
         _ = submission.Done.Task.Exception;
     }
 

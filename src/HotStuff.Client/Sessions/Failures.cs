@@ -12,10 +12,9 @@ internal static class Failures
         ClientFailure.TimedOut => $"command {sequence} got no result from f+1 replicas in time; it may still be executed",
         ClientFailure.Overloaded =>
             $"the replicas were too busy for command {sequence} for all of the allowed time; it may still be executed",
-        ClientFailure.CommandTooLarge => $"command {sequence} was refused by f+1 replicas as too large",
-        ClientFailure.Rejected => $"command {sequence} was refused by f+1 replicas",
         ClientFailure.SessionExpired =>
-            $"the replicas no longer remember this session, so command {sequence} has no result; it may have been executed",
+            $"the session ended before command {sequence} had a result: the replicas evicted the session, or rejected one of its batches "
+            + "(an epoch may have lowered a limit); the command may have been executed",
         ClientFailure.SequenceNumberTaken =>
             $"command {sequence} was not executed: another one was under its number; who else uses this session?",
         ClientFailure.OtherCommandExecuted => $"f+1 replicas executed another command in the place of command {sequence}",
@@ -32,11 +31,16 @@ internal static class Failures
     {
         ClientFailure.TimedOut => "the command waited for others, or for replicas, for all of the allowed time, and was not sent",
         ClientFailure.Canceled => "the command was given up before it was sent",
+        ClientFailure.CommandTooLarge => "the command was not sent: it exceeds the size limit of a new epoch",
         _ => "the client was disposed before the command was sent",
     })
     {
         MayHaveRun = false,
     };
+
+    /// <summary>The failure of a call whose earlier commands or attempts were sent.</summary>
+    public static HotStuffClientException AfterEarlierSend(HotStuffClientException last) =>
+        new(last.Reason, last.Message, last) { MayHaveRun = true, ResultsDiffer = last.ResultsDiffer };
 
     public static HotStuffClientException Differing(long sequence, int results, bool hasAll) => new(
         ClientFailure.TimedOut,

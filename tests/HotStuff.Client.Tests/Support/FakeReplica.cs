@@ -85,8 +85,11 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     public async Task StartAsync(ClientListenerOptions options)
     {
         _signatures = options.Signatures;
-        _listener = await ClientListener.StartAsync(
-            options with { Epochs = new ClientEpochs(() => Chain.Latest, () => Shown?.Invoke() ?? Chain, next => OnProposed(next)) }, this);
+        var epochs = new ClientEpochs(() => Chain.Latest, () => Shown?.Invoke() ?? Chain, next => OnProposed(next))
+        {
+            Largest = () => Chain.Latest.Limits.MaxBlockBytes < options.Limits.MaxBlockBytes ? options.Limits : Chain.Latest.Limits,
+        };
+        _listener = await ClientListener.StartAsync(options with { Epochs = epochs }, this);
     }
 
     /// <summary>Goes on in a later epoch, perhaps with other keys, and tells its clients.</summary>

@@ -55,8 +55,9 @@ public sealed class ChangedLimitsTests
             await client.SubmitAsync(command);
             return true;
         }
-        catch (HotStuffClientException exception) when (exception.Reason == ClientFailure.CommandTooLarge)
+        catch (HotStuffClientException exception) when (exception.Reason is ClientFailure.CommandTooLarge or ClientFailure.SessionExpired)
         {
+            // A client that has not entered the epoch yet sends the command, and the rejection ends its session.
             return false;
         }
     }
