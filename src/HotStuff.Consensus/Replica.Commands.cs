@@ -15,7 +15,7 @@ public sealed partial class Replica
     /// <summary>Lets a new disseminator restrict the batches of this validator's blocks. The host must drive it.</summary>
     internal Disseminator Disseminate(long spreadAbove, long firstNumber, Disseminator? ofEpochBefore = null)
     {
-        _lanes = new Disseminator(_committee, _self, _options, spreadAbove, firstNumber) { WasCommitted = _mempool.WasCommitted };
+        _lanes = new Disseminator(_committee, _self, _options, spreadAbove, firstNumber) { Mempool = _mempool };
         if (ofEpochBefore is not null)
             _lanes.TakeOver(ofEpochBefore);
         return _lanes;
@@ -32,6 +32,7 @@ public sealed partial class Replica
 
     private void OnCommands(ReplicaEvent.CommandsArrived arrived)
     {
+        _mempool.Now = _lanes?.Now ?? default;
         var taken = ImmutableArray.CreateBuilder<CommandSegment>(arrived.Segments.Length);
         var refused = ImmutableArray.CreateBuilder<CommandSegment>();
         foreach (var segment in arrived.Segments)
@@ -95,16 +96,17 @@ public sealed partial class Replica
         if (_change is { } change)
             return [change];
         _mempool.Expire(parent.Height.Next);
+        var admit = Admission(parent.Height.Next);
         return _mempool.IsEmpty
             ? []
-            : _mempool.Pick(_tree.SegmentsUpTo(parent), _options.OwnBlockCommands, _options.OwnBlockBytes, _proposalCount, Admission());
+            : _mempool.Pick(_tree.SegmentsUpTo(parent), _options.OwnBlockCommands, _options.OwnBlockBytes, _proposalCount, admit);
     }
 
-    private Func<CommandSegment, bool>? Admission() => _lanes?.Admission() is not { } admits ? null : segment =>
+    private Func<WaitingSegment, CommandSegment?>? Admission(Height height) => _lanes?.Admission(height) is not { } admit ? null : waiting =>
     {
-        var isAdmitted = admits(segment);
-        _awaitsLanes |= !isAdmitted;
-        return isAdmitted;
+        var admitted = admit(waiting);
+        _awaitsLanes |= admitted is null;
+        return admitted;
     };
 
     private void OnForwardTimer()

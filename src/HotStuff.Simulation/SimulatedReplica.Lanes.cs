@@ -14,6 +14,8 @@ public sealed partial class SimulatedReplica
     /// <summary>Whether it spreads every batch and reads lanes, from its next start on.</summary>
     internal bool HasLanes { get; set; }
 
+    internal long SpreadAbove { get; set; }
+
     /// <summary>Replaces each message of dissemination while it is Byzantine; null drops it.</summary>
     internal Func<SpreadMessage, SpreadMessage?>? CorruptsLanes { get; set; }
 
@@ -29,7 +31,7 @@ public sealed partial class SimulatedReplica
     private void OpenLanes(Disseminator? ofEpochBefore)
     {
         var firstNumber = (TimeOfDay - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
-        _lanes = HasLanes && IsValidator ? Replica.Disseminate(spreadAbove: 0, firstNumber, ofEpochBefore) : null;
+        _lanes = HasLanes && IsValidator ? Replica.Disseminate(SpreadAbove, firstNumber, ofEpochBefore) : null;
         (_pollsLanes, _earlyBatches) = (false, new EarlyBatches());
         _lanes?.Peers = id => _cluster.Replicas[id.Index] switch
         {

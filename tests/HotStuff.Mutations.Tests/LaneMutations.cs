@@ -15,7 +15,7 @@ public sealed class LaneMutations(ITestOutputHelper output) : MutationTests(outp
         new(
             "a batch that no quorum has is never proposed",
             Proposals,
-            "if (entries.Exists(IsMoving) || IsLarge(wholeBytes))",
+            "if (entries.Exists(entry => IsMoving(entry, waiting.Batch)) || IsLarge(wholeBytes))",
             "if (wholeBytes >= 0)",
             ["lost marks"],
             ["EventualCommit"]),

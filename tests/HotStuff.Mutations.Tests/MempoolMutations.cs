@@ -16,8 +16,8 @@ public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(o
         new(
             "any number of commands may wait",
             Queue,
-            "if (Commands + segment.Count > maxCommands || Bytes + segment.Encoded.Length > maxBytes)",
-            "if (false)",
+            "Commands + segment.Count <= maxCommands && Bytes + segment.Encoded.Length <= maxBytes;",
+            "true;",
             ["flood"],
             ["BoundedState"]),
         new(
@@ -31,7 +31,7 @@ public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(o
             "all peers have one room",
             Mempool,
             "forwardedBy is { } peer ? QueueOf(peer) : _own);",
-            "forwardedBy is null ? _own : _unnamed ??= NewPeerQueue());",
+            "forwardedBy is null ? _own : _unnamed ??= NewPeerQueue(null));",
             ["room for everybody"],
             ["FairShare"]),
         new(
@@ -44,8 +44,8 @@ public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(o
         new(
             "a command belongs to whoever brought it first",
             Mempool,
-            "if (isKnown && known!.CopyIn(queue) is { } waiting)",
-            "if (isKnown && known is { } waiting)",
+            "if (batch?.CopyIn(queue) is not null)",
+            "if (batch is not null)",
             ["captured command"],
             ["FairShare"]),
         new(

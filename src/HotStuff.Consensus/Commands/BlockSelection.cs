@@ -3,12 +3,15 @@ using System.Collections.Immutable;
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// Fills a block by fair queueing: each pick goes to the origin with the smallest resulting share. Every origin with commands thus gets an
-/// equal share, however many or large the others' batches are.
+/// Fills a block by fair queueing on two levels. Each pick goes to the origin with the smallest resulting share, and within that origin to
+/// the client that has the least in this block and its uncommitted ancestors.
 /// </summary>
 /// <remarks><paramref name="number"/> is unique per mempool. <paramref name="taken"/> holds the batches of uncommitted ancestors.</remarks>
 internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes)
 {
+    // Bounds the work for an origin with many sessions whose batches cannot be selected.
+    private const int MaxSkippedClients = 256;
+
     private readonly ImmutableArray<CommandSegment>.Builder _selected = ImmutableArray.CreateBuilder<CommandSegment>();
     private readonly List<Contender> _contenders = [];
     private int _commands;
@@ -17,18 +20,23 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
     /// <summary>Queue of the first selected batch.</summary>
     public OriginQueue? Began { get; private set; }
 
-    /// <summary>Whether a batch that fits may be selected. One that may not holds its queue up. Null admits all.</summary>
-    public Func<CommandSegment, bool>? Admits { get; init; }
+    /// <summary>
+    /// Returns the signature of a batch to select, or null if the batch must wait. A waiting batch delays only its own client.
+    /// </summary>
+    public Func<WaitingSegment, CommandSegment?>? Admit { get; init; }
 
     /// <summary>Adds a queue. Earlier queues win ties.</summary>
     public void Add(OriginQueue queue)
     {
-        if (FirstOpen(queue.First) is { } first)
-            _contenders.Add(new Contender(first, maxCommands, maxBytes));
+        if (queue.FirstClient is null)
+            return;
+        var contender = new Contender(this, queue);
+        if (contender.MoveToNextClient())
+            _contenders.Add(contender);
     }
 
     /// <summary>
-    /// Selects batches until no origin's next batch fits. The first may exceed the limits, so that a small local block size starves no
+    /// Selects batches until no client's next batch fits. The first may exceed the limits, so that a small local block size starves no
     /// queue.
     /// </summary>
     /// <param name="precedence">Whether the first queue starts, regardless of batch size.</param>
@@ -39,21 +47,14 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
             var next = precedence && Began is null ? _contenders[0] : WithSmallestShare();
             var waiting = next.Waiting;
             // Another origin's copy may have been selected meanwhile.
-            if (waiting.SelectedBy != number)
-            {
-                if ((Began is not null && !Fits(waiting.Segment)) || Admits?.Invoke(waiting.Segment) == false)
-                {
-                    _contenders.Remove(next);
-                    continue;
-                }
-
-                Take(waiting);
-                next.Take();
-            }
-
-            if (FirstOpen(waiting.Next) is { } following)
-                next.MoveTo(following, maxCommands, maxBytes);
+            if (waiting.Batch.SelectedBy == number)
+                next.KeepClient();
+            else if (TryTake(waiting))
+                next.Charge();
             else
+                next.SkippedClients++;
+
+            if (next.SkippedClients > MaxSkippedClients || !next.MoveToNextClient())
                 _contenders.Remove(next);
         }
 
@@ -62,13 +63,18 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
 
     private bool Fits(CommandSegment segment) => segment.Count <= maxCommands - _commands && segment.Encoded.Length <= maxBytes - _bytes;
 
-    private void Take(WaitingSegment waiting)
+    private bool TryTake(WaitingSegment waiting)
     {
+        if (Began is not null && !Fits(waiting.Segment))
+            return false;
+        if ((Admit is null ? waiting.Segment : Admit(waiting)) is not { } segment)
+            return false;
         Began ??= waiting.Queue;
-        _selected.Add(waiting.Segment);
-        waiting.Select(number);
-        _commands += waiting.Segment.Count;
-        _bytes += waiting.Segment.Encoded.Length;
+        _selected.Add(segment);
+        waiting.Batch.SelectedBy = number;
+        _commands += segment.Count;
+        _bytes += segment.Encoded.Length;
+        return true;
     }
 
     private Contender WithSmallestShare()
@@ -83,41 +89,78 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
         return smallest;
     }
 
-    private WaitingSegment? FirstOpen(WaitingSegment? waiting)
+    private bool IsTaken(WaitingSegment waiting) => waiting.Batch.SelectedBy == number || taken.Contains(waiting.Segment.Key);
+
+    /// <summary>The larger of the command share and the byte share, so that both stay fair.</summary>
+    private double ShareOf(Usage usage) => Math.Max((double)usage.Commands / maxCommands, (double)usage.Bytes / maxBytes);
+
+    private readonly record struct Usage(long Commands, long Bytes)
     {
-        while (waiting is not null && (waiting.SelectedBy == number || taken.Contains(waiting.Segment.Key)))
-            waiting = waiting.Next;
-        return waiting;
+        public Usage Plus(CommandSegment segment) => new(Commands + segment.Count, Bytes + segment.Encoded.Length);
     }
 
+    /// <summary>A client's next batch, and the size of its earlier ones.</summary>
+    private readonly record struct Cursor(LinkedListNode<WaitingSegment>? Next, Usage Before);
+
     /// <summary>An origin with its next batch.</summary>
-    private sealed class Contender
+    private sealed class Contender(BlockSelection selection, OriginQueue queue)
     {
-        private int _commands;
-        private long _bytes;
+        private readonly PriorityQueue<Cursor, (double Share, int Order)> _served = new();
+        private LinkedListNode<ClientQueue>? _unvisited = queue.FirstClient;
+        private Cursor _current;
+        private Usage _usage;
+        private int _order;
 
-        public Contender(WaitingSegment first, int maxCommands, int maxBytes)
-        {
-            Waiting = first;
-            MoveTo(first, maxCommands, maxBytes);
-        }
+        public WaitingSegment Waiting => _current.Next!.Value;
 
-        public WaitingSegment Waiting { get; private set; }
-
-        /// <summary>Block share including the next batch: the larger of command and byte share, so both stay fair.</summary>
+        /// <summary>The origin's share of the block, including <see cref="Waiting"/>.</summary>
         public double Share { get; private set; }
 
-        public void Take()
+        public int SkippedClients { get; set; }
+
+        /// <summary>Counts the selected <see cref="Waiting"/> for the origin.</summary>
+        public void Charge()
         {
-            _commands += Waiting.Segment.Count;
-            _bytes += Waiting.Segment.Encoded.Length;
+            _usage = _usage.Plus(Waiting.Segment);
+            KeepClient();
         }
 
-        public void MoveTo(WaitingSegment next, int maxCommands, int maxBytes)
+        /// <summary>Lets the current client compete again with its next batch.</summary>
+        public void KeepClient() => Enqueue(SkipTaken(_current));
+
+        /// <summary>Moves to the client that has been served least; false if no client is left.</summary>
+        public bool MoveToNextClient()
         {
-            Waiting = next;
-            var (commands, bytes) = (_commands + next.Segment.Count, _bytes + next.Segment.Encoded.Length);
-            Share = Math.Max((double)commands / maxCommands, (double)bytes / maxBytes);
+            while (_unvisited is { } client)
+            {
+                _unvisited = client.Next;
+                var cursor = SkipTaken(new Cursor(client.Value.Batches.First, default));
+                if (cursor.Before == default)
+                    return MoveTo(cursor);
+                Enqueue(cursor);
+            }
+
+            return _served.TryDequeue(out var least, out _) && MoveTo(least);
+        }
+
+        private bool MoveTo(Cursor cursor)
+        {
+            _current = cursor;
+            Share = selection.ShareOf(_usage.Plus(Waiting.Segment));
+            return true;
+        }
+
+        private void Enqueue(Cursor cursor)
+        {
+            if (cursor.Next is not null)
+                _served.Enqueue(cursor, (selection.ShareOf(cursor.Before), _order++));
+        }
+
+        private Cursor SkipTaken(Cursor cursor)
+        {
+            while (cursor.Next is { } next && selection.IsTaken(next.Value))
+                cursor = new Cursor(next.Next, cursor.Before.Plus(next.Value.Segment));
+            return cursor;
         }
     }
 }

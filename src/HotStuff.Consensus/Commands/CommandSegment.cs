@@ -75,6 +75,12 @@ public sealed class CommandSegment
     /// <summary>Last height that may order the batch.</summary>
     public Height ValidUntil => Proof?.ValidUntil ?? new Height(long.MaxValue);
 
+    /// <summary>Whether the two batches differ at most in their signature and its expiry.</summary>
+    internal bool HasSameCommands(CommandSegment other) =>
+        other == this
+        || (other.Key == Key && other.Encoded.Length == Encoded.Length
+            && (IsSigned ? other.BodyDigest == BodyDigest : other.Body.Span.SequenceEqual(Body.Span)));
+
     /// <summary>Encodes an unsigned batch.</summary>
     public static CommandSegment Create(ClientId client, long firstSequence, IReadOnlyList<ReadOnlyMemory<byte>> commands)
     {

@@ -4,7 +4,7 @@ namespace HotStuff.Consensus;
 
 /// <summary>
 /// Uncommitted commands. Each origin (the local clients, each forwarding peer) has a bounded queue and a fair block share, so none
-/// displaces another. Batches stay until committed, because their block may be abandoned.
+/// displaces another. Within an origin, clients share equally. Batches stay until committed, because their block may be abandoned.
 /// </summary>
 public sealed class Mempool
 {
@@ -17,7 +17,7 @@ public sealed class Mempool
     private readonly OriginQueue _own;
     private readonly List<OriginQueue> _queues = [];
     private readonly Dictionary<ReplicaId, OriginQueue> _byPeer = [];
-    private readonly Dictionary<SegmentKey, WaitingSegment> _byKey = [];
+    private readonly Dictionary<SegmentKey, PendingBatch> _byKey = [];
     private readonly HashSet<SegmentKey> _committed = [];
     private readonly Queue<SegmentKey> _committedOrder = new();
     private OriginQueue? _unnamed;
@@ -56,8 +56,11 @@ public sealed class Mempool
     /// <summary>Whether nothing waits.</summary>
     public bool IsEmpty => _byKey.Count == 0;
 
+    /// <summary>The arrival time of the batches that are added next.</summary>
+    internal TimeSpan Now { get; set; }
+
     /// <summary>Adds a batch to the local queue if <paramref name="own"/>, otherwise to one shared peer queue.</summary>
-    public bool Add(CommandSegment segment, bool own) => Add(segment, own ? _own : _unnamed ??= NewPeerQueue());
+    public bool Add(CommandSegment segment, bool own) => Add(segment, own ? _own : _unnamed ??= NewPeerQueue(null));
 
     /// <summary>
     /// Adds a batch; false if its queue is full. Ignores duplicates and recently committed batches. <paramref name="forwardedBy"/> is null
@@ -65,16 +68,16 @@ public sealed class Mempool
     /// </summary>
     public bool Add(CommandSegment segment, ReplicaId? forwardedBy) => Add(segment, forwardedBy is { } peer ? QueueOf(peer) : _own);
 
-    /// <summary>Selects each origin's oldest batches in equal shares, without removing them. The first may exceed the limits.</summary>
+    /// <summary>Selects each client's oldest batches in fair shares, without removing them. The first may exceed the limits.</summary>
     /// <remarks>
     /// <paramref name="taken"/> holds the batches of uncommitted ancestors. <paramref name="turn"/> numbers this replica's blocks. In some
     /// turns a rotating origin goes first, so that large batches do not starve.
     /// </remarks>
     public ImmutableArray<CommandSegment> Pick(IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes, long turn) =>
-        Pick(taken, maxCommands, maxBytes, turn, admits: null);
+        Pick(taken, maxCommands, maxBytes, turn, admit: null);
 
     internal ImmutableArray<CommandSegment> Pick(
-        IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes, long turn, Func<CommandSegment, bool>? admits)
+        IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes, long turn, Func<WaitingSegment, CommandSegment?>? admit)
     {
         if (turn != _turn)
         {
@@ -83,7 +86,7 @@ public sealed class Mempool
             _turn = turn;
         }
 
-        var selection = new BlockSelection(++_selections, taken, maxCommands, maxBytes) { Admits = admits };
+        var selection = new BlockSelection(++_selections, taken, maxCommands, maxBytes) { Admit = admit };
         for (var i = 0; i < _queues.Count; i++)
             selection.Add(_queues[(_first + i) % _queues.Count]);
         var selected = selection.Select(HasPrecedence(turn));
@@ -96,7 +99,7 @@ public sealed class Mempool
     public ImmutableArray<CommandSegment> Pick(IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes) =>
         Pick(taken, maxCommands, maxBytes, _turn);
 
-    /// <summary>Selects the oldest local batches that fit, except <paramref name="taken"/>.</summary>
+    /// <summary>Selects each local client's oldest batches that fit, except <paramref name="taken"/>.</summary>
     public ImmutableArray<CommandSegment> PickOwn(IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes)
     {
         var selection = new BlockSelection(++_selections, taken, maxCommands, maxBytes);
@@ -105,7 +108,11 @@ public sealed class Mempool
     }
 
     /// <summary>Whether a pending batch is local.</summary>
-    public bool IsOwn(SegmentKey key) => _byKey.TryGetValue(key, out var known) && known.CopyIn(_own) is not null;
+    public bool IsOwn(SegmentKey key) => FindOwn(key) is not null;
+
+    internal WaitingSegment? FindOwn(SegmentKey key) => Find(key)?.CopyIn(_own);
+
+    internal PendingBatch? Find(SegmentKey key) => _byKey.GetValueOrDefault(key);
 
     /// <summary>Removes a committed block's commands.</summary>
     public void Remove(Block committed)
@@ -126,7 +133,7 @@ public sealed class Mempool
     /// <summary>Empties the mempool and returns the local batches.</summary>
     internal ImmutableArray<CommandSegment> Clear()
     {
-        var own = PickOwn(new HashSet<SegmentKey>(), int.MaxValue, int.MaxValue);
+        var own = _own.ByArrival.Select(waiting => waiting.Segment).ToImmutableArray();
         foreach (var key in _byKey.Keys.ToList())
             Remove(key);
         return own;
@@ -138,12 +145,12 @@ public sealed class Mempool
         if (height <= _firstExpiry)
             return;
         _firstExpiry = new Height(long.MaxValue);
-        foreach (var (key, waiting) in _byKey.ToList())
+        foreach (var (key, batch) in _byKey.ToList())
         {
-            if (waiting.Segment.ValidUntil < height)
+            if (batch.Copies[0].Segment.ValidUntil < height)
                 Remove(key);
             else
-                NoteExpiry(waiting.Segment);
+                NoteExpiry(batch.Copies[0].Segment);
         }
     }
 
@@ -155,7 +162,7 @@ public sealed class Mempool
     {
         var overdue = ImmutableArray.CreateBuilder<CommandSegment>();
         var isFull = false;
-        for (var waiting = _own.First; waiting is not null; waiting = waiting.Next)
+        foreach (var waiting in _own.ByArrival)
         {
             var segment = waiting.Segment;
             if (!waiting.WaitedBefore || isFull)
@@ -183,29 +190,41 @@ public sealed class Mempool
         if (_committed.Contains(segment.Key))
             return true;
         NoteExpiry(segment);
-        var isKnown = _byKey.TryGetValue(segment.Key, out var known);
-        if (isKnown && known!.CopyIn(queue) is { } waiting)
-        {
-            waiting.Renew(segment);
+        var batch = Find(segment.Key);
+        if (batch is not null)
+            segment = Renew(batch, segment);
+        if (batch?.CopyIn(queue) is not null)
             return true;
-        }
-
-        if (queue.TryAdd(segment) is not { } added)
+        if (!queue.HasRoomFor(segment) || (queue == _own && !queue.IsWithinShare(segment)))
             return false;
 
-        Bytes += segment.Encoded.Length;
-        if (isKnown)
+        if (batch is null)
         {
-            known!.Link(added);
-            // All copies get the latest expiry.
-            known.Renew(segment);
-            known.Renew(known.Segment);
-            return true;
+            batch = new PendingBatch(Now);
+            _byKey.Add(segment.Key, batch);
+            Commands += segment.Count;
         }
 
-        Commands += segment.Count;
-        _byKey.Add(segment.Key, added);
+        var copy = new WaitingSegment(batch, queue, segment);
+        batch.Copies.Add(copy);
+        queue.Add(copy);
+        Bytes += segment.Encoded.Length;
         return true;
+    }
+
+    /// <summary>Gives all copies of these commands the signature that expires last, and returns that signature.</summary>
+    private static CommandSegment Renew(PendingBatch batch, CommandSegment segment)
+    {
+        foreach (var copy in batch.Copies)
+        {
+            if (copy.Segment.ValidUntil == segment.ValidUntil || !copy.Segment.HasSameCommands(segment))
+                continue;
+            if (copy.Segment.ValidUntil > segment.ValidUntil)
+                return copy.Segment;
+            copy.Segment = segment;
+        }
+
+        return segment;
     }
 
     private void NoteExpiry(CommandSegment segment)
@@ -216,29 +235,26 @@ public sealed class Mempool
 
     private void Remove(SegmentKey key)
     {
-        if (!_byKey.Remove(key, out var first))
+        if (!_byKey.Remove(key, out var batch))
             return;
         Commands -= key.Count;
-        var copy = first;
-        do
+        foreach (var copy in batch.Copies)
         {
             copy.Queue.Remove(copy);
             Bytes -= copy.Segment.Encoded.Length;
-            copy = copy.NextCopy;
         }
-        while (copy != first);
     }
 
     private OriginQueue QueueOf(ReplicaId peer)
     {
         if (!_byPeer.TryGetValue(peer, out var queue))
-            _byPeer.Add(peer, queue = NewPeerQueue());
+            _byPeer.Add(peer, queue = NewPeerQueue(peer));
         return queue;
     }
 
-    private OriginQueue NewPeerQueue()
+    private OriginQueue NewPeerQueue(ReplicaId? peer)
     {
-        var queue = new OriginQueue(_bounds.PeerCommands, _bounds.PeerBytes);
+        var queue = new OriginQueue(_bounds.PeerCommands, _bounds.PeerBytes) { Peer = peer };
         _queues.Add(queue);
         return queue;
     }

@@ -1,108 +1,78 @@
 namespace HotStuff.Consensus;
 
-/// <summary>Bounded FIFO queue of one origin's client batches.</summary>
+/// <summary>The pending batches of one origin, with a FIFO queue for each client, so that no client waits behind another.</summary>
+/// <param name="maxCommands">The capacity in commands.</param>
+/// <param name="maxBytes">The capacity in bytes.</param>
 internal sealed class OriginQueue(int maxCommands, long maxBytes)
 {
-    private WaitingSegment? _last;
+    // A client leaves free an eighth of what it holds.
+    private const int HeldPerFree = 8;
 
-    public WaitingSegment? First { get; private set; }
+    private readonly Dictionary<ClientId, LinkedListNode<ClientQueue>> _byClient = [];
+    private readonly LinkedList<ClientQueue> _clients = [];
+    private readonly LinkedList<WaitingSegment> _byArrival = [];
+
+    /// <summary>The peer that sent the batches; null for local clients and unnamed peers.</summary>
+    public ReplicaId? Peer { get; init; }
 
     public int Commands { get; private set; }
 
     public long Bytes { get; private set; }
 
-    public WaitingSegment? TryAdd(CommandSegment segment)
+    /// <summary>The first client in round-robin order. A client moves to the end when one of its batches leaves.</summary>
+    public LinkedListNode<ClientQueue>? FirstClient => _clients.First;
+
+    /// <summary>The batches of all clients, oldest first.</summary>
+    public IEnumerable<WaitingSegment> ByArrival => _byArrival;
+
+    /// <summary>Whether the batch leaves room for other clients. A client's only batch may take all that is free.</summary>
+    public bool IsWithinShare(CommandSegment segment) =>
+        _byClient.GetValueOrDefault(segment.Client)?.Value is not { } client
+        || (client.Commands / HeldPerFree <= maxCommands - Commands - segment.Count
+            && client.Bytes / HeldPerFree <= maxBytes - Bytes - segment.Encoded.Length);
+
+    public bool HasRoomFor(CommandSegment segment) =>
+        Commands + segment.Count <= maxCommands && Bytes + segment.Encoded.Length <= maxBytes;
+
+    public void Add(WaitingSegment waiting)
     {
-        if (Commands + segment.Count > maxCommands || Bytes + segment.Encoded.Length > maxBytes)
-            return null;
-        var added = new WaitingSegment(segment, this) { Previous = _last };
-        if (_last is null)
-            First = added;
-        else
-            _last.Next = added;
-        _last = added;
-        Commands += segment.Count;
-        Bytes += segment.Encoded.Length;
-        return added;
+        var segment = waiting.Segment;
+        if (!_byClient.TryGetValue(segment.Client, out var client))
+            _byClient.Add(segment.Client, client = _clients.AddLast(new ClientQueue()));
+        client.Value.Batches.AddLast(waiting.InClient);
+        _byArrival.AddLast(waiting.InOrigin);
+        Count(client.Value, segment.Count, segment.Encoded.Length);
     }
 
     public void Remove(WaitingSegment waiting)
     {
-        if (waiting.Previous is { } previous)
-            previous.Next = waiting.Next;
+        var segment = waiting.Segment;
+        var client = _byClient[segment.Client];
+        client.Value.Batches.Remove(waiting.InClient);
+        _byArrival.Remove(waiting.InOrigin);
+        Count(client.Value, -segment.Count, -segment.Encoded.Length);
+        _clients.Remove(client);
+        if (client.Value.Batches.Count > 0)
+            _clients.AddLast(client);
         else
-            First = waiting.Next;
-        if (waiting.Next is { } next)
-            next.Previous = waiting.Previous;
-        else
-            _last = waiting.Previous;
-        Commands -= waiting.Segment.Count;
-        Bytes -= waiting.Segment.Encoded.Length;
+            _byClient.Remove(segment.Client);
+    }
+
+    private void Count(ClientQueue client, int commands, int bytes)
+    {
+        Commands += commands;
+        Bytes += bytes;
+        client.Commands += commands;
+        client.Bytes += bytes;
     }
 }
 
-/// <summary>A queued batch. Each origin has its own copy, so none depends on another's turn. Copies form a ring.</summary>
-internal sealed class WaitingSegment
+/// <summary>One client's batches at one origin, oldest first.</summary>
+internal sealed class ClientQueue
 {
-    public WaitingSegment(CommandSegment segment, OriginQueue queue)
-    {
-        Segment = segment;
-        Queue = queue;
-        NextCopy = this;
-    }
+    public LinkedList<WaitingSegment> Batches { get; } = [];
 
-    public CommandSegment Segment { get; private set; }
+    public int Commands { get; set; }
 
-    public OriginQueue Queue { get; }
-
-    public WaitingSegment? Previous { get; set; }
-
-    public WaitingSegment? Next { get; set; }
-
-    public WaitingSegment NextCopy { get; private set; }
-
-    /// <summary>Latest selection that took any copy.</summary>
-    public long SelectedBy { get; private set; }
-
-    /// <summary>Whether the last overdue check saw it.</summary>
-    public bool WaitedBefore { get; set; }
-
-    /// <summary>Replaces all copies with a batch re-signed for a later expiry.</summary>
-    public void Renew(CommandSegment segment)
-    {
-        var copy = this;
-        do
-        {
-            if (segment.ValidUntil > copy.Segment.ValidUntil && segment.Encoded.Length == copy.Segment.Encoded.Length)
-                copy.Segment = segment;
-            copy = copy.NextCopy;
-        }
-        while (copy != this);
-    }
-
-    public void Link(WaitingSegment copy) => (copy.NextCopy, NextCopy) = (NextCopy, copy);
-
-    public WaitingSegment? CopyIn(OriginQueue queue)
-    {
-        var copy = this;
-        do
-        {
-            if (copy.Queue == queue)
-                return copy;
-            copy = copy.NextCopy;
-        }
-        while (copy != this);
-        return null;
-    }
-
-    public void Select(long selection)
-    {
-        var copy = this;
-        do
-        {
-            copy.SelectedBy = selection;
-            copy = copy.NextCopy;
-        }
-        while (copy != this);
-    }
+    public long Bytes { get; set; }
 }

@@ -31,20 +31,23 @@ internal sealed partial class Disseminator
     /// A batch of a lane waits until a quorum has it. Otherwise the votes would wait for the slowest link, and views time out under load. A
     /// stalled batch travels whole, but only few in one block, since a faulty gateway can stall all of its own.
     /// </remarks>
-    public Func<CommandSegment, bool>? Admission()
+    public Func<WaitingSegment, CommandSegment?>? Admission(Height height)
     {
         if (_lanes.IsEmpty)
             return null;
         var (held, wholeBytes) = (HeldByQuorum(), 0L);
-        return segment =>
+        return waiting =>
         {
-            var entries = _lanes.Find(segment).ToList();
-            if (entries.Count == 0 || entries.Exists(entry => entry.Number <= held[entry.Lane.Position]))
-                return true;
-            if (entries.Exists(IsMoving) || IsLarge(wholeBytes))
-                return false;
-            wholeBytes += segment.Encoded.Length;
-            return true;
+            var entries = _lanes.Find(waiting.Segment).ToList();
+            if (entries.Count == 0)
+                return waiting.Segment;
+            // Any signature will do, so a client that signs again does not outrun the marks.
+            if (entries.Find(entry => entry.Number <= held[entry.Lane.Position] && entry.Segment.ValidUntil >= height) is { } arrived)
+                return arrived.Segment;
+            if (entries.Exists(entry => IsMoving(entry, waiting.Batch)) || IsLarge(wholeBytes))
+                return null;
+            wholeBytes += waiting.Segment.Encoded.Length;
+            return waiting.Segment;
         };
     }
 
@@ -55,7 +58,8 @@ internal sealed partial class Disseminator
             return null;
         var (block, held) = (proposal.Block, HeldByQuorum());
         var entries = block.Segments
-            .Select(segment => _lanes.Find(segment).FirstOrDefault(entry => entry.Number <= held[entry.Lane.Position]))
+            .Select(segment => _lanes.Find(segment).FirstOrDefault(entry =>
+                entry.Number <= held[entry.Lane.Position] && entry.Segment.EncodedProof.Span.SequenceEqual(segment.EncodedProof.Span)))
             .ToList();
         var (uses, places) = (ImmutableArray.CreateBuilder<LaneUse>(), new Dictionary<LaneEntry, BatchPlace>());
         foreach (var lane in entries.OfType<LaneEntry>().GroupBy(entry => entry.Lane))

@@ -69,7 +69,7 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
 
     public Func<ReplicaId, PeerLanes> Peers { get; set; } = _ => PeerLanes.Absent;
 
-    public Func<SegmentKey, bool> WasCommitted { get; init; } = _ => false;
+    public required Mempool Mempool { get; init; }
 
     /// <summary>Messages for the host to send. None depends on the disk.</summary>
     public Queue<(ReplicaId To, SpreadMessage Message)> Outgoing { get; } = new();
@@ -131,7 +131,7 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
             case LaneBatch batch:
                 var entry = _lanes.Add(_lanes.All[position], batch.Number, batch.Segment, Now);
                 // The leader's copy was quicker. The next epoch would take this one for waiting, and no peer would have it.
-                if (WasCommitted(batch.Segment.Key))
+                if (Mempool.WasCommitted(batch.Segment.Key))
                     _lanes.Remove(entry);
                 RenewMarks();
                 break;
@@ -174,7 +174,8 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
         {
             if (areFew && !_lanes.Contains(segment))
                 return false;
-            if (!mayRepeat || IsLarge(repeated) || _lanes.Find(segment).Any(IsMoving))
+            if (!mayRepeat || IsLarge(repeated)
+                || (Mempool.Find(segment.Key) is { } batch && _lanes.Find(segment).Any(entry => IsMoving(entry, batch))))
                 return true;
             repeated += segment.Encoded.Length;
             return false;
@@ -199,9 +200,9 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
     private long OwnMark(Lane lane) => lane == Own ? _lastSent : lane.Last;
 
     /// <summary>Whether the batch's lane will probably bring it to all. Otherwise it travels as if there were no lanes.</summary>
-    private bool IsMoving(LaneEntry entry) => Now - entry.Arrived < Patience(Stalled, Stalled * entry.Lane.Bytes)
+    private bool IsMoving(LaneEntry entry, PendingBatch batch) => Now - batch.Arrived < Patience(Stalled, Stalled * entry.Lane.Bytes)
         || (entry.Number > entry.Lane.Committed.Number && Now - entry.Lane.Committed.At < Stalled * Timeout
-            && Now - entry.Arrived < LongestQueue * Timeout);
+            && Now - batch.Arrived < LongestQueue * Timeout);
 
     /// <summary>In a long view, the marks of a near voter would be old by the time the far ones complete the quorum.</summary>
     private void RenewMarks()

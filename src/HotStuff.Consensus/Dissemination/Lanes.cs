@@ -44,9 +44,9 @@ internal sealed class Lanes(int count, long mostBytes)
 
     public IReadOnlyList<Lane> All => _lanes;
 
-    /// <summary>The entries with exactly this batch. A client can sign two under one key.</summary>
+    /// <summary>The entries with these commands, under any signature. A client can sign different commands under one key.</summary>
     public IEnumerable<LaneEntry> Find(CommandSegment segment) => _byKey.TryGetValue(segment.Key, out var entries)
-        ? entries.Where(entry => entry.Segment == segment || entry.Segment.Encoded.Span.SequenceEqual(segment.Encoded.Span))
+        ? entries.Where(entry => entry.Segment.HasSameCommands(segment))
         : [];
 
     public bool Contains(CommandSegment segment) => Find(segment).Any();
