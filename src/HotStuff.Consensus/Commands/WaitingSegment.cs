@@ -47,6 +47,9 @@ internal sealed class WaitingSegment
 
     public LinkedListNode<WaitingSegment> InOrigin { get; }
 
+    /// <summary>Whether a local client had given the batch to another gateway before. That gateway's lane may then bring it.</summary>
+    public bool IsRetry { get; set; }
+
     /// <summary>Whether the last overdue check saw it.</summary>
     public bool WaitedBefore { get; set; }
 }

@@ -38,12 +38,16 @@ internal sealed partial class Disseminator
         var (held, wholeBytes) = (HeldByQuorum(), 0L);
         return waiting =>
         {
-            var entries = _lanes.Find(waiting.Segment).ToList();
+            // Any signature will do, so a client that signs again does not outrun the marks.
+            if (_lanes.Find(waiting.Segment)
+                .FirstOrDefault(entry => entry.Number <= held[entry.Lane.Position] && entry.Segment.ValidUntil >= height) is { } arrived)
+            {
+                return arrived.Segment;
+            }
+
+            var entries = CarriersOf(waiting).ToList();
             if (entries.Count == 0)
                 return waiting.Segment;
-            // Any signature will do, so a client that signs again does not outrun the marks.
-            if (entries.Find(entry => entry.Number <= held[entry.Lane.Position] && entry.Segment.ValidUntil >= height) is { } arrived)
-                return arrived.Segment;
             if (entries.Exists(entry => IsMoving(entry, waiting.Batch)) || IsLarge(wholeBytes))
                 return null;
             wholeBytes += waiting.Segment.Encoded.Length;

@@ -89,9 +89,15 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
     {
         if (!IsSpreading && !IsLarge(ownBytes))
             return;
-        // A client that has waited long sends its batch to further gateways.
-        foreach (var segment in segments.Where(segment => !_lanes.Contains(segment)))
+        foreach (var segment in segments)
         {
+            // A client that has waited long sends its batch to further gateways.
+            if (_lanes.Contains(segment))
+            {
+                Mempool.FindOwn(segment.Key)?.IsRetry = !_lanes.Find(segment).Any(entry => entry.Lane == Own);
+                continue;
+            }
+
             // The mempool bounds this lane.
             _unsent.Enqueue(_lanes.Add(Own, Own.Last == 0 ? firstNumber : Own.Last + 1, segment, Now, isBounded: false));
             _unsentBytes += segment.Encoded.Length;
@@ -166,16 +172,16 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
     /// </remarks>
     public ImmutableArray<CommandSegment> StillNeeded(Effect.PassOn forward)
     {
-        var areFew = !IsLarge(forward.Segments.Sum(segment => _lanes.Contains(segment) ? 0L : segment.Encoded.Length));
+        var areFew = !IsLarge(forward.Segments.Sum(segment => CarriersOf(segment).Any() ? 0L : segment.Encoded.Length));
         if ((_lanes.IsEmpty && areFew) || Peers(forward.To) == PeerLanes.Whole)
             return forward.Segments;
         var (mayRepeat, repeated) = (Now >= _repeatsFrom.GetValueOrDefault(forward.To), 0L);
         var needed = forward.Segments.RemoveAll(segment =>
         {
-            if (areFew && !_lanes.Contains(segment))
+            if (areFew && !CarriersOf(segment).Any())
                 return false;
             if (!mayRepeat || IsLarge(repeated)
-                || (Mempool.Find(segment.Key) is { } batch && _lanes.Find(segment).Any(entry => IsMoving(entry, batch))))
+                || (Mempool.Find(segment.Key) is { } batch && CarriersOf(segment).Any(entry => IsMoving(entry, batch))))
                 return true;
             repeated += segment.Encoded.Length;
             return false;
@@ -196,6 +202,13 @@ internal sealed partial class Disseminator(Committee committee, ReplicaId self, 
     /// <summary>So many view timeouts, and the time in which a link sends so many bytes to all peers.</summary>
     private TimeSpan Patience(int timeouts, long bytes) =>
         Timeout * Math.Min(timeouts + (ThresholdTime / Timeout * bytes * (committee.Size - 1) / Math.Max(spreadAbove, 1024)), LongestQueue);
+
+    /// <summary>The lane entries that a copy waits for. Only its origin's lane counts, or any replica could hold any batch back.</summary>
+    private IEnumerable<LaneEntry> CarriersOf(WaitingSegment waiting) => _lanes.Find(waiting.Segment)
+        .Where(entry => waiting.IsRetry || entry.Lane.Position == committee.PositionOf(waiting.Queue.Peer ?? self));
+
+    private IEnumerable<LaneEntry> CarriersOf(CommandSegment segment) =>
+        (Mempool.FindOwn(segment.Key) ?? Mempool.Find(segment.Key)?.Copies[0]) is { } waiting ? CarriersOf(waiting) : [];
 
     private long OwnMark(Lane lane) => lane == Own ? _lastSent : lane.Last;
 
