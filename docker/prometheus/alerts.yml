@@ -13,7 +13,7 @@ groups:
           manual: docs/operations.md#nothing-is-committed
 
       - alert: HotStuffNothingCommitted
-        expr: max by (job) (rate(hotstuff_blocks_total[3m])) == 0 and max by (job) (min_over_time(hotstuff_pending_commands[3m])) > 0
+        expr: max by (job) (rate(hotstuff_commands_total[3m])) == 0 and max by (job) (min_over_time(hotstuff_pending_commands[3m])) > 0
         for: 1m
         labels: { severity: critical }
         annotations:

@@ -62,7 +62,7 @@ public sealed partial class ReplicaNode : IOperatedNode
         var inquiry = await AskAsync(withDigest, cancellation);
         var report = new NodeReport(DescribeNode(inquiry), inquiry.Holdings) { Protocol = inquiry.Replica };
         var bound = CommitWatch.Bound(Configuration.Committee, _settings.Pacemaker);
-        return report with { Stalled = _commits.Look(report.Status.Committed, report.Status.PendingCommands, bound) };
+        return report with { Stalled = _commits.Look(_counters.CommandsCommitted, report.Protocol?.OldestPending, bound) };
     }
 
     /// <inheritdoc/>

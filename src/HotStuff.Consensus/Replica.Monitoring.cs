@@ -20,6 +20,7 @@ public sealed partial class Replica
         IsRemembering = _recovery.IsRunning,
         Floor = _safety.IsBelowFloor ? _safety.Record.Floor : null,
         ClockDifference = _clock.Difference,
+        OldestPending = _mempool.Oldest,
     };
 
     /// <summary>Sizes of retained input.</summary>

@@ -119,4 +119,7 @@ public sealed record ProtocolStatus(
 
     /// <summary>View that a QC must exceed before voting resumes; otherwise null.</summary>
     public View? Floor { get; init; }
+
+    /// <summary>The batch that has waited longest; null if none waits.</summary>
+    internal SegmentKey? OldestPending { get; init; }
 }

@@ -13,8 +13,8 @@ tests:
       - { series: 'up{job="hotstuff", instance="b"}', values: '1x80 0x7 1x360' }
       - { series: 'hotstuff_ready{job="hotstuff", instance="a", replica="r0"}', values: '1x40 stale _x7 0x2 1x398' }
       - { series: 'hotstuff_ready{job="hotstuff", instance="b", replica="r1"}', values: '1x80 stale _x7 0x2 1x358' }
-      - { series: 'hotstuff_blocks_total{job="hotstuff", instance="a", replica="r0"}', values: '0+3000x40 stale _x7 0+3000x400' }
-      - { series: 'hotstuff_blocks_total{job="hotstuff", instance="b", replica="r1"}', values: '0+3000x80 stale _x7 0+3000x360' }
+      - { series: 'hotstuff_commands_total{job="hotstuff", instance="a", replica="r0"}', values: '0+3000x40 stale _x7 0+3000x400' }
+      - { series: 'hotstuff_commands_total{job="hotstuff", instance="b", replica="r1"}', values: '0+3000x80 stale _x7 0+3000x360' }
       - { series: 'hotstuff_pending_commands{job="hotstuff", instance="a", replica="r0"}', values: '900x40 stale _x7 900x400' }
       - { series: 'hotstuff_executed_height{job="hotstuff", instance="a", replica="r0"}', values: '0+3000x40 stale _x7 144000+3000x400' }
       - { series: 'hotstuff_executed_height{job="hotstuff", instance="b", replica="r1"}', values: '0 0+3000x79 stale _x7 261000+3000x360' }
@@ -33,7 +33,7 @@ tests:
     input_series:
       - { series: 'up{job="hotstuff", instance="a"}', values: '1x600' }
       - { series: 'hotstuff_ready{job="hotstuff", instance="a", replica="r0"}', values: '1x600' }
-      - { series: 'hotstuff_blocks_total{job="hotstuff", instance="a", replica="r0"}', values: '0x19 3x20 6x20 9x540' }
+      - { series: 'hotstuff_commands_total{job="hotstuff", instance="a", replica="r0"}', values: '0x19 3x20 6x20 9x540' }
       - { series: 'hotstuff_pending_commands{job="hotstuff", instance="a", replica="r0"}', values: '0x18 1 0x20 1 0x19 1 0x540' }
       - { series: 'hotstuff_executed_height{job="hotstuff", instance="a", replica="r0"}', values: '0x18 3x21 6x20 9x540' }
       - { series: 'hotstuff_executed_height{job="hotstuff", instance="b", replica="r1"}', values: '0x19 3x21 6x20 9x539' }
@@ -102,11 +102,12 @@ tests:
         exp_samples:
           - { labels: '{alertname="HotStuffReplicaNotReady"}', value: 1 }
 
-  - name: commands wait
+  - name: commands wait while empty blocks are committed
     interval: 1m
     input_series:
-      - { series: 'hotstuff_blocks_total{job="hotstuff", instance="a", replica="r0"}', values: '0+100x10 1000x20' }
-      - { series: 'hotstuff_blocks_total{job="hotstuff", instance="b", replica="r1"}', values: '0+100x10 1000x20' }
+      - { series: 'hotstuff_blocks_total{job="hotstuff", instance="a", replica="r0"}', values: '0+100x30' }
+      - { series: 'hotstuff_commands_total{job="hotstuff", instance="a", replica="r0"}', values: '0+100x10 1000x20' }
+      - { series: 'hotstuff_commands_total{job="hotstuff", instance="b", replica="r1"}', values: '0+100x10 1000x20' }
       - { series: 'hotstuff_pending_commands{job="hotstuff", instance="a", replica="r0"}', values: '5x30' }
       - { series: 'hotstuff_pending_commands{job="hotstuff", instance="b", replica="r1"}', values: '0x30' }
     promql_expr_test:

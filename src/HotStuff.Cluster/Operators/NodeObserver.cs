@@ -68,14 +68,15 @@ internal sealed class NodeObserver(IOperatedNode node, TimeProvider time)
     }
 }
 
-/// <summary>Detects a stall: commands are pending, but the committed height does not change between checks. Thread-safe.</summary>
+/// <summary>Detects a stall: one batch stays pending between checks, and no command is committed. Thread-safe.</summary>
+/// <remarks>Empty blocks are no progress. Batches that come and expire are no stall, or a client could make replicas unready.</remarks>
 internal sealed class CommitWatch(TimeProvider time)
 {
     /// <summary>Longer than a leader's machine takes to restart, and than replicas take to agree on a view after a partition.</summary>
     public static readonly TimeSpan Least = TimeSpan.FromSeconds(30);
 
     private readonly Lock _lock = new();
-    private (Height Committed, long Since)? _waiting;
+    private (long Commands, SegmentKey Oldest, long Since)? _waiting;
 
     /// <summary>The longest normal wait: twice the views of f silent leaders in a row and of the next one.</summary>
     public static TimeSpan Bound(Committee committee, PacemakerSettings views)
@@ -86,14 +87,14 @@ internal sealed class CommitWatch(TimeProvider time)
     }
 
     /// <summary>Records a sample; returns the stall's duration if it exceeds the bound.</summary>
-    public TimeSpan? Look(Height committed, long pending, TimeSpan bound)
+    public TimeSpan? Look(long committedCommands, SegmentKey? oldestPending, TimeSpan bound)
     {
         lock (_lock)
         {
-            if (pending == 0)
+            if (oldestPending is not { } oldest)
                 _waiting = null;
-            else if (_waiting?.Committed != committed)
-                _waiting = (committed, time.GetTimestamp());
+            else if (_waiting?.Commands != committedCommands || _waiting.Value.Oldest != oldest)
+                _waiting = (committedCommands, oldest, time.GetTimestamp());
             return _waiting is { } waiting && time.GetElapsedTime(waiting.Since) is var waited && waited > bound ? waited : null;
         }
     }

@@ -22,6 +22,7 @@ public sealed class Mempool
     private readonly Queue<SegmentKey> _committedOrder = new();
     private OriginQueue? _unnamed;
     private Height _firstExpiry = new(long.MaxValue);
+    private long _copies;
     private long _selections;
     private long _turn;
     private int _first;
@@ -55,6 +56,10 @@ public sealed class Mempool
 
     /// <summary>Whether nothing waits.</summary>
     public bool IsEmpty => _byKey.Count == 0;
+
+    /// <summary>The batch that has waited longest; null if none waits.</summary>
+    internal SegmentKey? Oldest =>
+        _queues.Select(queue => queue.ByArrival.FirstOrDefault()).OfType<WaitingSegment>().MinBy(first => first.Serial)?.Segment.Key;
 
     /// <summary>The arrival time of the batches that are added next.</summary>
     internal TimeSpan Now { get; set; }
@@ -205,7 +210,7 @@ public sealed class Mempool
             Commands += segment.Count;
         }
 
-        var copy = new WaitingSegment(batch, queue, segment);
+        var copy = new WaitingSegment(batch, queue, segment) { Serial = ++_copies };
         batch.Copies.Add(copy);
         queue.Add(copy);
         Bytes += segment.Encoded.Length;

@@ -40,6 +40,9 @@ internal sealed class WaitingSegment
 
     public OriginQueue Queue { get; }
 
+    /// <summary>Numbers the copies of a mempool in the order of their arrival.</summary>
+    public long Serial { get; init; }
+
     /// <summary>The signature of these commands that expires last.</summary>
     public CommandSegment Segment { get; set; }
 

@@ -15,21 +15,28 @@ public sealed class CommitWatchTests
     [Fact]
     public void Commands_that_wait_while_nothing_is_committed_are_noticed_and_forgotten_with_the_next_commit()
     {
-        Assert.Null(Look(height: 7, pending: 1, after: 0));
-        Assert.Null(Look(height: 7, pending: 9, after: 30));
-        Assert.Equal(TimeSpan.FromSeconds(31), Look(height: 7, pending: 3, after: 1));
-        Assert.Null(Look(height: 8, pending: 3, after: 5));
-        Assert.Null(Look(height: 8, pending: 3, after: 30));
+        Assert.Null(Look(commands: 7, oldest: 1, after: 0));
+        Assert.Null(Look(commands: 7, oldest: 1, after: 30));
+        Assert.Equal(TimeSpan.FromSeconds(31), Look(commands: 7, oldest: 1, after: 1));
+        Assert.Null(Look(commands: 8, oldest: 1, after: 5));
+        Assert.Null(Look(commands: 8, oldest: 1, after: 30));
     }
 
     [Fact]
     public void An_idle_replica_is_fine_however_long_and_also_when_each_look_meets_a_new_command()
     {
-        Assert.Null(Look(height: 7, pending: 0, after: 0));
-        Assert.Null(Look(height: 7, pending: 1, after: 3600));
-        Assert.Null(Look(height: 8, pending: 1, after: 3600));
-        Assert.Null(Look(height: 9, pending: 0, after: 3600));
-        Assert.Null(Look(height: 9, pending: 1, after: 3600));
+        Assert.Null(Look(commands: 7, oldest: null, after: 0));
+        Assert.Null(Look(commands: 7, oldest: 1, after: 3600));
+        Assert.Null(Look(commands: 8, oldest: 1, after: 3600));
+        Assert.Null(Look(commands: 9, oldest: null, after: 3600));
+        Assert.Null(Look(commands: 9, oldest: 1, after: 3600));
+    }
+
+    [Fact]
+    public void Batches_that_come_and_expire_are_no_stall()
+    {
+        for (var sequence = 1; sequence <= 5; sequence++)
+            Assert.Null(Look(commands: 7, oldest: sequence, after: 20));
     }
 
     [Theory]
@@ -44,9 +51,9 @@ public sealed class CommitWatchTests
         Assert.Equal(TimeSpan.FromSeconds(seconds), CommitWatch.Bound(committee, views));
     }
 
-    private TimeSpan? Look(long height, int pending, int after)
+    private TimeSpan? Look(long commands, int? oldest, int after)
     {
         _time.Advance(TimeSpan.FromSeconds(after));
-        return _watch.Look(new Height(height), pending, Bound);
+        return _watch.Look(commands, oldest is { } sequence ? new SegmentKey(default, sequence, 1) : null, Bound);
     }
 }
