@@ -120,9 +120,8 @@ public sealed partial class ReplicaNode
             Misbehave = misbehave,
             Recorder = _recorder,
             RecordsMetrics = settings.RecordsMetrics,
-            SpreadAbove = settings.SpreadAbove,
+            Driver = new DriverSettings(settings.SpreadAbove, settings.ViewsInTimeout),
             ExecutesQuickly = stateMachine is KeyValueStore && !settings.State.IsOnDisk,
-            Views = new ViewLengths(settings.Pacemaker, settings.ViewsInTimeout),
             Stored = _stored,
         })
             .WithDispatcher(ConsensusSystem.ConsensusDispatcher)

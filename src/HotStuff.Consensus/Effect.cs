@@ -15,10 +15,24 @@ public abstract record Effect
     public sealed record Keep(Block Block) : Effect;
 
     /// <summary>Send to one peer.</summary>
-    public sealed record Send(ReplicaId To, ConsensusMessage Message) : Effect;
+    public sealed record Send(ReplicaId To, ConsensusMessage Message) : Effect
+    {
+        /// <summary>If set, the message waits behind votes on its link, and is dropped there once this is true.</summary>
+        internal Func<bool>? IsObsolete { get; init; }
+    }
 
     /// <summary>Send to all peers.</summary>
-    public sealed record Broadcast(ConsensusMessage Message) : Effect;
+    public sealed record Broadcast(ConsensusMessage Message) : Effect
+    {
+        /// <summary>Peers that get the message in another form.</summary>
+        internal ImmutableArray<ReplicaId> Except { get; init; } = [];
+    }
+
+    /// <summary>Send a message of dissemination to one peer.</summary>
+    internal sealed record Spread(ReplicaId To, SpreadMessage Message) : Effect;
+
+    /// <summary>Decode and verify the proposal like one that arrived whole.</summary>
+    internal sealed record Verify(AssembledProposal Proposal) : Effect;
 
     /// <summary>
     /// Return an own message as <see cref="ReplicaEvent.Echoed"/>, so it counts locally only once it may count elsewhere.
@@ -26,7 +40,11 @@ public abstract record Effect
     public sealed record Echo(ConsensusMessage Message) : Effect;
 
     /// <summary>Forward commands to a replica that proposes sooner.</summary>
-    public sealed record PassOn(ReplicaId To, ImmutableArray<CommandSegment> Segments) : Effect;
+    public sealed record PassOn(ReplicaId To, ImmutableArray<CommandSegment> Segments) : Effect
+    {
+        /// <summary>Whether the commands wait behind votes on the link.</summary>
+        internal bool IsBulk { get; init; }
+    }
 
     /// <summary>Tell local clients that their commands were rejected.</summary>
     public sealed record RefuseCommands(ImmutableArray<CommandSegment> Segments) : Effect;
@@ -153,6 +171,9 @@ public enum TimerKind
 
     /// <summary>Sends an uncertified vote to the proposer. In <c>fast</c>, broadcasts an idle leader's certificates.</summary>
     Certificate,
+
+    /// <summary>Ends a proposal's wait for batches that are being disseminated.</summary>
+    Lanes,
 }
 
 /// <summary>Timer identity. Epoch and view reveal stale ticks.</summary>

@@ -29,10 +29,11 @@ internal sealed class GroupCommit
 
     /// <summary>
     /// Whether the effect may overtake a flush. Certificates contain only shares that their signers have persisted, including this
-    /// replica's (<see cref="Effect.Echo"/>).
+    /// replica's (<see cref="Effect.Echo"/>). Of the messages of dissemination, only a proposal is signed.
     /// </summary>
     private static bool PromisesNothing(Effect effect) =>
-        effect is Effect.CombineVotes or Effect.CombineComplaints or Effect.Broadcast { Message: NextView };
+        effect is Effect.CombineVotes or Effect.CombineComplaints or Effect.Broadcast { Message: NextView }
+            or Effect.Spread { Message: not ShortProposal } or Effect.Verify or Effect.StartTimer { Timer.Kind: TimerKind.Lanes };
 
     /// <summary>Starts a write of all queued Persists; null if there are none or a write is in progress.</summary>
     public (SafetyRecord Record, ImmutableArray<Block> Blocks)? NextWrite()

@@ -71,9 +71,9 @@ public sealed partial class Replica
         {
             _mempool.Remove(block);
             _forwarding.NoteCommitted(block);
+            _lanes?.OnCommitted(block);
         }
 
-        _mempool.Expire(_tree.Root.Height.Next);
         if (!committed.IsEmpty)
         {
             _outbox.Add(new Effect.Commit(committed) { Certificate = certificate?.Block == committed[^1].Id ? certificate : null });
@@ -158,7 +158,8 @@ public sealed partial class Replica
         if ((MissingClosingBlock ?? _missing?.Block) is not { } head)
             return;
         StoreCertifiedOrphans();
-        _outbox.Add(new Effect.FetchBlocks(head, _tree.Root.Height) { Stored = _storedHeights });
+        if (_lanes?.HoldsFetch(block => block == head || _orphans.HasChildOf(block)) != true)
+            _outbox.Add(new Effect.FetchBlocks(head, _tree.Root.Height) { Stored = _storedHeights });
         EnsureFetchTimer();
     }
 
@@ -191,6 +192,7 @@ public sealed partial class Replica
         // Pending commands may be in the snapshot and never be ordered again. Unanswered clients retry.
         if (_mempool.Clear() is { IsEmpty: false } waiting)
             _outbox.Add(new Effect.RefuseCommands(waiting));
+        _lanes?.OnSnapshot();
         _outbox.Add(new Effect.Restart(root));
         _pacemaker.Committed(1);
         BroadcastEndShare();

@@ -10,16 +10,9 @@ public sealed partial class Replica
     // Whether the last choice of commands left out a batch that is on its way to the others.
     private bool _awaitsLanes;
 
-    internal long MempoolBytes => _options.MempoolBytes;
-
-    /// <summary>Lets a new disseminator restrict the batches of this validator's blocks. The host must drive it.</summary>
-    internal Disseminator Disseminate(long spreadAbove, long firstNumber, Disseminator? ofEpochBefore = null)
-    {
-        _lanes = new Disseminator(_committee, _self, _options, spreadAbove, firstNumber) { Mempool = _mempool };
-        if (ofEpochBefore is not null)
-            _lanes.TakeOver(ofEpochBefore);
-        return _lanes;
-    }
+    /// <summary>Starts dissemination for this validator. The <see cref="ReplicaDriver"/> gives it the messages of peers.</summary>
+    internal Disseminator Disseminate(LaneContext context, long firstNumber) =>
+        _lanes = _forwarding.Lanes = new Disseminator(context, _options, _mempool, firstNumber);
 
     /// <summary>The votes for an empty block bring new marks. After many of them, each waits for Delta, to spare the processors.</summary>
     private bool PausesForLanes()
@@ -33,17 +26,21 @@ public sealed partial class Replica
     private void OnCommands(ReplicaEvent.CommandsArrived arrived)
     {
         _mempool.Now = _lanes?.Now ?? default;
-        var taken = ImmutableArray.CreateBuilder<CommandSegment>(arrived.Segments.Length);
+        var added = ImmutableArray.CreateBuilder<CommandSegment>();
         var refused = ImmutableArray.CreateBuilder<CommandSegment>();
         foreach (var segment in arrived.Segments)
         {
-            // Non-validators see no commits and would forward forever.
-            if (!FitsBlock(segment) || !IsValidator)
+            var isNew = !arrived.PassedOn && !_mempool.IsOwn(segment.Key);
+            if (!Take(segment, arrived))
+            {
                 refused.Add(segment);
-            else if (!EpochChange.IsChange(segment))
-                (AddToMempool(segment, arrived) ? taken : refused).Add(segment);
-            else if (!TakeChange(segment, arrived.PassedOn))
-                refused.Add(segment);
+            }
+            // A client that repeats a batch, or signs it again, causes no traffic.
+            else if (isNew && _mempool.FindOwn(segment.Key) is { } waiting)
+            {
+                added.Add(waiting.Segment);
+                _lanes?.Offer(waiting, arrived.IsRetry);
+            }
         }
 
         if (refused.Count > 0)
@@ -53,15 +50,19 @@ public sealed partial class Replica
                 _outbox.Add(new Effect.RefuseCommands(refused.ToImmutable()));
         }
 
-        if (taken.Count == 0)
-            return;
-        if (!arrived.PassedOn)
-            _lanes?.Offer(taken.Where(segment => _mempool.IsOwn(segment.Key)), _mempool.OwnBytes);
-        if (!arrived.PassedOn && NextProposer != _self)
-            _outbox.Add(new Effect.PassOn(NextProposer, taken.ToImmutable()));
+        if (added.Count > 0 && NextProposer != _self)
+            _forwarding.Forward(NextProposer, added.ToImmutable());
         // Commands from an unnamed peer were broadcast.
-        if (!arrived.PassedOn || arrived.ForwardedBy is not null)
+        if (!_mempool.IsEmpty && (!arrived.PassedOn || arrived.ForwardedBy is not null))
             _forwarding.EnsureTimer();
+    }
+
+    private bool Take(CommandSegment segment, ReplicaEvent.CommandsArrived arrived)
+    {
+        // Non-validators see no commits and would forward forever.
+        if (!FitsBlock(segment) || !IsValidator)
+            return false;
+        return EpochChange.IsChange(segment) ? TakeChange(segment, arrived.PassedOn) : AddToMempool(segment, arrived);
     }
 
     private bool AddToMempool(CommandSegment segment, ReplicaEvent.CommandsArrived arrived) =>
@@ -95,19 +96,36 @@ public sealed partial class Replica
             return [];
         if (_change is { } change)
             return [change];
-        _mempool.Expire(parent.Height.Next);
-        var admit = Admission(parent.Height.Next);
+        DropExpired(parent.Height.Next);
         return _mempool.IsEmpty
             ? []
-            : _mempool.Pick(_tree.SegmentsUpTo(parent), _options.OwnBlockCommands, _options.OwnBlockBytes, _proposalCount, admit);
+            : _mempool.Pick(_tree.SegmentsUpTo(parent), _options.OwnBlockCommands, _options.OwnBlockBytes, _proposalCount, Admission());
     }
 
-    private Func<WaitingSegment, CommandSegment?>? Admission(Height height) => _lanes?.Admission(height) is not { } admit ? null : waiting =>
+    private Func<WaitingSegment, CommandSegment?>? Admission() => _lanes?.Router.Admission() is not { } admit ? null : waiting =>
     {
         var admitted = admit(waiting);
         _awaitsLanes |= admitted is null;
         return admitted;
     };
+
+    /// <summary>
+    /// Drops the batches that the next leader drops. If other replicas kept waiting for them, a client could make honest leaders time out.
+    /// </summary>
+    private void DropExpired()
+    {
+        if (_mempool.IsEmpty)
+            return;
+        var current = _lastSeen is { } seen && seen.View == _pacemaker.View ? _tree.Find(seen.Id) : null;
+        DropExpired((current ?? _tree.Find(_safety.HighQc.Block) ?? _tree.Root).Height.Next);
+    }
+
+    private void DropExpired(Height next)
+    {
+        if (_mempool.TakeExpired(next) is { IsEmpty: false } own)
+            _outbox.Add(new Effect.RefuseCommands(own));
+        _lanes?.Expire(next);
+    }
 
     private void OnForwardTimer()
     {

@@ -90,6 +90,10 @@ public sealed partial class Replica
     /// <summary>Last written safety record.</summary>
     internal SafetyRecord Persisted => _outbox.Persisted;
 
+    internal Committee Committee => _committee;
+
+    internal ReplicaOptions Options => _options;
+
     internal bool HasReplacedLock => _safety.HasReplacedLock;
 
     internal SafetyStep StartFrom(SafetyRecord record) =>
@@ -194,6 +198,7 @@ public sealed partial class Replica
         FollowSalvage();
         VoteForCertified();
         TryPropose();
+        DropExpired();
         UpdateViewTimer();
         return _outbox.Drain();
     }

@@ -153,6 +153,18 @@ public abstract record ReplicaEvent
         internal override Epoch? InEpoch => null;
     }
 
+    /// <summary>For <see cref="ReplicaDriver"/>: a message of dissemination arrived. The batch of a lane is verified.</summary>
+    internal sealed record SpreadReceived(ReplicaId From, SpreadMessage Message) : ReplicaEvent
+    {
+        internal override Epoch? InEpoch => null;
+    }
+
+    /// <summary>For <see cref="ReplicaDriver"/>: these peers are connected now.</summary>
+    internal sealed record LinksChanged(IReadOnlyDictionary<ReplicaId, PeerLanes> Links) : ReplicaEvent
+    {
+        internal override Epoch? InEpoch => null;
+    }
+
     /// <summary>A timer expired.</summary>
     public sealed record TimerFired(TimerKey Timer) : ReplicaEvent
     {

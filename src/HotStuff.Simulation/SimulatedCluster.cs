@@ -182,6 +182,17 @@ public sealed class SimulatedCluster
     /// <summary>Reserves two recovery request numbers per start.</summary>
     internal UInt128? NextInquiry() => Inquires ? (UInt128)(_inquiries += 2) : null;
 
+    /// <summary>Tells the replicas which of their peers run, after one has started or crashed.</summary>
+    internal void UpdateLinks()
+    {
+        var running = _replicas.Where(replica => replica.IsUp).DistinctBy(replica => replica.Id).ToList();
+        foreach (var replica in running)
+        {
+            replica.Advance(new ReplicaEvent.LinksChanged(running.Where(peer => peer != replica)
+                .ToDictionary(peer => peer.Id, peer => peer.Settings.SpreadAbove > 0 ? PeerLanes.Reads : PeerLanes.Whole)));
+        }
+    }
+
     internal void Send(int from, ReplicaId to, Posted posted)
     {
         for (var node = 0; node < Replicas.Count; node++)

@@ -19,19 +19,22 @@ public sealed partial class SimulatedReplica
                 Disk.Keep(keep.Block);
                 break;
             case Effect.Send send:
-                if (_lanes is not null && send.Message is Vote && send.To == Replica.NextProposer && _lanes.MarksFor(send.To) is { } marks)
-                    Spread(send.To, marks);
                 _cluster.Send(Node, send.To, new Posted(send.Message));
                 break;
             case Effect.Broadcast broadcast:
-                Broadcast(broadcast.Message);
+                Broadcast(broadcast);
+                break;
+            case Effect.Spread spread:
+                _cluster.Send(Node, spread.To, new Posted(spread.Message));
+                break;
+            case Effect.Verify { Proposal: var assembled }:
+                Schedule(TimeSpan.Zero, () => Verify(assembled));
                 break;
             case Effect.Echo echo:
                 _echoes.Enqueue(echo.Message);
                 break;
             case Effect.PassOn passOn:
-                if ((Lanes?.StillNeeded(passOn) ?? passOn.Segments) is { IsEmpty: false } needed)
-                    _cluster.Send(Node, passOn.To, new Posted(passOn with { Segments = needed }, Id));
+                _cluster.Send(Node, passOn.To, new Posted(passOn, Id));
                 break;
             case Effect.CombineVotes or Effect.CombineComplaints or Effect.CombineEnds:
                 Soon(Epoch.Verifier.Combine(effect));
@@ -64,8 +67,6 @@ public sealed partial class SimulatedReplica
             case Effect.StopTimer stop:
                 _timers[(int)stop.Kind] = 0;
                 break;
-            case Effect.FetchBlocks when Lanes is { HoldsFetches: true }:
-                break;
             case Effect.FetchBlocks fetch:
                 Fetch(fetch);
                 break;
@@ -83,6 +84,25 @@ public sealed partial class SimulatedReplica
             default:
                 throw new ArgumentException($"not an effect: {effect}", nameof(effect));
         }
+    }
+
+    private void Broadcast(Effect.Broadcast broadcast)
+    {
+        var posted = new Posted(broadcast.Message);
+        // Includes its own id, to reach its twin.
+        foreach (var peer in Epoch.Committee.Members)
+        {
+            if (!broadcast.Except.Contains(peer))
+                _cluster.Send(Node, peer, posted);
+        }
+    }
+
+    private void Verify(AssembledProposal assembled)
+    {
+        if (assembled.TryDecode(Epoch.Committee.Chain, Epoch.Limits) is { } block)
+            Receive(new Posted(new Proposal(block, assembled.Short.EntryCertificate, assembled.Short.Signature)), assembled.From);
+        else
+            Count(Refusal.BadPayload);
     }
 
     private void StartTimer(Effect.StartTimer start)

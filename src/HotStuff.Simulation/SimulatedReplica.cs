@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
@@ -21,7 +22,7 @@ public sealed partial class SimulatedReplica
     private readonly List<SegmentResults> _replies = [];
     private readonly Queue<ConsensusMessage> _echoes = [];
     private Succession _succession;
-    private Replica? _replica;
+    private ReplicaDriver? _driver;
     private ByzantineContext _context = null!;
     private long _timer;
     private int _fetches;
@@ -73,6 +74,11 @@ public sealed partial class SimulatedReplica
         }
     }
 
+    /// <summary>Its settings, from its next start on. By default it has neither dissemination nor adaptive timeouts.</summary>
+    internal DriverSettings Settings { get; set; }
+
+    private ClockReading Now => new(new TimeSpan(_cluster.Now.Ticks * Clock / RightClock), TimeOfDay);
+
     /// <summary>The injected clock offset.</summary>
     internal TimeSpan ClockSet { get; set; }
 
@@ -83,13 +89,13 @@ public sealed partial class SimulatedReplica
     internal RecordedSigner? Signer { get; private set; }
 
     /// <summary>Whether it runs.</summary>
-    public bool IsUp => _replica is not null;
+    public bool IsUp => _driver is not null;
 
     /// <summary>The protocol status; only while it runs.</summary>
     public ProtocolStatus Status => Replica.Status;
 
     /// <summary>The protocol's state machine; only while it runs.</summary>
-    public Replica Replica => _replica ?? throw new InvalidOperationException($"{Id} is down");
+    public Replica Replica => _driver?.Replica ?? throw new InvalidOperationException($"{Id} is down");
 
     /// <summary>The last view entered.</summary>
     public View View { get; private set; }
@@ -113,10 +119,11 @@ public sealed partial class SimulatedReplica
         _succession = new Succession(Id);
         foreach (var end in Disk.Ends)
             _succession.Note(end);
-        Recover(stoppedCleanly: false);
+        _driver = new ReplicaDriver(Recover(stoppedCleanly: false), Settings, Now) { Intercept = Intercept };
         _replies.Clear();
         Execute(Disk.Committed);
         Advance(new ReplicaEvent.Started());
+        _cluster.UpdateLinks();
         foreach (var peer in _cluster.Replicas)
         {
             if (peer.Id == Id || !peer.IsUp || !_cluster.Connects(Node, peer.Node))
@@ -136,12 +143,13 @@ public sealed partial class SimulatedReplica
     /// <summary>Stops the replica immediately, keeping its disk.</summary>
     public void Crash()
     {
-        if (_replica is null)
+        if (_driver is null)
             return;
         DropQueues();
-        _replica = null;
+        _driver = null;
         _effectsToCrash = null;
         Array.Clear(_timers);
+        _cluster.UpdateLinks();
         _cluster.Crashed(this);
     }
 
@@ -171,20 +179,21 @@ public sealed partial class SimulatedReplica
     /// <summary>Handles an event and performs its effects.</summary>
     public void Advance(ReplicaEvent happened)
     {
-        if (_replica is null)
+        if (_driver is null)
             return;
-        _lanes?.Now = _cluster.Now;
-        var effects = _replica.Advance(happened, TimeOfDay);
-        _cluster.Observe(this, happened, effects);
-        _lanes?.Observe(effects);
-        foreach (var effect in Behaviour is null ? effects : [.. Behaviour.Instead(_context, happened, effects)])
+        foreach (var effect in _driver.Handle(happened, Now))
         {
             if (!WaitsForDisk(effect) && !Do(effect))
                 return;
         }
 
         Continue();
-        FlushLanes();
+    }
+
+    private ImmutableArray<Effect> Intercept(ReplicaEvent happened, ImmutableArray<Effect> effects)
+    {
+        _cluster.Observe(this, happened, effects);
+        return Behaviour is null ? effects : [.. Behaviour.Instead(_context, happened, effects)];
     }
 
     private void Continue()
@@ -205,16 +214,12 @@ public sealed partial class SimulatedReplica
         _cluster.Executed(this, opening, []);
         _succession.Note(begin.Handover);
         Array.Clear(_timers);
-        var early = _earlyBatches.TakeAll();
-        Recover(stoppedCleanly: begin.KnowsItsPast, _lanes);
+        var firstInputs = _driver!.BeginEpoch(Recover(stoppedCleanly: begin.KnowsItsPast), begin, Now);
         // New members may not learn of the epoch otherwise.
         foreach (var joined in Epoch.Committee.Members.Where(member => member != Id && !before.Contains(member)))
             _cluster.Send(Node, joined, new Posted(new EpochEnd(Id, begin.Handover)));
-        Advance(new ReplicaEvent.Started());
-        if (!begin.Waiting.IsEmpty)
-            Advance(new ReplicaEvent.CommandsArrived(begin.Waiting, PassedOn: false));
-        foreach (var (from, batch) in early)
-            Receive(batch, from);
+        foreach (var input in firstInputs)
+            Advance(input);
     }
 
     private void Answer(ReplicaId to, ConsensusMessage? answer)
@@ -223,7 +228,7 @@ public sealed partial class SimulatedReplica
             _cluster.Send(Node, to, new Posted(answer));
     }
 
-    private void Recover(bool stoppedCleanly, Disseminator? lanes = null)
+    private Replica Recover(bool stoppedCleanly)
     {
         _echoes.Clear();
         var signer = Id.Index < _cluster.Keys.Signers.Count ? _cluster.Keys.Signers[Id.Index] : new ModelSigner(Id);
@@ -231,18 +236,19 @@ public sealed partial class SimulatedReplica
             Signer ??= new RecordedSigner(signer, _cluster.Keys.Committee.Chain);
         var recovered = Disk.Recover() with { Inquiry = _cluster.NextInquiry(), StoppedCleanly = stoppedCleanly };
         var options = _cluster.Options with { Limits = Epoch.Limits };
-        _replica = new Replica(Epoch.Committee, Epoch.Rules, Epoch.Leaders, Signer ?? signer, options, recovered);
-        _context = new ByzantineContext(Epoch.Committee, Epoch.Rules, Epoch.Leaders, signer, _replica, options);
-        OpenLanes(lanes);
+        var replica = new Replica(Epoch.Committee, Epoch.Rules, Epoch.Leaders, Signer ?? signer, options, recovered);
+        _context = new ByzantineContext(Epoch.Committee, Epoch.Rules, Epoch.Leaders, signer, replica, options);
+        return replica;
     }
 
     internal void Receive(Posted posted, ReplicaId sender)
     {
-        if (_replica is null)
+        if (_driver is null)
             return;
         if (posted.Message is SpreadMessage spread)
         {
-            Receive(spread, sender);
+            if (spread is not LaneBatch batch || Epoch.Verifier.Verify(new Unverified<CommandSegment>(batch.Segment)).Value is not null)
+                Advance(new ReplicaEvent.SpreadReceived(sender, spread));
             return;
         }
 
@@ -291,10 +297,10 @@ public sealed partial class SimulatedReplica
     /// <summary>A crash or epoch change cancels the action.</summary>
     private void Schedule(TimeSpan after, Action action)
     {
-        var life = _replica;
+        var life = _driver?.Replica;
         _cluster.Schedule(after, () =>
         {
-            if (life == _replica)
+            if (life == _driver?.Replica)
                 action();
         });
     }

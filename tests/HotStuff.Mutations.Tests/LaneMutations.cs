@@ -6,26 +6,34 @@ namespace HotStuff.Mutations.Tests;
 [Trait("Run", "long")]
 public sealed class LaneMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {
-    private const string Proposals = "src/HotStuff.Consensus/Dissemination/Disseminator.Proposals.cs";
+    private const string Assembler = "src/HotStuff.Consensus/Dissemination/ProposalAssembler.cs";
+    private const string Router = "src/HotStuff.Consensus/Dissemination/BatchRouter.cs";
+    private const string Marks = "src/HotStuff.Consensus/Dissemination/Watermarks.cs";
     private const string OfQuorum = ".ElementAt(committee.Quorum - 1)";
 
     internal static readonly Mutant[] Mutants =
     [
-        new("nobody asks for parts", Proposals, "if (!wanted.IsEmpty)", "if (false)", ["a lane that leaves one out"], ["ShortViews"]),
+        new(
+            "nobody asks for parts",
+            Assembler,
+            "context.Send(proposal.From, new PartsRequest(proposal.Id, wanted));",
+            "_ = wanted;",
+            ["a lane that leaves one out"],
+            ["ShortViews"]),
         new(
             "a batch that no quorum has is never proposed",
-            Proposals,
-            "if (entries.Exists(entry => IsMoving(entry, waiting.Batch)) || IsLarge(wholeBytes))",
-            "if (wholeBytes >= 0)",
+            Router,
+            "route == Route.Stalled && context.IsLarge(stalledBytes)",
+            "route == Route.Stalled",
             ["lost marks"],
             ["EventualCommit"]),
-        new("the lowest marks decide", Proposals, OfQuorum, ".Last()", ["low marks"], ["LinksOnce"]),
-        new("the highest marks decide", Proposals, OfQuorum, ".First()", ["high marks"], ["LinksOnce"]),
+        new("the lowest marks decide", Marks, OfQuorum, ".Last()", ["low marks"], ["LinksOnce"]),
+        new("the highest marks decide", Marks, OfQuorum, ".First()", ["high marks"], ["LinksOnce"]),
         new(
             "tags of lanes are not compared",
             "src/HotStuff.Consensus/Dissemination/UnfinishedProposal.cs",
-            "found.Contains(null) || TagOf(Id, found!) != use.Tag",
-            "found.Contains(null)",
+            "|| TagOf(Id, found!) != awaited.Use.Tag",
+            "",
             ["two contents under one number"],
             ["ShortViews"]),
         new(

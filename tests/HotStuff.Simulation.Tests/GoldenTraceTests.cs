@@ -13,14 +13,14 @@ public class GoldenTraceTests
     private const int Seeds = 20;
 
     [Theory]
-    [InlineData("chained", 4, "26792c9c243677a2")]
-    [InlineData("chained", 7, "e6b283293fe58145")]
-    [InlineData("hotstuff2", 4, "6ab5bdf644dadc63")]
-    [InlineData("hotstuff2", 7, "fa6ec83890ea7ab4")]
-    [InlineData("basic", 4, "5069daa3600dc86d")]
-    [InlineData("basic", 7, "8507d264c4544ff4")]
-    [InlineData("fast", 4, "112477aedb55e07e")]
-    [InlineData("fast", 7, "fbecd11f7bd0206f")]
+    [InlineData("chained", 4, "093bc3618814c8f8")]
+    [InlineData("chained", 7, "1a35fb3203563599")]
+    [InlineData("hotstuff2", 4, "fa5bbe931207309a")]
+    [InlineData("hotstuff2", 7, "4929f4edcfdffd69")]
+    [InlineData("basic", 4, "8d794b97e0d2587a")]
+    [InlineData("basic", 7, "b4b08b35a7b63b48")]
+    [InlineData("fast", 4, "e06c60736a39ebf5")]
+    [InlineData("fast", 7, "3f11389d481c3ac9")]
     public void The_traces_of_a_range_of_seeds_are_the_same_byte_for_byte_in_every_process_and_on_every_machine(string protocol, int replicas, string digest)
     {
         using var all = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

@@ -10,6 +10,8 @@ public class LaneTests
     private const int Batches = 40;
     private const int InBatch = 50;
 
+    private static readonly DriverSettings EveryBatch = new(SpreadAbove: 1, ViewsInTimeout: 0);
+
     private readonly List<Envelope> _sent = [];
 
     public static TheoryData<string> Protocols => [.. ProtocolRules.Names];
@@ -44,7 +46,7 @@ public class LaneTests
         var cluster = Run("chained", started =>
         {
             started.AddReplicas(1);
-            started.Replicas[4].HasLanes = true;
+            started.Replicas[4].Settings = EveryBatch;
             var usual = started.Latency;
             started.Latency = sent => sent is { ToNode: 4, Message: EpochEnd } ? TimeSpan.FromMilliseconds(5) : usual(sent);
             started.Schedule(Second + TimeSpan.FromMilliseconds(10), () => started.Submit(
@@ -71,90 +73,6 @@ public class LaneTests
     }
 
     [Fact]
-    public void A_follower_keeps_only_its_latest_early_batches()
-    {
-        var (early, batch) = (new EarlyBatches(), Commands(client: 1, first: 1));
-
-        for (var number = 1; number <= 5; number++)
-            early.Add(new ReplicaId(0), new LaneBatch(number, batch), mostBytes: 2 * batch.Encoded.Length);
-
-        Assert.Equal([4, 5], early.TakeAll().Select(kept => kept.Batch.Number));
-        Assert.Empty(early.TakeAll());
-    }
-
-    [Fact]
-    public void A_batch_that_comes_after_its_commit_is_marked_but_does_not_wait_for_the_next_epoch()
-    {
-        var replica = Run("chained", _ => { }).Replicas[2];
-        var (lanes, waiting) = (replica.Replica.Disseminate(0, 1), Commands(client: 99, first: 1));
-        lanes.Peers = _ => PeerLanes.Reads;
-
-        lanes.Receive(new ReplicaId(0), new LaneBatch(1, waiting));
-        lanes.Receive(new ReplicaId(0), new LaneBatch(2, replica.CommittedSegments().Last()));
-
-        Assert.Equal([waiting], lanes.OfPeers().SelectMany(arrived => arrived.Segments));
-        Assert.Equal(2, lanes.MarksFor(new ReplicaId(1))!.Numbers[0]);
-    }
-
-    [Fact]
-    public void A_peer_with_a_new_link_gets_the_waiting_batches_before_later_ones()
-    {
-        var (lanes, late) = (Run("chained", _ => { }).Replicas[2].Replica.Disseminate(0, 1), new ReplicaId(0));
-        foreach (var (client, link) in new[] { (91, PeerLanes.Absent), (92, PeerLanes.Reads), (93, PeerLanes.Reads) })
-        {
-            lanes.Peers = peer => peer == late ? link : PeerLanes.Reads;
-            lanes.Offer([Commands(client, first: 1)], ownBytes: 1);
-            lanes.Observe([]);
-        }
-
-        Assert.All(lanes.Outgoing.GroupBy(sent => sent.To, sent => ((LaneBatch)sent.Message).Number), all => Assert.Equal([1, 2, 3], all));
-        Assert.Equal(9, lanes.Outgoing.Count);
-    }
-
-    [Fact]
-    public void After_a_snapshot_a_gateway_spreads_a_batch_that_its_client_sends_again()
-    {
-        var cluster = Run("chained", _ => { });
-        var (lanes, batch) = (cluster.Replicas[2].Replica.Disseminate(0, 1), Commands(client: 99, first: 1));
-        lanes.Peers = _ => PeerLanes.Reads;
-        lanes.Offer([batch], ownBytes: 1);
-
-        lanes.Observe([new Effect.Restart(cluster.Replicas[2].Committed[^1])]);
-        lanes.Offer([batch], ownBytes: 1);
-        lanes.Observe([]);
-
-        Assert.Equal(3, lanes.Outgoing.Count(sent => sent.Message is LaneBatch { Number: 2 }));
-    }
-
-    [Fact]
-    public void A_replica_that_is_behind_assembles_further_proposals_of_a_leader_whose_blocks_are_certified()
-    {
-        var cluster = Run("chained", _ => { });
-        var (from, _, message, _, _) = _sent.First(sent => sent is { Message: ShortProposal, ToNode: 2 });
-        var lanes = cluster.Replicas[2].Replica.Disseminate(0, 1);
-        var whole = (ShortProposal)message with { Lanes = [], Order = [], Whole = [] };
-
-        for (var i = 0; i < 9; i++)
-            lanes.Receive(from, whole);
-        lanes.Settle(cluster.Replicas[2].Committed.Last(block => block.Proposer == from));
-        lanes.Receive(from, whole);
-
-        Assert.Equal(5, lanes.Assembled.Count);
-    }
-
-    [Theory]
-    [InlineData((int)PeerLanes.Reads, 1, false)]
-    [InlineData((int)PeerLanes.Reads, 1_000, true)]
-    [InlineData((int)PeerLanes.Whole, 1_000, false)]
-    public void Only_a_large_forward_waits_behind_votes(int peer, int commands, bool mayWait)
-    {
-        var lanes = Run("chained", _ => { }).Replicas[2].Replica.Disseminate(spreadAbove: 1_000, 1);
-        lanes.Peers = _ => (PeerLanes)peer;
-
-        Assert.Equal(mayWait, lanes.MayWait(new ReplicaId(1), [Commands(client: 1, first: 1, commands)]));
-    }
-
-    [Fact]
     public void Leaders_that_wait_for_a_lost_batch_propose_few_empty_blocks()
     {
         var cluster = Run("chained", started => started.Deliver = sent => sent is not { Message: LaneBatch, FromNode: 0 });
@@ -170,7 +88,7 @@ public class LaneTests
     [Fact]
     public void A_replica_without_lanes_gets_whole_blocks_and_leads_in_its_turn()
     {
-        var cluster = Run("chained", started => started.Replicas[1].HasLanes = false);
+        var cluster = Run("chained", started => started.Replicas[1].Settings = default);
 
         Assert.DoesNotContain(_sent, sent => sent.Message is SpreadMessage && sent.ToNode == 1);
         Assert.Contains(_sent, sent => sent.Message is ShortProposal);
@@ -213,35 +131,6 @@ public class LaneTests
         cluster.Run(Second);
 
         Assert.DoesNotContain(_sent, sent => sent.Message is LaneBatch);
-    }
-
-    [Fact]
-    public void In_a_long_view_a_voter_renews_its_marks_a_few_times()
-    {
-        var lanes = Run("chained", _ => { }).Replicas[2].Replica.Disseminate(0, 1);
-        lanes.Peers = _ => PeerLanes.Reads;
-        lanes.MarksFor(new ReplicaId(1));
-
-        for (var number = 1; number <= 100; number++)
-        {
-            lanes.Now += TimeSpan.FromMilliseconds(10);
-            lanes.Receive(new ReplicaId(0), new LaneBatch(number, Commands(client: number, first: 1)));
-        }
-
-        Assert.Equal([2, 4, 6, 8, 10, 12, 14, 16], lanes.Outgoing.Select(sent => ((LaneMarks)sent.Message).Numbers[0]));
-    }
-
-    [Theory]
-    [InlineData((int)PeerLanes.Reads, 1, 0)]
-    [InlineData((int)PeerLanes.Absent, 1, 0)]
-    [InlineData((int)PeerLanes.Whole, Batches, Batches)]
-    public void Many_batches_that_no_lane_has_any_more_are_forwarded_slowly_to_all_but_released_programs(int peer, int first, int second)
-    {
-        var lanes = Run("chained", _ => { }).Replicas[2].Replica.Disseminate(0, 1);
-        lanes.Peers = _ => (PeerLanes)peer;
-        var forward = new Effect.PassOn(new ReplicaId(1), [.. Enumerable.Range(1, Batches).Select(client => Commands(client, first: 1))]);
-
-        Assert.Equal((first, second), (lanes.StillNeeded(forward).Length, lanes.StillNeeded(forward).Length));
     }
 
     [Fact]
@@ -294,7 +183,7 @@ public class LaneTests
     {
         var cluster = Run("chained", started => started.Deliver = sent => sent is not { Message: LaneBatch, FromNode: 0, ToNode: 2 });
         var messages = _sent.Select(sent => sent.Message).OfType<SpreadMessage>().DistinctBy(message => message.GetType()).ToList();
-        var (limits, dice, lanes) = (cluster.Options.Limits, new Dice(1), cluster.Replicas[2].Replica.Disseminate(0, 1));
+        var (limits, dice, replica) = (cluster.Options.Limits, new Dice(1), new DrivenReplica());
 
         Assert.Equal(5, messages.Count);
         foreach (var bytes in messages.Select(message => message.Encode()))
@@ -305,9 +194,9 @@ public class LaneTests
             {
                 var damaged = bytes[..(dice.Chance(200) ? dice.Between(1, bytes.Length) : bytes.Length)];
                 damaged[dice.Below(damaged.Length)] = (byte)dice.Next();
-                lanes.Now += Second;
+                replica.Now += Second;
                 if (SpreadMessage.TryDecode(damaged, limits) is { } message)
-                    lanes.Receive(new ReplicaId(0), message);
+                    replica.Receive(0, message);
             }
         }
     }
@@ -339,7 +228,7 @@ public class LaneTests
     {
         var cluster = new SimulatedCluster(4, protocol: protocol) { Watch = _sent.Add };
         foreach (var replica in cluster.Replicas)
-            replica.HasLanes = true;
+            replica.Settings = EveryBatch;
         prepare(cluster);
         cluster.Start();
         cluster.Run(Second);

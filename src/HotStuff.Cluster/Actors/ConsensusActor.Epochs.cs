@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
@@ -19,9 +18,8 @@ public sealed partial class ConsensusActor
             return;
         }
 
-        // The snapshot may have them.
-        _earlyBatches.TakeAll();
-        EnterEpoch(epochs.GoOnFrom(checkpoint.Root.Value), [], lanes: null);
+        var next = epochs.GoOnFrom(checkpoint.Root.Value);
+        EnterEpoch(next, _driver.JoinEpoch(next.Replica, Now));
         DrainFollowUps();
     }
 
@@ -31,10 +29,11 @@ public sealed partial class ConsensusActor
         if (_interpreter.NextEpoch is not { } begin)
             return;
         var epochs = _setup.Epochs ?? throw new InvalidOperationException("the epoch ended where there is only one");
-        EnterEpoch(epochs.Begin(begin), begin.Waiting, _interpreter.Dissemination?.Lanes);
+        var next = epochs.Begin(begin);
+        EnterEpoch(next, _driver.BeginEpoch(next.Replica, begin, Now));
     }
 
-    private void EnterEpoch((Replica Replica, Effect Executed) next, ImmutableArray<CommandSegment> waiting, Disseminator? lanes)
+    private void EnterEpoch((Replica Replica, Effect Executed) next, IReadOnlyList<ReplicaEvent> firstInputs)
     {
         _setup.Executor.Tell(next.Executed);
         _setup = _setup with
@@ -43,14 +42,9 @@ public sealed partial class ConsensusActor
             Verifier = _setup.Epochs!.Verifier,
             Filter = _setup.Misbehave?.Invoke(next.Replica)
         };
-        _interpreter = new EffectInterpreter(_setup, Context.GetLogger()) { Peers = _interpreter.Peers };
-        _interpreter.OpenLanes(lanes);
+        _interpreter = new EffectInterpreter(_setup, _driver, Context.GetLogger()) { Peers = _interpreter.Peers };
         _operated.Enter(_setup);
-        Step(new ReplicaEvent.Started());
-        ReportLostPeers(except: PeersSnapshot.Empty);
-        if (!waiting.IsEmpty)
-            Step(new ReplicaEvent.CommandsArrived(waiting, PassedOn: false));
-        foreach (var (from, batch) in _earlyBatches.TakeAll())
-            TakeSpread(from, batch);
+        foreach (var input in firstInputs)
+            Step(input);
     }
 }

@@ -44,14 +44,10 @@ public sealed partial class ConsensusActor
         /// <summary>Makes <see cref="Filter"/> for the replica of a later epoch; null for an honest one.</summary>
         internal Func<Replica, EffectFilter>? Misbehave { get; init; }
 
-        /// <summary>The threshold of dissemination; 0 if it is off.</summary>
-        internal long SpreadAbove { get; init; }
+        internal DriverSettings Driver { get; init; }
 
         /// <summary>Whether no command can take long. Only then may a thread that reads a peer's messages execute them.</summary>
         internal bool ExecutesQuickly { get; init; }
-
-        /// <summary>Stretches timers, through all epochs.</summary>
-        internal ViewLengths Views { get; init; } = new(new PacemakerSettings(), viewsInTimeout: 0);
 
         internal StepRecorder? Recorder { get; init; }
 
@@ -68,7 +64,10 @@ internal sealed record StepCertified(Step Step);
 /// <summary>An event caused by a peer. The consensus mailbox bounds these.</summary>
 /// <param name="Event">The event.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerEvent(ReplicaEvent Event) : IPeerTraffic;
+public sealed record PeerEvent(ReplicaEvent Event) : IPeerTraffic
+{
+    int IPeerTraffic.Size => Event is ReplicaEvent.SpreadReceived received ? received.Message.Size : 0;
+}
 
 /// <summary>Arrived commands. The consensus mailbox bounds them and serves them after protocol messages.</summary>
 /// <param name="Event">The event.</param>

@@ -12,7 +12,7 @@ namespace HotStuff.Cluster;
 public delegate IEnumerable<Effect> EffectFilter(ReplicaEvent happened, ImmutableArray<Effect> effects);
 
 /// <summary>
-/// Owns the protocol state. It feeds events to <see cref="Replica.Advance(ReplicaEvent, DateTimeOffset)"/> and runs the effects in order.
+/// Owns the protocol state. It feeds events to the <see cref="ReplicaDriver"/> and runs the effects in order.
 /// </summary>
 /// <remarks>
 /// A Persist is durable before the next effect starts, so no signature leaves before its record. During a slow flush, effects wait in a
@@ -21,6 +21,9 @@ public delegate IEnumerable<Effect> EffectFilter(ReplicaEvent happened, Immutabl
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ConsensusActor : UntypedActor
 {
+    private static readonly long Started = TimeProvider.System.GetTimestamp();
+
+    private readonly ReplicaDriver _driver;
     private Setup _setup;
     private EffectInterpreter _interpreter;
     private readonly GroupCommit? _group;
@@ -31,10 +34,13 @@ public sealed partial class ConsensusActor : UntypedActor
     public ConsensusActor(Setup setup)
     {
         _setup = setup;
-        _interpreter = new EffectInterpreter(setup, Context.GetLogger());
-        _group = setup.Writer is null ? null : new GroupCommit();
         _operated = new OperatedReplica(setup, TimeProvider.System);
+        _driver = new ReplicaDriver(setup.Replica, setup.Driver, Now) { Intercept = _operated.Intercept };
+        _interpreter = new EffectInterpreter(setup, _driver, Context.GetLogger());
+        _group = setup.Writer is null ? null : new GroupCommit();
     }
+
+    private static ClockReading Now => new(TimeProvider.System.GetElapsedTime(Started), TimeProvider.System.GetUtcNow());
 
     /// <summary>Props of the actor.</summary>
     public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new ConsensusActor(setup));
@@ -46,7 +52,6 @@ public sealed partial class ConsensusActor : UntypedActor
         _setup.Crypto.Tell(new ConsensusReady(Self));
         _setup.Gateway.Tell(new ConsensusReady(Self));
         _setup.Recorder?.Start(_setup.Replica);
-        _interpreter.OpenLanes(ofEpochBefore: null);
         Process(new ReplicaEvent.Started());
     }
 
@@ -112,9 +117,6 @@ public sealed partial class ConsensusActor : UntypedActor
                 break;
             case ReplicaEvent happened:
                 OnLocalEvent(happened, Sender);
-                break;
-            case SpreadEvent or PollLanes:
-                OnSpread(message);
                 break;
             case PeersChanged changed:
                 OnPeersChanged(changed);
@@ -185,16 +187,10 @@ public sealed partial class ConsensusActor : UntypedActor
             _interpreter.Write(record, blocks);
     }
 
-    /// <summary>Gives one event to the replica and runs its effects, which may queue follow-up events.</summary>
+    /// <summary>Gives one event to the driver and runs its effects, which may queue follow-up events.</summary>
     private void Step(ReplicaEvent happened)
     {
-        _interpreter.SetTime();
-        var effects = _setup.Replica.Advance(happened, TimeProvider.System.GetUtcNow());
-        if (_setup.Filter is { } filter)
-            effects = [.. filter(happened, effects)];
-        _operated.Observe(happened, effects);
-        _interpreter.Dissemination?.Lanes.Observe(effects);
-        foreach (var effect in effects)
+        foreach (var effect in _driver.Handle(happened, Now))
         {
             if (effect is Effect.Persist { Block: { } voted })
                 _setup.Stored?.ReadAhead(voted);
@@ -202,7 +198,6 @@ public sealed partial class ConsensusActor : UntypedActor
                 _interpreter.Run(effect);
         }
 
-        _interpreter.Dissemination?.Flush(Context);
         BeginNextEpoch();
     }
 
@@ -220,7 +215,23 @@ public sealed partial class ConsensusActor : UntypedActor
         OnLocalEvent(checkpoint, sender: null);
     }
 
-    /// <summary>Reports lost peers to the replica. This must be repeated in each new epoch and after a pause.</summary>
+    private void OnPeersChanged(PeersChanged changed)
+    {
+        var before = _interpreter.Peers;
+        _interpreter.Peers = changed.Peers;
+        Step(new ReplicaEvent.LinksChanged(changed.Peers.Connected));
+        ReportLostPeers(except: before);
+        foreach (var peer in changed.ToCatchUp(before))
+        {
+            var authenticated = new ReplicaEvent.PeerProven(peer);
+            if (!_operated.Withholds(authenticated, ActorRefs.NoSender))
+                Process(authenticated);
+        }
+
+        DrainFollowUps();
+    }
+
+    /// <summary>Reports lost peers to the replica. This must be repeated after a pause.</summary>
     private void ReportLostPeers(PeersSnapshot except)
     {
         if (_operated.Paused)

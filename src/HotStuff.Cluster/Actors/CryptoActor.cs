@@ -143,7 +143,7 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
         PassOn passOn => new Outcome(_consensus, new ClientEvent(
             new ReplicaEvent.CommandsArrived(Authentic(passOn.Segments), PassedOn: true) { ForwardedBy = passOn.From })),
         SpreadFrame { Message: LaneBatch batch } when Authentic([batch.Segment]).IsEmpty => default,
-        SpreadFrame spread => new Outcome(_consensus, new SpreadEvent(spread.From, spread.Message)),
+        SpreadFrame spread => new Outcome(_consensus, new PeerEvent(new ReplicaEvent.SpreadReceived(spread.From, spread.Message))),
         _ => new Outcome(_setup.Sync, message),
     };
 

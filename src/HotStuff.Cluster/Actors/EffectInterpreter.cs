@@ -6,27 +6,20 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>Runs the protocol's effects on the thread of the <see cref="ConsensusActor"/>.</summary>
-internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdapter log)
+internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ReplicaDriver driver, ILoggingAdapter log)
 {
-    private static readonly long Started = TimeProvider.System.GetTimestamp();
-
     private readonly KeyValuePair<string, object?> _tag = NodeInstruments.Tag(setup.Replica.Self);
 
+    // A message that goes to several peers in a row is encoded once.
+    private (SpreadMessage Message, Func<UInt128, OutboundFrame> Frames)? _lastSpread;
+
     public PeersSnapshot Peers { get; set; } = PeersSnapshot.Empty;
-
-    /// <summary>Null if it is off.</summary>
-    public Dissemination? Dissemination { get; private set; }
-
-    private static TimeSpan Now => TimeProvider.System.GetElapsedTime(Started);
 
     /// <summary>The epoch to begin; null while the current one continues.</summary>
     public Effect.BeginEpoch? NextEpoch { get; private set; }
 
     /// <summary>Follow-up events: the replica's own messages, and the results of combining shares inline.</summary>
     public Queue<ReplicaEvent> FollowUps { get; } = [];
-
-    /// <summary>Call it before the first step.</summary>
-    public void OpenLanes(Disseminator? ofEpochBefore) => Dissemination = Dissemination.Of(setup, () => Peers, ofEpochBefore);
 
     /// <summary>Combines shares in the crypto actor, or inline if that is cheaper than switching threads.</summary>
     private void Combine(Effect shares)
@@ -54,13 +47,6 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
             Record(effect);
     }
 
-    /// <summary>Gives dissemination its clock, before each step.</summary>
-    public void SetTime()
-    {
-        if (Dissemination?.Lanes is { } lanes)
-            (lanes.Now, lanes.Timeout) = (Now, setup.Views.Timeout);
-    }
-
     public void Record(Effect effect) => setup.Recorder?.Record(setup.Replica, effect);
 
     private void Interpret(Effect effect)
@@ -73,19 +59,14 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
             case Effect.Keep keep:
                 setup.Store.Put([keep.Block]);
                 break;
-            case Effect.Send { Message: ForwardedProposal forwarded } send
-                when Dissemination?.Lanes.MayWait(send.To, [.. forwarded.Proposal.Block.Segments]) == true:
-                Dissemination.SendLater(send.To, forwarded);
-                break;
             case Effect.Send send:
-                if (send.Message is Vote && Dissemination is { } spread && send.To == setup.Replica.NextProposer
-                    && spread.Lanes.MarksFor(send.To) is { } marks)
-                {
-                    spread.Send(send.To, marks);
-                }
-
-                if (Peers.Find(send.To) is { } peer)
-                    peer.Target.Tell(WireEncoder.Encode(send.Message, peer.Own), ActorRefs.NoSender);
+                Send(send);
+                break;
+            case Effect.Spread spread:
+                Send(spread);
+                break;
+            case Effect.Verify verify:
+                setup.Crypto.Tell(verify.Proposal);
                 break;
             case Effect.Echo echo:
                 FollowUps.Enqueue(new ReplicaEvent.Echoed(echo.Message));
@@ -93,17 +74,8 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
             case Effect.BeginEpoch begin:
                 NextEpoch = begin;
                 break;
-            case Effect.Broadcast { Message: var message } when WireCodec.HasToken(message.Type):
-                foreach (var link in Peers.Links)
-                    link.Target.Tell(WireEncoder.Encode(message, link.Own), ActorRefs.NoSender);
-                break;
-            case Effect.Broadcast { Message: Proposal proposal }:
-                Propose(proposal);
-                break;
             case Effect.Broadcast broadcast:
-                var frame = WireEncoder.Encode(broadcast.Message);
-                foreach (var link in Peers.Links)
-                    link.Target.Tell(frame, ActorRefs.NoSender);
+                Broadcast(broadcast);
                 break;
             case Effect.PassOn passOn:
                 Forward(passOn);
@@ -121,9 +93,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
                 setup.Executor.Tell(restart);
                 break;
             case Effect.StartTimer or Effect.StopTimer:
-                setup.Pacemaker.Tell(setup.Views.Follow(effect, Now));
-                break;
-            case Effect.FetchBlocks when Dissemination is { Lanes.HoldsFetches: true }:
+                setup.Pacemaker.Tell(effect);
                 break;
             case Effect.FetchBlocks:
                 setup.Sync.Tell(effect);
@@ -132,8 +102,6 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
                 setup.Gateway.Tell(effect);
                 break;
             case Effect.EnteredView entered:
-                setup.Views.Follow(entered, Now);
-                Dissemination?.Follow(entered);
                 OnViewEntered(entered);
                 break;
             case Effect.RecordWasOld old:
@@ -180,24 +148,40 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
         var commands = commit.Blocks.Sum(block => block.CommandCount);
         setup.Counters.Committed(commit.Blocks.Length, commands);
         // Sent before the results, because replies name the next proposer.
-        var isSpreading = Dissemination is { Lanes.IsSpreading: true };
         if (commands > 0)
-            setup.Gateway.Tell(new GatewayActor.Proposes(setup.Replica.NextProposer) { IsSpreading = isSpreading });
+            setup.Gateway.Tell(new GatewayActor.Proposes(setup.Replica.NextProposer) { IsSpreading = driver.NeedsAllGateways });
         Tell(setup.Executor, commit, isShort: setup.ExecutesQuickly && AreSmall(commit.Blocks));
     }
 
-    private void Propose(Proposal proposal)
+    private void Send(Effect.Send send)
     {
-        var (shortened, whole) = (Dissemination?.Lanes.Shorten(proposal), default(OutboundFrame));
-        foreach (var link in Peers.Links)
+        if (Peers.Find(send.To) is not { } peer)
+            return;
+        var frame = WireEncoder.Encode(send.Message, peer.Own);
+        peer.Target.Tell(send.IsObsolete is { } isObsolete ? frame.InLane(isObsolete) : frame, ActorRefs.NoSender);
+    }
+
+    private void Send(Effect.Spread spread)
+    {
+        if (Peers.Find(spread.To) is not { } peer)
+            return;
+        if (!ReferenceEquals(_lastSpread?.Message, spread.Message))
+            _lastSpread = (spread.Message, WireEncoder.Encode(setup.Replica.Self, spread.Message));
+        peer.Target.Tell(_lastSpread!.Value.Frames(peer.Own), ActorRefs.NoSender);
+    }
+
+    private void Broadcast(Effect.Broadcast broadcast)
+    {
+        var message = broadcast.Message;
+        OutboundFrame? shared = null;
+        foreach (var link in Peers.Links.Where(link => !broadcast.Except.Contains(link.Address.Replica)))
         {
-            if (shortened is not null && Dissemination!.Lanes.Reads(link.Address.Replica))
-                Dissemination.Send(link.Address.Replica, shortened);
-            else
-                link.Target.Tell(whole ??= WireEncoder.Encode(proposal), ActorRefs.NoSender);
+            var frame = WireCodec.HasToken(message.Type) ? WireEncoder.Encode(message, link.Own) : shared ??= WireEncoder.Encode(message);
+            link.Target.Tell(frame, ActorRefs.NoSender);
         }
 
-        setup.Traces?.Proposed(proposal.Block);
+        if (message is Proposal proposal)
+            setup.Traces?.Proposed(proposal.Block);
     }
 
     /// <summary>Forwards commands on this thread, so a few precede the vote that lets the next leader propose.</summary>
@@ -205,10 +189,8 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ILoggingAdap
     {
         if (Peers.Find(passOn.To) is not { } peer)
             return;
-        var segments = Dissemination?.Lanes.StillNeeded(passOn) ?? passOn.Segments;
-        var mayWait = Dissemination?.Lanes.MayWait(passOn.To, segments) == true;
-        foreach (var frame in WireEncoder.Encode(new PassOn(peer.Own, setup.Replica.Self, segments), setup.Replica.Limits))
-            peer.Target.Tell(mayWait ? frame.InLane() : frame, ActorRefs.NoSender);
+        foreach (var frame in WireEncoder.Encode(new PassOn(peer.Own, setup.Replica.Self, passOn.Segments), setup.Replica.Limits))
+            peer.Target.Tell(passOn.IsBulk ? frame.InLane() : frame, ActorRefs.NoSender);
     }
 
     private void StoreEvidence(Evidence evidence)

@@ -19,12 +19,15 @@ internal sealed class OperatedReplica(ConsensusActor.Setup setup, TimeProvider t
 
     private double Now => (time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds;
 
-    /// <summary>Passes an event to the step recorder and the live feed, if they are active.</summary>
-    public void Observe(ReplicaEvent happened, ImmutableArray<Effect> effects)
+    /// <summary>Applies the Byzantine filter, then passes the event to the step recorder and the live feed, if they are active.</summary>
+    public ImmutableArray<Effect> Intercept(ReplicaEvent happened, ImmutableArray<Effect> effects)
     {
+        if (_setup.Filter is { } filter)
+            effects = [.. filter(happened, effects)];
         _setup.Recorder?.Observe(_setup.Replica, happened);
         if (_watched)
             _recorder.Note(Now, happened, effects);
+        return effects;
     }
 
     public void Enter(ConsensusActor.Setup next)
@@ -40,7 +43,7 @@ internal sealed class OperatedReplica(ConsensusActor.Setup setup, TimeProvider t
         {
             case var _ when !Paused:
                 return false;
-            case PeerEvent or ClientEvent or SpreadEvent:
+            case PeerEvent or ClientEvent:
                 _setup.Counters.WhilePaused();
                 return true;
             // A peer may authenticate many times during a pause.

@@ -127,11 +127,11 @@ public sealed record SyncSettings(int MaxResponseBytes, TimeSpan RequestTimeout,
     private const int LeastResponseBytes = 32 * 1024;
 
     /// <summary>Shrinks answers so that they cross a full link in half a timeout. Late ones are dropped.</summary>
-    /// <param name="spreadAbove">The bytes that the link sends in <see cref="Disseminator.ThresholdTime"/>; 0 if unknown.</param>
+    /// <param name="spreadAbove">The bytes that the link sends in <see cref="LaneContext.ThresholdTime"/>; 0 if unknown.</param>
     /// <param name="replicas">The size of the committee.</param>
     internal SyncSettings FitTo(long spreadAbove, int replicas)
     {
-        var carried = spreadAbove * (RequestTimeout / 2 / Disseminator.ThresholdTime) / Math.Max(1, replicas - 1);
+        var carried = spreadAbove * (RequestTimeout / 2 / LaneContext.ThresholdTime) / Math.Max(1, replicas - 1);
         var bytes = spreadAbove == 0 ? MaxResponseBytes : Math.Min(MaxResponseBytes, Math.Max(LeastResponseBytes, carried));
         return this with { MaxResponseBytes = (int)bytes };
     }

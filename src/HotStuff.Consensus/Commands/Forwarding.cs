@@ -20,7 +20,34 @@ internal sealed class Forwarding(
     // Ticks in one view with only forwarded commands pending.
     private (View View, int Ticks) _idle;
 
+    // The bytes forwarded to each peer in this view, or in this timeout if the view lasts longer.
+    private readonly Dictionary<ReplicaId, long> _forwarded = [];
+    private View _forwardedIn;
+    private long _ticks;
+
+    /// <summary>Null without dissemination.</summary>
+    public Disseminator? Lanes { get; set; }
+
     public void NoteCommitted(Block block) => _hasCommittedCommands |= !block.IsEmpty;
+
+    /// <summary>Sends a peer the batches that no lane brings, up to a block in each view or timeout.</summary>
+    /// <remarks>A view must be long enough for a leader to send as much. More would let a client's backlog fill a slow link.</remarks>
+    public void Forward(ReplicaId peer, ImmutableArray<CommandSegment> segments)
+    {
+        if (_forwardedIn != pacemaker.View)
+            _forwarded.Clear();
+        _forwardedIn = pacemaker.View;
+        var needed = Lanes?.Router.StillNeeded(peer, segments) ?? segments;
+        var bytes = _forwarded.GetValueOrDefault(peer);
+        var count = 0;
+        while (count < needed.Length && bytes < options.Limits.MaxBlockBytes)
+            bytes += needed[count++].Encoded.Length;
+        if (count == 0)
+            return;
+        _forwarded[peer] = bytes;
+        var sent = count == needed.Length ? needed : needed[..count];
+        outbox.Add(new Effect.PassOn(peer, sent) { IsBulk = Lanes?.IsBulk(peer, sent) == true });
+    }
 
     /// <summary>Forwards local commands that missed a block to the next leader, so they need not wait a rotation.</summary>
     /// <remarks>
@@ -34,7 +61,7 @@ internal sealed class Forwarding(
         if (tree.IsSettled(block))
             ForwardWaiting(next, block, turn);
         else if (PickOwnThatFitted(block) is { IsEmpty: false } missed)
-            outbox.Add(new Effect.PassOn(next, missed));
+            Forward(next, missed);
     }
 
     /// <summary>
@@ -47,7 +74,7 @@ internal sealed class Forwarding(
         if (waiting.IsEmpty)
             waiting = mempool.Pick(taken, options.OwnBlockCommands, options.OwnBlockBytes, turn: turn);
         if (!waiting.IsEmpty)
-            outbox.Add(new Effect.PassOn(leader, waiting));
+            Forward(leader, waiting);
     }
 
     public void EnsureTimer()
@@ -58,7 +85,12 @@ internal sealed class Forwarding(
         outbox.StartTimer(TimerKind.PassOn, pacemaker.Timeout / TicksInTimeout);
     }
 
-    public void NoteTimerExpired() => _timerRuns = false;
+    public void NoteTimerExpired()
+    {
+        _timerRuns = false;
+        if (++_ticks % TicksInTimeout == 0)
+            _forwarded.Clear();
+    }
 
     /// <summary>
     /// Broadcasts local commands after about half a timeout, so that a quorum times out a silent leader. If only forwarded commands wait,
@@ -76,7 +108,7 @@ internal sealed class Forwarding(
         if (!overdue.IsEmpty)
         {
             foreach (var replica in committee.Members.Where(replica => replica != self))
-                outbox.Add(new Effect.PassOn(replica, overdue));
+                Forward(replica, overdue);
         }
         else if (mempool is { IsEmpty: false, OwnCommands: 0 }
             && tree.Find(certified) is { } tip && !tree.AwaitsCommit(tip.Id, pacemaker.View))

@@ -13,15 +13,18 @@ public sealed class Mempool
     // Blocks per precedence turn. Fewer would favour origins with block-sized batches.
     private const int TurnsToPrecedence = 4;
 
+    private static readonly Comparer<WaitingSegment> ByExpiry = Comparer<WaitingSegment>.Create((one, other) =>
+        (one.Segment.ValidUntil.Number, one.Serial).CompareTo((other.Segment.ValidUntil.Number, other.Serial)));
+
     private readonly MempoolBounds _bounds;
     private readonly OriginQueue _own;
     private readonly List<OriginQueue> _queues = [];
     private readonly Dictionary<ReplicaId, OriginQueue> _byPeer = [];
     private readonly Dictionary<SegmentKey, PendingBatch> _byKey = [];
+    private readonly SortedSet<WaitingSegment> _byExpiry = new(ByExpiry);
     private readonly HashSet<SegmentKey> _committed = [];
     private readonly Queue<SegmentKey> _committedOrder = new();
     private OriginQueue? _unnamed;
-    private Height _firstExpiry = new(long.MaxValue);
     private long _copies;
     private long _selections;
     private long _turn;
@@ -63,6 +66,9 @@ public sealed class Mempool
 
     /// <summary>The arrival time of the batches that are added next.</summary>
     internal TimeSpan Now { get; set; }
+
+    /// <summary>Called for each copy that leaves.</summary>
+    internal Action<WaitingSegment>? Removed { get; set; }
 
     /// <summary>Adds a batch to the local queue if <paramref name="own"/>, otherwise to one shared peer queue.</summary>
     public bool Add(CommandSegment segment, bool own) => Add(segment, own ? _own : _unnamed ??= NewPeerQueue(null));
@@ -145,18 +151,21 @@ public sealed class Mempool
     }
 
     /// <summary>Removes batches expired at this height. They would get no votes and prevent idling.</summary>
-    public void Expire(Height height)
+    public void Expire(Height height) => TakeExpired(height);
+
+    /// <summary>Removes the batches expired at this height, and returns the local ones.</summary>
+    /// <remarks>Copies expire one by one, since a client can sign different commands with different expiries under one key.</remarks>
+    internal ImmutableArray<CommandSegment> TakeExpired(Height height)
     {
-        if (height <= _firstExpiry)
-            return;
-        _firstExpiry = new Height(long.MaxValue);
-        foreach (var (key, batch) in _byKey.ToList())
+        List<CommandSegment>? own = null;
+        while (_byExpiry.Min is { } first && first.Segment.ValidUntil < height)
         {
-            if (batch.Copies[0].Segment.ValidUntil < height)
-                Remove(key);
-            else
-                NoteExpiry(batch.Copies[0].Segment);
+            Remove(first);
+            if (first.Queue == _own)
+                (own ??= []).Add(first.Segment);
         }
+
+        return own is null ? [] : [.. own];
     }
 
     /// <summary>
@@ -194,7 +203,6 @@ public sealed class Mempool
     {
         if (_committed.Contains(segment.Key))
             return true;
-        NoteExpiry(segment);
         var batch = Find(segment.Key);
         if (batch is not null)
             segment = Renew(batch, segment);
@@ -213,12 +221,13 @@ public sealed class Mempool
         var copy = new WaitingSegment(batch, queue, segment) { Serial = ++_copies };
         batch.Copies.Add(copy);
         queue.Add(copy);
+        _byExpiry.Add(copy);
         Bytes += segment.Encoded.Length;
         return true;
     }
 
     /// <summary>Gives all copies of these commands the signature that expires last, and returns that signature.</summary>
-    private static CommandSegment Renew(PendingBatch batch, CommandSegment segment)
+    private CommandSegment Renew(PendingBatch batch, CommandSegment segment)
     {
         foreach (var copy in batch.Copies)
         {
@@ -226,28 +235,34 @@ public sealed class Mempool
                 continue;
             if (copy.Segment.ValidUntil > segment.ValidUntil)
                 return copy.Segment;
+            _byExpiry.Remove(copy);
             copy.Segment = segment;
+            _byExpiry.Add(copy);
         }
 
         return segment;
     }
 
-    private void NoteExpiry(CommandSegment segment)
-    {
-        if (segment.ValidUntil < _firstExpiry)
-            _firstExpiry = segment.ValidUntil;
-    }
-
     private void Remove(SegmentKey key)
     {
-        if (!_byKey.Remove(key, out var batch))
-            return;
-        Commands -= key.Count;
-        foreach (var copy in batch.Copies)
+        var copies = Find(key)?.Copies;
+        while (copies is [.., var last])
+            Remove(last);
+    }
+
+    private void Remove(WaitingSegment copy)
+    {
+        copy.Queue.Remove(copy);
+        copy.Batch.Copies.Remove(copy);
+        _byExpiry.Remove(copy);
+        Bytes -= copy.Segment.Encoded.Length;
+        if (copy.Batch.Copies.Count == 0)
         {
-            copy.Queue.Remove(copy);
-            Bytes -= copy.Segment.Encoded.Length;
+            _byKey.Remove(copy.Segment.Key);
+            Commands -= copy.Segment.Count;
         }
+
+        Removed?.Invoke(copy);
     }
 
     private OriginQueue QueueOf(ReplicaId peer)

@@ -39,6 +39,7 @@ internal sealed class OriginQueue(int maxCommands, long maxBytes)
         var segment = waiting.Segment;
         if (!_byClient.TryGetValue(segment.Client, out var client))
             _byClient.Add(segment.Client, client = _clients.AddLast(new ClientQueue()));
+        waiting.Client = client.Value;
         client.Value.Batches.AddLast(waiting.InClient);
         _byArrival.AddLast(waiting.InOrigin);
         Count(client.Value, segment.Count, segment.Encoded.Length);
@@ -75,4 +76,7 @@ internal sealed class ClientQueue
     public int Commands { get; set; }
 
     public long Bytes { get; set; }
+
+    /// <summary>The <see cref="WaitingSegment.LaneTurn"/> behind the client's last queued batch.</summary>
+    public long NextLaneTurn { get; set; }
 }

@@ -24,6 +24,19 @@ internal sealed class PendingBatch(TimeSpan arrived)
     }
 }
 
+/// <summary>Which lane is to bring a copy to the other replicas.</summary>
+internal enum Delivery
+{
+    /// <summary>The lane of its origin, if that lane has it.</summary>
+    ByOrigin,
+
+    /// <summary>The own lane, as soon as the peers have room for it.</summary>
+    Queued,
+
+    /// <summary>Any lane, since the client gave the batch to another gateway first.</summary>
+    Retry,
+}
+
 /// <summary>One origin's copy of a pending batch.</summary>
 internal sealed class WaitingSegment
 {
@@ -50,8 +63,13 @@ internal sealed class WaitingSegment
 
     public LinkedListNode<WaitingSegment> InOrigin { get; }
 
-    /// <summary>Whether a local client had given the batch to another gateway before. That gateway's lane may then bring it.</summary>
-    public bool IsRetry { get; set; }
+    /// <summary>The queue of its client in <see cref="Queue"/>.</summary>
+    public ClientQueue Client { get; set; } = null!;
+
+    public Delivery Delivery { get; set; }
+
+    /// <summary>While it is <see cref="Delivery.Queued"/>: its place in the fair queue of the own lane.</summary>
+    public long LaneTurn { get; set; }
 
     /// <summary>Whether the last overdue check saw it.</summary>
     public bool WaitedBefore { get; set; }

@@ -5,23 +5,32 @@ namespace HotStuff.Consensus;
 /// </summary>
 internal sealed class EarlyBatches
 {
-    private readonly Queue<(ReplicaId From, LaneBatch Batch)> _kept = new();
-    private long _bytes;
+    private readonly SortedDictionary<ReplicaId, Kept> _bySender = [];
 
-    /// <summary>Keeps a verified batch, and drops the oldest ones beyond <paramref name="mostBytes"/>.</summary>
-    public void Add(ReplicaId from, LaneBatch batch, long mostBytes)
+    /// <summary>Keeps a verified batch, and drops its sender's oldest ones beyond <paramref name="maxBytes"/>.</summary>
+    public void Add(ReplicaId from, LaneBatch batch, long maxBytes)
     {
-        _kept.Enqueue((from, batch));
-        _bytes += batch.Segment.Encoded.Length;
-        while (_bytes > mostBytes)
-            _bytes -= _kept.Dequeue().Batch.Segment.Encoded.Length;
+        if (!_bySender.TryGetValue(from, out var kept))
+            _bySender.Add(from, kept = new Kept());
+        kept.Batches.Enqueue(batch);
+        kept.Bytes += batch.Segment.Encoded.Length;
+        while (kept.Bytes > maxBytes)
+            kept.Bytes -= kept.Batches.Dequeue().Segment.Encoded.Length;
     }
 
-    public (ReplicaId From, LaneBatch Batch)[] TakeAll()
+    public List<ReplicaEvent.SpreadReceived> TakeAll()
     {
-        var all = _kept.ToArray();
-        _kept.Clear();
-        _bytes = 0;
+        var all = _bySender
+            .SelectMany(sender => sender.Value.Batches, (sender, batch) => new ReplicaEvent.SpreadReceived(sender.Key, batch))
+            .ToList();
+        _bySender.Clear();
         return all;
+    }
+
+    private sealed class Kept
+    {
+        public Queue<LaneBatch> Batches { get; } = new();
+
+        public long Bytes { get; set; }
     }
 }

@@ -3,7 +3,7 @@ namespace HotStuff.Consensus;
 /// <summary>A batch under its number in a lane.</summary>
 internal sealed class LaneEntry(Lane lane, long number, CommandSegment segment, TimeSpan arrived)
 {
-    private volatile bool _isCommitted;
+    private volatile bool _isGone;
 
     public Lane Lane => lane;
 
@@ -11,15 +11,21 @@ internal sealed class LaneEntry(Lane lane, long number, CommandSegment segment, 
 
     public CommandSegment Segment => segment;
 
+    public Height ValidUntil { get; } = segment.ValidUntil;
+
+    /// <summary>Only limits how long the entry is kept. Its sender can renew it, so no wait counts from it.</summary>
     public TimeSpan Arrived => arrived;
 
-    /// <summary>Connections read it on their own threads.</summary>
-    public bool IsCommitted { get => _isCommitted; set => _isCommitted = value; }
+    /// <summary>Whether it was committed or has expired. Connections read this on their own threads.</summary>
+    public bool IsGone { get => _isGone; set => _isGone = value; }
 }
 
 /// <summary>The uncommitted batches that one gateway has sent to all replicas, by ascending numbers.</summary>
 internal sealed class Lane(int position)
 {
+    /// <summary>Leaves room for the offsets of a proposal.</summary>
+    public const long MaxNumber = (long.MaxValue / 2) - 1;
+
     public int Position => position;
 
     public SortedDictionary<long, LaneEntry> Entries { get; } = [];
@@ -33,25 +39,28 @@ internal sealed class Lane(int position)
     public (long Number, TimeSpan At) Committed { get; set; }
 }
 
-/// <summary>A lane for each validator. Each keeps at most so many bytes of its latest batches.</summary>
-internal sealed class Lanes(int count, long mostBytes)
+/// <summary>A lane for each validator. Each keeps its latest batches, up to <paramref name="maxBytes"/>.</summary>
+internal sealed class Lanes(int count, long maxBytes)
 {
+    private static readonly Comparer<LaneEntry> ByExpiry = Comparer<LaneEntry>.Create((one, other) =>
+        (one.ValidUntil.Number, one.Lane.Position, one.Number).CompareTo((other.ValidUntil.Number, other.Lane.Position, other.Number)));
+
     // A batch can be in several lanes, if its client sent it again.
     private readonly Dictionary<SegmentKey, List<LaneEntry>> _byKey = [];
+    private readonly SortedSet<LaneEntry> _byExpiry = new(ByExpiry);
     private readonly Lane[] _lanes = [.. Enumerable.Range(0, count).Select(position => new Lane(position))];
 
     public bool IsEmpty => _byKey.Count == 0;
 
     public IReadOnlyList<Lane> All => _lanes;
 
+    public long MaxBytes => maxBytes;
+
     /// <summary>The entries with these commands, under any signature. A client can sign different commands under one key.</summary>
-    public IEnumerable<LaneEntry> Find(CommandSegment segment) => _byKey.TryGetValue(segment.Key, out var entries)
-        ? entries.Where(entry => entry.Segment.HasSameCommands(segment))
-        : [];
+    public IEnumerable<LaneEntry> Find(CommandSegment segment) =>
+        _byKey.TryGetValue(segment.Key, out var entries) ? entries.Where(entry => entry.Segment.HasSameCommands(segment)) : [];
 
-    public bool Contains(CommandSegment segment) => Find(segment).Any();
-
-    public LaneEntry Add(Lane lane, long number, CommandSegment segment, TimeSpan now, bool isBounded = true)
+    public LaneEntry Add(Lane lane, long number, CommandSegment segment, TimeSpan now)
     {
         // The gateway has started again with a clock that was set back.
         if (number <= lane.Last)
@@ -65,10 +74,12 @@ internal sealed class Lanes(int count, long mostBytes)
             Remove(repeated);
         var entry = new LaneEntry(lane, number, segment, now);
         lane.Entries.Add(number, entry);
-        (lane.Last, lane.Bytes) = (number, lane.Bytes + segment.Encoded.Length);
+        lane.Last = number;
+        lane.Bytes += segment.Encoded.Length;
         _byKey.TryAdd(segment.Key, []);
         _byKey[segment.Key].Add(entry);
-        RemoveWhile(lane, _ => isBounded && lane.Bytes > mostBytes);
+        _byExpiry.Add(entry);
+        RemoveWhile(lane, _ => lane.Bytes > maxBytes);
         return entry;
     }
 
@@ -80,25 +91,29 @@ internal sealed class Lanes(int count, long mostBytes)
             {
                 if (entry.Number > entry.Lane.Committed.Number)
                     entry.Lane.Committed = (entry.Number, now);
-                entry.IsCommitted = true;
+                entry.IsGone = true;
                 Remove(entry);
             }
         }
     }
 
+    /// <summary>Removes and returns an entry that no block of this height may have; null if there is none.</summary>
+    public LaneEntry? TakeExpired(Height height)
+    {
+        if (_byExpiry.Min is not { } first || first.ValidUntil >= height)
+            return null;
+        first.IsGone = true;
+        Remove(first);
+        return first;
+    }
+
     public void Clear(Lane lane) => RemoveWhile(lane, _ => true);
 
-    /// <summary>Drops batches that have expired.</summary>
+    /// <summary>Drops old entries. Their batches may be in a fetched snapshot, or in no mempool.</summary>
     public void DropBefore(TimeSpan time)
     {
         foreach (var lane in _lanes)
             RemoveWhile(lane, entry => entry.Arrived < time);
-    }
-
-    private void RemoveWhile(Lane lane, Func<LaneEntry, bool> condition)
-    {
-        while (lane.Entries.Count > 0 && lane.Entries.First().Value is var oldest && condition(oldest))
-            Remove(oldest);
     }
 
     public void Remove(LaneEntry entry)
@@ -106,9 +121,16 @@ internal sealed class Lanes(int count, long mostBytes)
         if (!entry.Lane.Entries.Remove(entry.Number))
             return;
         entry.Lane.Bytes -= entry.Segment.Encoded.Length;
+        _byExpiry.Remove(entry);
         var entries = _byKey[entry.Segment.Key];
         entries.Remove(entry);
         if (entries.Count == 0)
             _byKey.Remove(entry.Segment.Key);
+    }
+
+    private void RemoveWhile(Lane lane, Func<LaneEntry, bool> condition)
+    {
+        while (lane.Entries.Count > 0 && lane.Entries.First().Value is var oldest && condition(oldest))
+            Remove(oldest);
     }
 }

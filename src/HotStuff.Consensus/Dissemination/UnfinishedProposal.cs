@@ -13,28 +13,36 @@ internal sealed record AssembledProposal(ReplicaId From, ShortProposal Short, Im
 /// <remarks>The proposer's batches are copied. Otherwise it could pad their messages, which would stay in memory with the block.</remarks>
 internal sealed class UnfinishedProposal
 {
+    // A header ends with the length of the payload.
+    private const int LengthSize = 4;
+
     private readonly ShortProposal _short;
     private readonly CommandSegment?[] _segments;
 
-    // By lane use: the positions in the block that are neither filled nor asked for. Null when there are none.
-    private readonly List<int>?[] _open;
-    private readonly List<int> _wanted = [];
+    // The lanes whose batches are neither filled in nor asked for.
+    private readonly List<AwaitedLane> _awaited;
     private int _missing;
 
     private UnfinishedProposal(ReplicaId from, ShortProposal proposal, BlockId id, TimeSpan now)
     {
-        (From, _short, Id, Since) = (from, proposal, id, now);
-        (_segments, _open) = (new CommandSegment?[proposal.Order.Length], new List<int>?[proposal.Lanes.Length]);
+        From = from;
+        Id = id;
+        Since = now;
+        MissingBytes = PayloadLengthOf(proposal);
+        _short = proposal;
+        _segments = new CommandSegment?[proposal.Order.Length];
+        _missing = _segments.Length;
+        _awaited = [.. proposal.Lanes.Select(use => new AwaitedLane(use))];
         var whole = 0;
         foreach (var (position, place) in proposal.Order.Index())
         {
             if (place == BatchPlace.Whole)
-                _segments[position] = proposal.Whole[whole++].Copy();
+                Fill(position, proposal.Whole[whole++].Copy());
             else
-                (_open[place.Use] ??= []).Add(position);
+                _awaited[place.Use].Add(position, place.Offset);
         }
 
-        _missing = _segments.Length - whole;
+        _awaited.RemoveAll(lane => lane.Places.Count == 0);
     }
 
     public ReplicaId From { get; }
@@ -43,15 +51,23 @@ internal sealed class UnfinishedProposal
 
     public TimeSpan Since { get; }
 
-    public bool IsWhole => _missing == 0;
+    /// <summary>When the proposer was last asked for batches.</summary>
+    public TimeSpan AskedAt { get; private set; }
 
-    /// <summary>Null if its references contradict each other or the committee.</summary>
-    public static UnfinishedProposal? TryCreate(Committee committee, ReplicaId from, ShortProposal proposal, TimeSpan now) =>
-        proposal.Header.Length is > 4 and <= Block.MaxOverhead + 8
-        && proposal.Lanes.All(use => use.Lane < committee.Size && use.First is > 0 and < long.MaxValue / 2)
+    /// <summary>The payload length in the header, minus the batches collected. Negative if they contradict the header.</summary>
+    public long MissingBytes { get; private set; }
+
+    public bool IsWhole => _missing == 0 && MissingBytes >= 0;
+
+    /// <summary>Null if its references contradict each other, the committee or the limits.</summary>
+    public static UnfinishedProposal? TryCreate(
+        Committee committee, ProtocolLimits limits, ReplicaId from, ShortProposal proposal, TimeSpan now) =>
+        proposal.Header.Length is > LengthSize and <= Block.MaxOverhead + 8
+        && PayloadLengthOf(proposal) <= limits.MaxBlockBytes
+        && proposal.Lanes.All(use => use.Lane < committee.Size && use.First is > 0 and <= Lane.MaxNumber)
         && proposal.Order.All(place => place == BatchPlace.Whole || place.Use < proposal.Lanes.Length)
         && proposal.Order.Count(place => place == BatchPlace.Whole) == proposal.Whole.Length
-            ? new UnfinishedProposal(from, proposal, Block.IdOf(committee.Chain, proposal.Header.Span[..^4]), now)
+            ? new UnfinishedProposal(from, proposal, Block.IdOf(committee.Chain, proposal.Header.Span[..^LengthSize]), now)
             : null;
 
     /// <summary>
@@ -61,27 +77,28 @@ internal sealed class UnfinishedProposal
     public static long TagOf(BlockId block, IEnumerable<CommandSegment> segments) =>
         new CanonicalReader(Payload.DigestOfBatches(segments, salt: block.Hash.ToArray()).ToArray()).Int64();
 
-    /// <summary>Takes the batches of each lane that has come far enough. Returns the positions to ask the proposer for.</summary>
-    /// <param name="lanes">This replica's lanes.</param>
-    /// <param name="isLate">Whether to stop waiting for lanes.</param>
-    public ImmutableArray<int> Collect(Lanes lanes, bool isLate)
+    /// <summary>When the first wait for a lane ends; null if it waits for none.</summary>
+    public TimeSpan? WaitsUntil(LaneWaits waits) => _awaited.Min(lane => (TimeSpan?)waits.Deadline(lane.Use.Lane, Since));
+
+    /// <summary>Takes the batches of each lane that has come far enough or is late. Returns the positions to request.</summary>
+    public ImmutableArray<int> Collect(Lanes lanes, LaneWaits waits, TimeSpan now)
     {
-        var asked = _wanted.Count;
-        for (var i = 0; i < _open.Length; i++)
+        ImmutableArray<int> wanted = [];
+        for (var i = _awaited.Count - 1; i >= 0; i--)
         {
-            var (use, lane) = (_short.Lanes[i], lanes.All[_short.Lanes[i].Lane]);
-            if (_open[i] is not { } positions || (!isLate && positions.Exists(position => NumberAt(use, position) > lane.Last)))
+            var awaited = _awaited[i];
+            var lane = lanes.All[awaited.Use.Lane];
+            if (awaited.LastNumber > lane.Last && now < waits.Deadline(lane.Position, Since))
                 continue;
-            _open[i] = null;
-            var found = positions.ConvertAll(position => lane.Entries.GetValueOrDefault(NumberAt(use, position))?.Segment);
-            // One tag covers all batches of the lane, so a part of them cannot be trusted.
-            if (found.Contains(null) || TagOf(Id, found!) != use.Tag)
-                _wanted.AddRange(positions);
-            else
-                positions.Zip(found).ToList().ForEach(one => Fill(one.First, one.Second!));
+            _awaited.RemoveAt(i);
+            waits.Charge(lane.Position, Since);
+            if (!TryFill(awaited, lane))
+                wanted = wanted.AddRange(awaited.Places.Select(place => place.Position));
         }
 
-        return [.. _wanted.Skip(asked)];
+        if (!wanted.IsEmpty)
+            AskedAt = now;
+        return wanted;
     }
 
     public void Take(Parts parts)
@@ -93,16 +110,55 @@ internal sealed class UnfinishedProposal
         }
     }
 
-    /// <summary>The bytes that it has so far.</summary>
-    public long Bytes() => _segments.Sum(segment => (long)(segment?.Encoded.Length ?? 0));
+    /// <summary>Credits each lane with its batches in the whole proposal.</summary>
+    public void Credit(LaneWaits waits)
+    {
+        foreach (var (place, segment) in _short.Order.Zip(_segments))
+        {
+            if (place != BatchPlace.Whole)
+                waits.Credit(_short.Lanes[place.Use].Lane, segment!.Encoded.Length);
+        }
+    }
 
     public AssembledProposal Finish() => new(From, _short, [.. _segments.OfType<CommandSegment>()]);
 
-    private long NumberAt(LaneUse use, int position) => use.First + _short.Order[position].Offset;
+    private static int PayloadLengthOf(ShortProposal proposal) => new CanonicalReader(proposal.Header.Span[^LengthSize..]).Int32();
+
+    private bool TryFill(AwaitedLane awaited, Lane lane)
+    {
+        var found = awaited.Places.ConvertAll(place => lane.Entries.GetValueOrDefault(place.Number)?.Segment);
+        // One tag covers all batches of the lane, so a part of them cannot be trusted. The size bounds the cost of hashing them.
+        if (found.Contains(null) || found.Sum(segment => (long)segment!.Encoded.Length) > MissingBytes
+            || TagOf(Id, found!) != awaited.Use.Tag)
+        {
+            return false;
+        }
+
+        foreach (var (place, segment) in awaited.Places.Zip(found).Where(one => _segments[one.First.Position] is null))
+            Fill(place.Position, segment!);
+        return true;
+    }
 
     private void Fill(int position, CommandSegment segment)
     {
-        _missing -= _segments[position] is null ? 1 : 0;
         _segments[position] = segment;
+        _missing--;
+        MissingBytes -= segment.Encoded.Length;
+    }
+
+    /// <summary>The batches that the proposal takes from one lane.</summary>
+    private sealed class AwaitedLane(LaneUse use)
+    {
+        public LaneUse Use => use;
+
+        public List<(int Position, long Number)> Places { get; } = [];
+
+        public long LastNumber { get; private set; }
+
+        public void Add(int position, int offset)
+        {
+            Places.Add((position, use.First + offset));
+            LastNumber = Math.Max(LastNumber, use.First + offset);
+        }
     }
 }

@@ -36,8 +36,8 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
                 break;
         }
 
-        // The wait for recovery responses is the operator's promise about the network.
-        if (effect is not Effect.StartTimer { Timer.Kind: not TimerKind.Recovery } start)
+        // The wait for recovery responses is the operator's promise about the network. Waits for lanes are stretched already.
+        if (effect is not Effect.StartTimer { Timer.Kind: not (TimerKind.Recovery or TimerKind.Lanes) } start)
             return effect;
         // These wait for a message on its way, and a view takes a round trip.
         var least = start.Timer.Kind is TimerKind.Delta or TimerKind.Fetch && viewsInTimeout > 0 ? _median : TimeSpan.Zero;

@@ -46,6 +46,8 @@ internal sealed class Orphans
         return blocks.FindAll(block => certified.Contains(block.Id) && _reported.Add(block.Id));
     }
 
+    public bool HasChildOf(BlockId parent) => _byProposer.Values.Any(kept => kept.Exists(proposal => proposal.Block.Parent == parent));
+
     public List<Proposal> TakeChildrenOf(BlockId parent)
     {
         var children = _byProposer.Values.SelectMany(kept => kept).Where(proposal => proposal.Block.Parent == parent).ToList();

@@ -45,6 +45,11 @@ public sealed class PeersSnapshot
     /// <summary>Finds a link; null for non-peers.</summary>
     public PeerLink? Find(ReplicaId replica) => _links.GetValueOrDefault(replica);
 
+    /// <summary>The connected peers, and how each takes blocks.</summary>
+    internal IReadOnlyDictionary<ReplicaId, PeerLanes> Connected => _links.Values
+        .Where(link => link is { Proven: true, IsLost: false })
+        .ToDictionary(link => link.Address.Replica, link => link.Features.HasFlag(LinkFeatures.Lanes) ? PeerLanes.Reads : PeerLanes.Whole);
+
     internal IEnumerable<ReplicaId> Lost => _links.Values.Where(link => link.IsLost).Select(link => link.Address.Replica).Order();
 
     /// <summary>

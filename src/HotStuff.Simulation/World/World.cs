@@ -31,11 +31,7 @@ public sealed class World
         };
         Cluster.AddReplicas(plan.Joining);
         foreach (var replica in plan.Spec.Lanes ? Cluster.Replicas : [])
-        {
-            replica.HasLanes = plan.Seed % 4 != 0 || replica.Node != 1;
-            replica.CorruptsLanes = new LaneCorrupter(new Dice((plan.Seed << 8) + (ulong)replica.Node)).Corrupt;
-        }
-
+            replica.Settings = new DriverSettings(SpreadAbove: plan.Seed % 4 != 0 || replica.Node != 1 ? 1 : 0, ViewsInTimeout: 0);
         _dice = new Dice(plan.Seed ^ 0x776F726C64);
         _lastSent = new TimeSpan[Cluster.Replicas.Count * Cluster.Replicas.Count];
         Network = new WorldNetwork(Cluster, plan, Counters);

@@ -281,24 +281,20 @@ public sealed class ConsensusActorTests : ActorTests
         Assert.Equal([passed], Frames());
     }
 
-    [Theory]
-    [InlineData(1, false)]
-    [InlineData(2_000, true)]
-    public void A_large_block_of_a_view_change_waits_behind_votes_until_its_view_is_certified(int bytes, bool waits)
+    [Fact]
+    public void A_message_that_can_become_obsolete_waits_behind_votes()
     {
         var frames = new List<OutboundFrame>();
-        var peer = Proven(2, Recorder(frame => frames.Add((OutboundFrame)frame))) with { Features = LinkFeatures.Lanes };
-        var interpreter = new EffectInterpreter(SetupOf(0, Store()) with { SpreadAbove = 1_024 }, Log) { Peers = Changed(peer).Peers };
-        interpreter.OpenLanes(ofEpochBefore: null);
-        var (self, proposal) = (new ReplicaId(0), TestValidators.Four.FirstProposal(TestValidators.Segment(7, 1, new byte[bytes])));
+        var peer = Proven(2, Recorder(frame => frames.Add((OutboundFrame)frame)));
+        var setup = SetupOf(0, Store());
+        var interpreter = new EffectInterpreter(setup, new ReplicaDriver(setup.Replica, default, default), Log) { Peers = Changed(peer).Peers };
+        var proposal = TestValidators.Four.FirstProposal(TestValidators.Segment(7, 1, new byte[1]));
+        var send = new Effect.Send(peer.Address.Replica, new ForwardedProposal(new ReplicaId(0), proposal));
 
-        interpreter.Run(new Effect.Send(peer.Address.Replica, new ForwardedProposal(self, proposal)));
-        interpreter.Run(new Effect.EnteredView(new View(2), self, EntryReason.TimeoutCertificate));
+        interpreter.Run(send);
+        interpreter.Run(send with { IsObsolete = () => true });
 
-        var sent = Assert.Single(frames);
-        Assert.Equal((waits ? Urgency.Lane : Urgency.Protocol, false), (sent.Urgency, sent.IsObsolete?.Invoke() == true));
-        interpreter.Run(new Effect.EnteredView(new View(3), self, EntryReason.QuorumCertificate));
-        Assert.Equal(waits, sent.IsObsolete?.Invoke() == true);
+        Assert.Equal([(Urgency.Protocol, null), (Urgency.Lane, true)], frames.Select(frame => (frame.Urgency, frame.IsObsolete?.Invoke())));
     }
 
     private IActorRef Start(int replica, IReplicaStore store) => ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(replica, store)));

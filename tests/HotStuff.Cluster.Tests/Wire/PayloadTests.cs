@@ -82,7 +82,7 @@ public sealed class PayloadTests
         var block = BlockOf(Batches);
         var slices = Block.TryDecode(Samples.Chain, Limits, block.Encoded)!.Segments;
         var proposal = new ShortProposal(block.Head, [new LaneUse(0, 1, 0)], [BatchPlace.Whole, new BatchPlace(0, 0)], [slices[0]]);
-        var unfinished = UnfinishedProposal.TryCreate(Samples.Committee, new ReplicaId(0), proposal, TimeSpan.Zero)!;
+        var unfinished = UnfinishedProposal.TryCreate(Samples.Committee, Limits, new ReplicaId(0), proposal, TimeSpan.Zero)!;
 
         unfinished.Take(new Parts(block.Id, [1], [slices[1]]));
 

@@ -50,7 +50,7 @@ internal static class LaneFaults
         var cluster = new SimulatedCluster(4) { Watch = messages.Add };
         cluster.Deliver = sent => deliver(cluster, sent);
         foreach (var replica in cluster.Replicas)
-            replica.HasLanes = true;
+            replica.Settings = new DriverSettings(SpreadAbove: 1, ViewsInTimeout: 0);
         cluster.Start();
         cluster.Run(Arena.Second);
         for (var client = 1; client <= Batches; client++)

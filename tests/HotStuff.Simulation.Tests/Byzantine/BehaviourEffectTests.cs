@@ -145,7 +145,9 @@ public class BehaviourEffectTests
             run.Says += (sender, message) => stale += message is Proposal { Block.Justify.View: var view } && view < sender.Replica.Record.HighQc.View ? 1 : 0;
             run.Hears += (_, receiver, happened) =>
                 seen += happened is ReplicaEvent.ProposalReceived { Proposal.Value.Block.Justify.View: var view } && view < receiver.Replica.Record.HighQc.View ? 1 : 0;
-        });
+        },
+        // In the one-round protocol the chance is rare.
+        runs: 4 * Runs);
 
         Assert.True(stale > Runs / 3 && seen > Runs / 3, $"{stale} sent, {seen} received by one who knows better");
     }
@@ -259,12 +261,12 @@ public class BehaviourEffectTests
     }
 
     /// <summary>Runs some seeds with four replicas, of which the Byzantine one acts in a third or more.</summary>
-    private static void Watch(string behaviour, string protocol, Action<WatchedRun> watch)
+    private static void Watch(string behaviour, string protocol, Action<WatchedRun> watch, int runs = Runs)
     {
-        var acts = Enumerable.Range(1, Runs)
+        var acts = Enumerable.Range(1, runs)
             .Select(seed => new WatchedRun(new ByzantineRun(behaviour, protocol, 4, seed), watch).Run())
             .ToList();
 
-        Assert.InRange(acts.Count(times => times > 0), Runs / 3, Runs);
+        Assert.InRange(acts.Count(times => times > 0), runs / 3, runs);
     }
 }

@@ -6,8 +6,6 @@ namespace HotStuff.Simulation.Tests;
 /// <summary>Four simulated replicas with the default settings of a node, and honest clients beside whatever a test does to them.</summary>
 internal sealed class DefaultCluster
 {
-    public const long SpreadAbove = 1024 * 1024;
-
     private readonly Dictionary<SegmentKey, TimeSpan> _submitted = [];
     private readonly List<TimeSpan> _latencies = [];
     private long _clients = 1_000;
@@ -21,11 +19,7 @@ internal sealed class DefaultCluster
             protocol: protocol,
             leaders: committee => LeaderElections.Create(LeaderElections.DefaultOf(protocol), committee)!);
         foreach (var replica in Cluster.Replicas)
-        {
-            replica.HasLanes = true;
-            replica.SpreadAbove = SpreadAbove;
-        }
-
+            replica.Settings = new DriverSettings(SpreadAbove: 1024 * 1024, ViewsInTimeout: 4);
         Cluster.Executed += NoteLatencies;
         Cluster.Start();
         Cluster.Run(Ms(500));

@@ -1,0 +1,109 @@
+using System.Collections.Immutable;
+
+namespace HotStuff.Consensus;
+
+/// <summary>Decides whether a pending batch waits for a lane, or travels whole in a block or a forward.</summary>
+/// <remarks>
+/// Lanes also stall when links are full, and repeating all their batches would keep them full. So stalled batches travel in small amounts.
+/// </remarks>
+internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender sender, Watermarks marks, Mempool mempool)
+{
+    /// <summary>A lane without a commit for this number of view timeouts is stalled.</summary>
+    public const int StallTimeouts = 2;
+
+    // Retransmissions may use 1/8 of the bandwidth.
+    private const int RepeatsShare = 8;
+
+    private readonly Dictionary<ReplicaId, TimeSpan> _nextRepeat = [];
+
+    private enum Route
+    {
+        /// <summary>No lane is responsible for the batch.</summary>
+        Direct,
+
+        /// <summary>A lane will probably bring it to all.</summary>
+        InFlight,
+        Stalled,
+    }
+
+    /// <summary>Decides which batches may be in the next block, and with which signature.</summary>
+    /// <remarks>A batch of a lane waits until a quorum has it. Otherwise votes would wait for the slowest link.</remarks>
+    public Func<WaitingSegment, CommandSegment?> Admission()
+    {
+        var held = lanes.IsEmpty ? [] : marks.OfQuorum();
+        var stalledBytes = 0L;
+        return waiting =>
+        {
+            // Any signature will do, so a client that signs again does not outrun the marks.
+            if (lanes.Find(waiting.Segment).FirstOrDefault(entry => entry.Number <= held[entry.Lane.Position]) is { } confirmed)
+                return confirmed.Segment;
+            var route = RouteOf(waiting);
+            if (route == Route.InFlight || (route == Route.Stalled && context.IsLarge(stalledBytes)))
+                return null;
+            stalledBytes += route == Route.Stalled ? waiting.Segment.Encoded.Length : 0;
+            return waiting.Segment;
+        };
+    }
+
+    /// <summary>The batches of a forward that the peer does not get through a lane.</summary>
+    /// <remarks>
+    /// Many batches outside of lanes count as stalled. They gather in a replica that is behind, whose requests for blocks would wait behind
+    /// them.
+    /// </remarks>
+    public ImmutableArray<CommandSegment> StillNeeded(ReplicaId peer, ImmutableArray<CommandSegment> segments)
+    {
+        if (context.LinkTo(peer) == PeerLanes.Whole)
+            return segments;
+        var routed = segments.Select(segment => (Segment: segment, Route: RouteOf(segment.Key))).ToList();
+        var areFew = !context.IsLarge(routed.Sum(one => one.Route == Route.Direct ? one.Segment.Encoded.Length : 0L));
+        var mayRepeat = context.Now >= _nextRepeat.GetValueOrDefault(peer);
+        var needed = ImmutableArray.CreateBuilder<CommandSegment>();
+        var repeated = 0L;
+        foreach (var (segment, route) in routed)
+        {
+            var isFree = route == Route.Direct && areFew;
+            if (!isFree && (route == Route.InFlight || !mayRepeat || context.IsLarge(repeated)))
+                continue;
+            needed.Add(segment);
+            repeated += isFree ? 0 : segment.Encoded.Length;
+        }
+
+        if (repeated > 0)
+            _nextRepeat[peer] = context.Now + context.WaitFor(1, repeated * RepeatsShare);
+        return needed.ToImmutable();
+    }
+
+    private Route RouteOf(SegmentKey key) =>
+        (mempool.FindOwn(key) ?? mempool.Find(key)?.Copies[0]) is { } waiting ? RouteOf(waiting) : Route.Direct;
+
+    /// <summary>A copy waits only for the lane of its origin. Otherwise any replica could hold back any batch that it has seen.</summary>
+    private Route RouteOf(WaitingSegment waiting)
+    {
+        if (sender.IsHeld(waiting))
+            return Route.InFlight;
+        if (waiting.Delivery == Delivery.Queued)
+            return IsMoving(sender.Lane, long.MaxValue, waiting.Batch.Arrived) ? Route.InFlight : Route.Stalled;
+        var origin = context.Committee.PositionOf(waiting.Queue.Peer ?? context.Self);
+        var route = Route.Direct;
+        foreach (var entry in lanes.Find(waiting.Segment))
+        {
+            if (waiting.Delivery != Delivery.Retry && entry.Lane.Position != origin)
+                continue;
+            if (IsMoving(entry.Lane, entry.Number, waiting.Batch.Arrived))
+                return Route.InFlight;
+            route = Route.Stalled;
+        }
+
+        return route;
+    }
+
+    /// <summary>Whether the lane has had too little time for the batch, or still commits earlier ones.</summary>
+    private bool IsMoving(Lane lane, long number, TimeSpan arrived)
+    {
+        var waited = context.Now - arrived;
+        var backlog = lane.Bytes + (lane == sender.Lane ? sender.QueuedBytes : 0);
+        return waited < context.WaitFor(StallTimeouts, StallTimeouts * backlog)
+            || (number > lane.Committed.Number && context.Now - lane.Committed.At < StallTimeouts * context.Timeout
+                && waited < LaneContext.MaxWaitTimeouts * context.Timeout);
+    }
+}

@@ -1,0 +1,61 @@
+using System.Collections.Immutable;
+
+namespace HotStuff.Consensus;
+
+/// <summary>How a peer takes blocks.</summary>
+internal enum PeerLanes
+{
+    /// <summary>It is not connected.</summary>
+    Absent,
+
+    /// <summary>It knows no lanes, and gets whole blocks.</summary>
+    Whole,
+    Reads,
+}
+
+/// <summary>The time, the links and the output that all parts of dissemination share. It outlasts epochs.</summary>
+/// <param name="self">This replica.</param>
+/// <param name="spreadAbove">The bytes that this replica's link sends in <see cref="ThresholdTime"/>.</param>
+internal sealed class LaneContext(ReplicaId self, long spreadAbove)
+{
+    /// <summary>The link takes this long for the bytes of the threshold.</summary>
+    public static readonly TimeSpan ThresholdTime = TimeSpan.FromMilliseconds(8);
+
+    /// <summary>The bound of every wait for a lane, in view timeouts.</summary>
+    public const int MaxWaitTimeouts = 16;
+
+    private readonly ImmutableArray<Effect>.Builder _effects = ImmutableArray.CreateBuilder<Effect>();
+
+    public ReplicaId Self => self;
+
+    /// <summary>The validators of the current epoch.</summary>
+    public required Committee Committee { get; set; }
+
+    /// <summary>The steady time of the current input.</summary>
+    public TimeSpan Now { get; set; }
+
+    /// <summary>The current view timeout.</summary>
+    public required TimeSpan Timeout { get; set; }
+
+    /// <summary>The connected peers.</summary>
+    public IReadOnlyDictionary<ReplicaId, PeerLanes> Links { get; set; } = ImmutableDictionary<ReplicaId, PeerLanes>.Empty;
+
+    public PeerLanes LinkTo(ReplicaId peer) => Links.GetValueOrDefault(peer);
+
+    public bool Reads(ReplicaId peer) => LinkTo(peer) == PeerLanes.Reads && Committee.Contains(peer);
+
+    /// <summary>Whether the copies of a payload for all peers exceed the threshold.</summary>
+    public bool IsLarge(long payload) => payload * (Committee.Size - 1) > spreadAbove;
+
+    /// <summary>The time in which a link sends a payload to all peers.</summary>
+    public TimeSpan LinkTime(long payload) => ThresholdTime * ((double)payload * (Committee.Size - 1) / Math.Max(spreadAbove, 1024));
+
+    /// <summary>A number of view timeouts plus the link time of a payload, up to <see cref="MaxWaitTimeouts"/>.</summary>
+    public TimeSpan WaitFor(int timeouts, long payload) => Timeout * Math.Min(timeouts + (LinkTime(payload) / Timeout), MaxWaitTimeouts);
+
+    public void Send(ReplicaId to, SpreadMessage message) => Add(new Effect.Spread(to, message));
+
+    public void Add(Effect effect) => _effects.Add(effect);
+
+    public ImmutableArray<Effect> Drain() => _effects.Count == 0 ? [] : _effects.DrainToImmutable();
+}

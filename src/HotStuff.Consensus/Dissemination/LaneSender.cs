@@ -1,0 +1,103 @@
+namespace HotStuff.Consensus;
+
+/// <summary>Sends the batches of this replica's clients in its own lane, as fast as the peers' mempools have room for them.</summary>
+/// <param name="context">Time, links and output.</param>
+/// <param name="lanes">The lanes of the epoch.</param>
+/// <param name="firstNumber">Above the numbers of this replica's earlier runs.</param>
+internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNumber)
+{
+    private static readonly Comparer<WaitingSegment> ByTurn =
+        Comparer<WaitingSegment>.Create((one, other) => (one.LaneTurn, one.Serial).CompareTo((other.LaneTurn, other.Serial)));
+
+    private static readonly Comparer<WaitingSegment> ByArrival =
+        Comparer<WaitingSegment>.Create((one, other) => (one.Batch.Arrived, one.Serial).CompareTo((other.Batch.Arrived, other.Serial)));
+
+    private readonly SortedSet<WaitingSegment> _queued = new(ByTurn);
+    private readonly SortedSet<WaitingSegment> _retries = new(ByArrival);
+
+    // Peers that have been sent the lane without a gap.
+    private readonly HashSet<ReplicaId> _readers = [];
+
+    // The virtual time of fair queueing, in bytes: where the last batch that was sent ends.
+    private long _turn;
+
+    public Lane Lane { get; } = lanes.All[context.Committee.PositionOf(context.Self)];
+
+    public long QueuedBytes { get; private set; }
+
+    public void TakeOver(LaneSender earlier) => _readers.UnionWith(earlier._readers.Where(context.Committee.Contains));
+
+    /// <summary>Queues a batch behind its own client's, but not behind the backlog of other clients.</summary>
+    public void Enqueue(WaitingSegment waiting)
+    {
+        waiting.Delivery = Delivery.Queued;
+        waiting.LaneTurn = Math.Max(_turn, waiting.Client.NextLaneTurn);
+        waiting.Client.NextLaneTurn = waiting.LaneTurn + waiting.Segment.Encoded.Length;
+        QueuedBytes += waiting.Segment.Encoded.Length;
+        _queued.Add(waiting);
+    }
+
+    /// <summary>Holds a batch that another gateway has too. It is sent only if no lane or block brings it within a view timeout.</summary>
+    public void Hold(WaitingSegment waiting)
+    {
+        waiting.Delivery = Delivery.Retry;
+        _retries.Add(waiting);
+    }
+
+    public bool IsHeld(WaitingSegment waiting) => waiting.Delivery == Delivery.Retry && _retries.Contains(waiting);
+
+    /// <summary>Forgets a batch that has left the mempool.</summary>
+    public void Forget(WaitingSegment waiting)
+    {
+        if (waiting.Delivery == Delivery.Queued)
+            Dequeue(waiting);
+        else if (waiting.Delivery == Delivery.Retry)
+            _retries.Remove(waiting);
+    }
+
+    /// <summary>Sends what is due.</summary>
+    public void Send()
+    {
+        while (_retries.Min is { } retry && context.Now - retry.Batch.Arrived >= context.Timeout)
+        {
+            _retries.Remove(retry);
+            if (!lanes.Find(retry.Segment).Any())
+                Enqueue(retry);
+        }
+
+        while (_queued.Min is { } next && Lane.Bytes + next.Segment.Encoded.Length <= lanes.MaxBytes)
+        {
+            Dequeue(next);
+            _turn = Math.Max(_turn, next.LaneTurn + next.Segment.Encoded.Length);
+            var batch = MessageOf(lanes.Add(Lane, Lane.Last == 0 ? firstNumber : Lane.Last + 1, next.Segment, context.Now));
+            foreach (var peer in context.Committee.Members.Where(_readers.Contains))
+                context.Send(peer, batch);
+        }
+    }
+
+    /// <summary>A mark covers all earlier batches, so a peer with a new link gets the uncommitted ones first.</summary>
+    public void UpdateReaders()
+    {
+        foreach (var peer in context.Committee.Members)
+        {
+            if (peer == context.Self || !context.Reads(peer))
+            {
+                _readers.Remove(peer);
+            }
+            else if (_readers.Add(peer))
+            {
+                foreach (var entry in Lane.Entries.Values)
+                    context.Send(peer, MessageOf(entry));
+            }
+        }
+    }
+
+    private static LaneBatch MessageOf(LaneEntry entry) => new(entry.Number, entry.Segment) { IsObsolete = () => entry.IsGone };
+
+    private void Dequeue(WaitingSegment waiting)
+    {
+        _queued.Remove(waiting);
+        QueuedBytes -= waiting.Segment.Encoded.Length;
+        waiting.Delivery = Delivery.ByOrigin;
+    }
+}

@@ -1,0 +1,75 @@
+namespace HotStuff.Consensus;
+
+/// <summary>Completes the short proposals of other leaders from the lanes, and asks for batches that are lost or late.</summary>
+internal sealed class ProposalAssembler(LaneContext context, Lanes lanes, ProtocolLimits limits)
+{
+    private const int MaxUnfinishedOfPeer = 2;
+    private const int KeptTimeouts = 2;
+
+    // A short message makes this replica copy and hash a whole block. Each proposer has 4 credits; a commit or a timeout refunds one.
+    private const int Credits = 4;
+
+    private static readonly TimeSpan MinTimer = TimeSpan.FromMilliseconds(1);
+
+    private readonly List<UnfinishedProposal> _unfinished = [];
+    private readonly Dictionary<ReplicaId, (int Spent, TimeSpan At)> _spent = [];
+    private readonly LaneWaits _waits = new(context);
+    private TimeSpan _timerEnds = TimeSpan.MaxValue;
+
+    /// <summary>Whether the batches of such a block are probably in flight, so that fetching it would double the load.</summary>
+    public bool IsReceiving(Func<BlockId, bool> isWanted) => _unfinished.Exists(proposal => isWanted(proposal.Id)
+        && (proposal.WaitsUntil(_waits) is not null || context.Now < proposal.AskedAt + context.LinkTime(2 * proposal.MissingBytes)));
+
+    public void Receive(ReplicaId from, ShortProposal proposal)
+    {
+        var (spent, at) = _spent.GetValueOrDefault(from);
+        var regained = (int)Math.Min(spent, (context.Now - at) / context.Timeout);
+        if (spent - regained >= Credits
+            || UnfinishedProposal.TryCreate(context.Committee, limits, from, proposal, context.Now) is not { } unfinished)
+        {
+            return;
+        }
+
+        _spent[from] = (spent - regained + 1, regained > 0 || spent == 0 ? context.Now : at);
+        if (_unfinished.Count(one => one.From == from) == MaxUnfinishedOfPeer)
+            _unfinished.Remove(_unfinished.First(one => one.From == from));
+        _unfinished.Add(unfinished);
+    }
+
+    public void Receive(ReplicaId from, Parts parts) => _unfinished.Find(one => one.From == from && one.Id == parts.Block)?.Take(parts);
+
+    public void Refund(ReplicaId proposer)
+    {
+        if (_spent.TryGetValue(proposer, out var credit) && credit.Spent > 0)
+            _spent[proposer] = (credit.Spent - 1, credit.At);
+    }
+
+    public void OnTimer()
+    {
+        _timerEnds = TimeSpan.MaxValue;
+        Continue();
+    }
+
+    public void Continue()
+    {
+        foreach (var proposal in _unfinished.ToArray())
+        {
+            if (proposal.Collect(lanes, _waits, context.Now) is { IsEmpty: false } wanted)
+                context.Send(proposal.From, new PartsRequest(proposal.Id, wanted));
+            if (proposal.IsWhole)
+            {
+                proposal.Credit(_waits);
+                context.Add(new Effect.Verify(proposal.Finish()));
+            }
+
+            if (proposal.IsWhole || proposal.MissingBytes < 0 || context.Now - proposal.Since > KeptTimeouts * context.Timeout)
+                _unfinished.Remove(proposal);
+        }
+
+        if (_unfinished.Min(proposal => proposal.WaitsUntil(_waits)) is not { } deadline || deadline >= _timerEnds)
+            return;
+        _timerEnds = deadline;
+        var timer = new TimerKey(TimerKind.Lanes, context.Committee.Epoch, View.Genesis);
+        context.Add(new Effect.StartTimer(timer, deadline - context.Now > MinTimer ? deadline - context.Now : MinTimer));
+    }
+}

@@ -1,0 +1,61 @@
+using System.Collections.Immutable;
+
+namespace HotStuff.Consensus;
+
+/// <summary>Replaces the batches of own proposals with references to lanes, and serves the batches that a peer turns out to lack.</summary>
+internal sealed class ProposalShortener(LaneContext context, Lanes lanes, Watermarks marks)
+{
+    private const int KeptProposals = 4;
+
+    // Positions take room beside the batches, and a frame has little to spare.
+    private const int MaxPartsInMessage = 256;
+
+    // Own proposals, with the positions that each peer has been sent.
+    private readonly List<(Block Block, HashSet<(ReplicaId, int)> Served)> _proposed = [];
+
+    /// <summary>The form of an own proposal for peers that read lanes; null if it refers to no batch.</summary>
+    public ShortProposal? Shorten(Proposal proposal)
+    {
+        if (lanes.IsEmpty)
+            return null;
+        var block = proposal.Block;
+        var held = marks.OfQuorum();
+        var entries = block.Segments
+            .Select(segment => lanes.Find(segment).FirstOrDefault(entry =>
+                entry.Number <= held[entry.Lane.Position] && entry.Segment.EncodedProof.Span.SequenceEqual(segment.EncodedProof.Span)))
+            .ToList();
+        var uses = ImmutableArray.CreateBuilder<LaneUse>();
+        var places = new Dictionary<LaneEntry, BatchPlace>();
+        foreach (var lane in entries.OfType<LaneEntry>().GroupBy(entry => entry.Lane))
+        {
+            var first = lane.Min(entry => entry.Number);
+            var near = lane.Where(entry => entry.Number - first <= BatchPlace.MostOffset).ToList();
+            near.ForEach(entry => places[entry] = new BatchPlace(uses.Count, (int)(entry.Number - first)));
+            uses.Add(new LaneUse(lane.Key.Position, first, UnfinishedProposal.TagOf(block.Id, near.Select(entry => entry.Segment))));
+        }
+
+        var order = entries.ConvertAll(entry => entry is null ? BatchPlace.Whole : places.GetValueOrDefault(entry, BatchPlace.Whole));
+        ImmutableArray<CommandSegment> whole = [.. block.Segments.Where((_, i) => order[i] == BatchPlace.Whole)];
+        var payload = block.Segments.Sum(segment => segment.Encoded.Length);
+        // The short form must fit the frame of the whole one.
+        if (uses.Count == 0 || whole.Sum(segment => segment.Encoded.Length) + (4 * order.Count) + (18 * uses.Count) >= payload)
+            return null;
+        _proposed.Add((block, []));
+        _proposed.RemoveRange(0, Math.Max(0, _proposed.Count - KeptProposals));
+        return new ShortProposal(block.Head, uses.ToImmutable(), order.ToImmutableArray(), whole)
+        {
+            EntryCertificate = proposal.EntryCertificate,
+            Signature = proposal.Signature,
+        };
+    }
+
+    /// <summary>Sends a peer each batch of a proposal at most once.</summary>
+    public void Serve(ReplicaId peer, PartsRequest request)
+    {
+        if (_proposed.Find(one => one.Block.Id == request.Block) is not ({ } block, var served))
+            return;
+        var positions = request.Positions.Where(at => at >= 0 && at < block.Segments.Count && served.Add((peer, at)));
+        foreach (var some in positions.Chunk(MaxPartsInMessage))
+            context.Send(peer, new Parts(block.Id, [.. some], [.. some.Select(position => block.Segments[position])]));
+    }
+}

@@ -1,0 +1,59 @@
+using System.Collections.Immutable;
+
+namespace HotStuff.Consensus;
+
+/// <summary>Tells leaders how far this replica has each lane, and tracks how far the others have them.</summary>
+internal sealed class Watermarks(LaneContext context, Lanes lanes)
+{
+    private const int MaxRenewals = 8;
+    private static readonly TimeSpan RenewalInterval = TimeSpan.FromMilliseconds(20);
+
+    private readonly ImmutableArray<long>[] _ofPeers = [.. Enumerable.Repeat(ImmutableArray<long>.Empty, lanes.All.Count)];
+    private ReplicaId _leader;
+    private TimeSpan _sentAt;
+    private int _renewalsLeft;
+
+    public void Receive(int position, LaneMarks marks)
+    {
+        if (marks.Numbers.Length == _ofPeers.Length)
+            _ofPeers[position] = marks.Numbers;
+    }
+
+    /// <summary>The marks for the next leader, to be sent before the vote; null while no lane is in use.</summary>
+    public LaneMarks? BeforeVote(ReplicaId leader)
+    {
+        _leader = leader;
+        _renewalsLeft = MaxRenewals;
+        return Current();
+    }
+
+    /// <summary>In a long view, the marks of a near voter would be old by the time the far ones complete the quorum.</summary>
+    public void Renew()
+    {
+        if (_renewalsLeft == 0 || context.Now - _sentAt < RenewalInterval || Current() is not { } marks)
+            return;
+        _renewalsLeft--;
+        context.Send(_leader, marks);
+    }
+
+    /// <summary>For each lane the number that a quorum has. Late voters' marks count too, so f low ones cannot hold it back.</summary>
+    public long[] OfQuorum()
+    {
+        var committee = context.Committee;
+        var own = committee.PositionOf(context.Self);
+        var getsWhole = committee.Members.Select(member => context.LinkTo(member) == PeerLanes.Whole).ToArray();
+        return
+        [
+            .. lanes.All.Select(lane => Enumerable.Range(0, committee.Size)
+                .Select(at => at == own ? lane.Last : getsWhole[at] ? long.MaxValue : _ofPeers[at].ElementAtOrDefault(lane.Position))
+                .OrderDescending()
+                .ElementAt(committee.Quorum - 1)),
+        ];
+    }
+
+    private LaneMarks? Current()
+    {
+        _sentAt = context.Now;
+        return lanes.IsEmpty || !context.Reads(_leader) ? null : new LaneMarks([.. lanes.All.Select(lane => lane.Last)]);
+    }
+}

@@ -1,0 +1,171 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+
+namespace HotStuff.Consensus;
+
+/// <summary>The local settings of a <see cref="ReplicaDriver"/>.</summary>
+/// <param name="SpreadAbove">The threshold of dissemination in bytes; 0 turns it off.</param>
+/// <param name="ViewsInTimeout">The usual views that a timeout must cover; 0 never stretches timers.</param>
+internal readonly record struct DriverSettings(long SpreadAbove, int ViewsInTimeout);
+
+/// <summary>A host's two clocks.</summary>
+/// <param name="Steady">Counts from any fixed moment, and never goes back.</param>
+/// <param name="TimeOfDay">May be wrong, and may jump.</param>
+internal readonly record struct ClockReading(TimeSpan Steady, DateTimeOffset TimeOfDay);
+
+/// <summary>
+/// Runs the <see cref="Replica"/> of each epoch with dissemination and adaptive timeouts. Nodes and the simulator give it their inputs, and
+/// only execute the effects that it returns. Uses no I/O, clock or randomness. Not thread-safe.
+/// </summary>
+internal sealed class ReplicaDriver
+{
+    private readonly DriverSettings _settings;
+    private readonly LaneContext _context;
+    private readonly ViewLengths _views;
+    private readonly EarlyBatches _earlyBatches = new();
+    private readonly SortedSet<ReplicaId> _lost = [];
+    private Disseminator? _lanes;
+
+    // Connections read it on their own threads.
+    private volatile StrongBox<View> _certified = new(View.Genesis);
+
+    /// <summary>Drives a recovered replica. The first input must be <see cref="ReplicaEvent.Started"/>.</summary>
+    public ReplicaDriver(Replica replica, DriverSettings settings, ClockReading now)
+    {
+        _settings = settings;
+        _views = new ViewLengths(replica.Options.Pacemaker, settings.ViewsInTimeout);
+        _context = new LaneContext(replica.Self, settings.SpreadAbove) { Committee = replica.Committee, Timeout = _views.Timeout };
+        Replica = replica;
+        OpenLanes(earlier: null, now);
+    }
+
+    public Replica Replica { get; private set; }
+
+    /// <summary>Sees the effects of each event before their routes and timers are decided. A Byzantine host may replace them.</summary>
+    public Func<ReplicaEvent, ImmutableArray<Effect>, ImmutableArray<Effect>> Intercept { get; set; } = (_, effects) => effects;
+
+    /// <summary>Whether clients should use all gateways, since each sends its batches to all replicas over its own link.</summary>
+    public bool NeedsAllGateways => _lanes is { IsSpreading: true };
+
+    /// <summary>Switches to the replica of the next epoch. Returns its first inputs.</summary>
+    public IReadOnlyList<ReplicaEvent> BeginEpoch(Replica next, Effect.BeginEpoch begin, ClockReading now)
+    {
+        var inputs = Enter(next, _lanes, now);
+        if (!begin.Waiting.IsEmpty)
+            inputs.Add(new ReplicaEvent.CommandsArrived(begin.Waiting, PassedOn: false));
+        inputs.AddRange(_earlyBatches.TakeAll());
+        return inputs;
+    }
+
+    /// <summary>Switches to the replica of a later epoch, restored from a snapshot. Returns its first inputs.</summary>
+    public IReadOnlyList<ReplicaEvent> JoinEpoch(Replica next, ClockReading now)
+    {
+        // The snapshot may have the batches of all lanes.
+        _earlyBatches.TakeAll();
+        return Enter(next, earlier: null, now);
+    }
+
+    /// <summary>Handles an input, and returns its effects in execution order.</summary>
+    public ImmutableArray<Effect> Handle(ReplicaEvent input, ClockReading now)
+    {
+        _context.Now = now.Steady;
+        _context.Timeout = _views.Timeout;
+        var effects = Advance(input, now.TimeOfDay);
+        _lanes?.Send();
+        effects = effects.AddRange(_context.Drain());
+        if (input is not ReplicaEvent.LinksChanged)
+            effects = Intercept(input, effects);
+        foreach (var effect in effects)
+            Route(effect);
+        return _context.Drain();
+    }
+
+    private ImmutableArray<Effect> Advance(ReplicaEvent input, DateTimeOffset timeOfDay)
+    {
+        switch (input)
+        {
+            case ReplicaEvent.LinksChanged changed:
+                _context.Links = changed.Links;
+                _lanes?.OnLinksChanged();
+                return [];
+            case ReplicaEvent.SpreadReceived received:
+                return Receive(received.From, received.Message, timeOfDay);
+            case ReplicaEvent.TimerFired { Timer.Kind: TimerKind.Lanes }:
+                _lanes?.OnTimer();
+                return [];
+            case ReplicaEvent.PeerLost lost:
+                _lost.Add(lost.Peer);
+                break;
+            case ReplicaEvent.PeerProven proven:
+                _lost.Remove(proven.Peer);
+                break;
+        }
+
+        return Replica.Advance(input, timeOfDay);
+    }
+
+    private ImmutableArray<Effect> Receive(ReplicaId from, SpreadMessage message, DateTimeOffset timeOfDay)
+    {
+        _lanes?.Receive(from, message);
+        if (message is not LaneBatch batch || _settings.SpreadAbove == 0)
+            return [];
+        if (_lanes is not null)
+            return Replica.Advance(new ReplicaEvent.CommandsArrived([batch.Segment], PassedOn: true) { ForwardedBy = from }, timeOfDay);
+        _earlyBatches.Add(from, batch, MempoolBounds.Of(Replica.Options, Replica.Committee).PeerBytes);
+        return [];
+    }
+
+    private void Route(Effect effect)
+    {
+        switch (effect)
+        {
+            case Effect.Send { Message: Vote } send when send.To == Replica.NextProposer && _lanes?.Marks.BeforeVote(send.To) is { } marks:
+                _context.Send(send.To, marks);
+                _context.Add(send);
+                break;
+            // Most peers have the block. Ahead of their votes, its copies would make each further view time out.
+            case Effect.Send { Message: ForwardedProposal { Proposal.Block: var block } } send
+                when _lanes?.IsBulk(send.To, block.Segments) == true:
+                _context.Add(send with { IsObsolete = () => _certified.Value >= block.View });
+                break;
+            case Effect.Broadcast { Message: Proposal proposal } broadcast when _lanes?.Shortener.Shorten(proposal) is { } shortened:
+                var readers = Replica.Committee.Members.Where(_context.Reads).ToImmutableArray();
+                _context.Add(broadcast with { Except = readers });
+                foreach (var reader in readers)
+                    _context.Send(reader, shortened);
+                break;
+            case Effect.EnteredView entered:
+                if (entered.Reason == EntryReason.QuorumCertificate)
+                    _certified = new StrongBox<View>(entered.View.Previous);
+                // Leaders pause while they spin, so these views say nothing about the network.
+                _context.Add(_lanes is { IsSpinning: true } ? entered : _views.Follow(entered, _context.Now));
+                break;
+            default:
+                _context.Add(_views.Follow(effect, _context.Now));
+                break;
+        }
+    }
+
+    private List<ReplicaEvent> Enter(Replica next, Disseminator? earlier, ClockReading now)
+    {
+        Replica = next;
+        _context.Committee = next.Committee;
+        _certified = new StrongBox<View>(View.Genesis);
+        OpenLanes(earlier, now);
+        return
+        [
+            new ReplicaEvent.Started(),
+            new ReplicaEvent.LinksChanged(_context.Links),
+            .. _lost.Select(peer => new ReplicaEvent.PeerLost(peer)),
+        ];
+    }
+
+    private void OpenLanes(Disseminator? earlier, ClockReading now)
+    {
+        // Numbers rise by one for each batch, so the microseconds of a later start are above them.
+        var firstNumber = Math.Max(1, (now.TimeOfDay - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
+        _lanes = _settings.SpreadAbove > 0 && Replica.IsValidator ? Replica.Disseminate(_context, firstNumber) : null;
+        if (earlier is not null)
+            _lanes?.TakeOver(earlier);
+    }
+}
