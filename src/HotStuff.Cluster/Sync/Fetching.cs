@@ -18,6 +18,8 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
     private BlockFetch? _fetch;
     private RangeFetch? _ranges;
     private SnapshotFetch? _snapshot;
+    private (Verified<CheckpointCertificate> Certificate, ReplicaId From)? _offer;
+    private int _awaitedOffers;
     private Height _given;
     private DateTimeOffset _reminded;
 
@@ -48,6 +50,9 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
         {
             case DownwardRequest when _fetch is { } fetch:
                 AskNext(fetch);
+                break;
+            case OfferRequest:
+                CountOffer();
                 break;
             case RangeFetch.Range range when _fetch is { } fetch && _ranges is { } ranges:
                 ranges.Failed(range);
@@ -109,6 +114,8 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
 
     public void OnResponse(object? purpose, BlockResponse response)
     {
+        if (purpose is OfferRequest)
+            OnOffer(response);
         if (purpose is not DownwardRequest || _fetch is not { } fetch)
             return;
         if (response.Checkpoint is { } checkpoint && checkpoint.Value.Height > fetch.Above)
@@ -128,9 +135,8 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
                 return;
             }
 
-            log.Info("the blocks below height {0} are gone: fetching the snapshot", certificate.Value.Height.Number);
-            var limits = setup.LimitsIn(certificate.Value.Statement.Epoch);
-            AskPieces(_snapshot = new SnapshotFetch(certificate, response.From, setup, limits));
+            _offer = (certificate, response.From);
+            AskForOffers(fetch, except: response.From);
         }
         else if (response.Blocks.IsEmpty || fetch.IsForState)
         {
@@ -153,6 +159,40 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
             else
                 Continue(fetch);
         }
+    }
+
+    /// <summary>The first certificate may be an obsolete one from a liar, so all other peers are asked for theirs.</summary>
+    private void AskForOffers(BlockFetch fetch, ReplicaId except)
+    {
+        _awaitedOffers = 1;
+        foreach (var peer in requests.Ranked().Where(peer => peer.Address.Replica != except))
+        {
+            _awaitedOffers++;
+            requests.Ask(peer, new OfferRequest(), number => WireEncoder.Encode(new BlockRequest(
+                peer.Own, setup.Self, number, Head: default, fetch.Above, MaxBytes: 1)));
+        }
+
+        CountOffer();
+    }
+
+    private void OnOffer(BlockResponse response)
+    {
+        if (response.Checkpoint is { } offered && offered.Value.Height > _offer!.Value.Certificate.Value.Height
+            && VerifierOf(offered.Value.Statement.Epoch)?.Verify(offered).Value is { } certificate)
+        {
+            _offer = (certificate, response.From);
+        }
+
+        CountOffer();
+    }
+
+    private void CountOffer()
+    {
+        if (--_awaitedOffers > 0)
+            return;
+        var (certificate, from) = _offer!.Value;
+        log.Info("the blocks below height {0} are gone: fetching the snapshot", certificate.Value.Height.Number);
+        AskPieces(_snapshot = new SnapshotFetch(certificate, from, setup, setup.LimitsIn(certificate.Value.Statement.Epoch)));
     }
 
     private MessageVerifier? VerifierOf(Epoch epoch) => setup.VerifierOf is { } find ? find(epoch) : setup.Verifier;
@@ -243,9 +283,14 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
         if (!snapshot.Take(piece, response.Piece.Span, response.Total))
         {
             if (response.Piece.IsEmpty)
+            {
                 requests.HasNot(response.From);
+                snapshot.NoteLacking(response.From, requests.Ranked().Count);
+            }
             else
+            {
                 requests.Lied(response.From);
+            }
         }
 
         OnTurn();
@@ -287,6 +332,8 @@ internal sealed class Fetching(SyncActor.Setup setup, SyncRequests requests, ILo
     public void Dispose() => _snapshot?.Dispose();
 
     private sealed record DownwardRequest;
+
+    private sealed record OfferRequest;
 
     private sealed record Reminder;
 }

@@ -20,6 +20,8 @@ internal sealed class SnapshotFetch(
     private readonly SortedSet<int> _underWay = [];
     private readonly Dictionary<PageGroup, PeerLink> _groupPeers = [];
     private readonly HashSet<PageGroup> _groupsUnderWay = [];
+    private readonly HashSet<ReplicaId> _lacking = [];
+    private bool _isScarce;
     private IPartialSnapshot? _partial;
     private PageFetch? _pages;
     private Verified<Block>? _root;
@@ -35,7 +37,7 @@ internal sealed class SnapshotFetch(
     /// <summary>The digest of its manifest.</summary>
     public Digest Snapshot => certificate.Value.Statement.Snapshot;
 
-    public bool IsHopeless => _failures >= MostFailures;
+    public bool IsHopeless => _failures >= MostFailures || _isScarce;
 
     public bool IsIdle => _underWay.Count + _groupsUnderWay.Count == 0;
 
@@ -92,6 +94,13 @@ internal sealed class SnapshotFetch(
             _groupPeers.Remove(piece.Pages);
         _failures = taken ? 0 : _failures + 1;
         return taken;
+    }
+
+    /// <summary>Once f+1 peers lack the snapshot, its only source may be a liar, which would set the pace.</summary>
+    public void NoteLacking(ReplicaId peer, int peers)
+    {
+        _lacking.Add(peer);
+        _isScarce = _lacking.Count > (peers + 1) / 3;
     }
 
     public void Fail(Piece piece)

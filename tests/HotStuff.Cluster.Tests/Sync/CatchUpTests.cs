@@ -112,9 +112,7 @@ public sealed class CatchUpTests : ActorTests
     public void A_snapshot_is_fetched_when_the_blocks_are_gone_with_each_piece_checked_and_the_liars_passed_by()
     {
         var (manifest, contents, certificate) = Snapshot(350);
-        _actor.Tell(new Effect.FetchBlocks(Chain[399].Id, Height.Genesis), TestActor);
-        var (first, request) = Requests<BlockRequest>().Single();
-        _actor.Tell(new BlockResponse(TokenOf(first), new ReplicaId(first), request.Request, [], false, new Unverified<CheckpointCertificate>(certificate)));
+        Offer(_actor, _ => certificate);
 
         var lies = 0;
         for (var asked = Requests<SnapshotRequest>(); asked.Count > 0; asked = Requests<SnapshotRequest>())
@@ -146,13 +144,45 @@ public sealed class CatchUpTests : ActorTests
     }
 
     [Fact]
+    public void The_highest_certified_checkpoint_is_taken_although_a_peer_offers_an_older_one_first()
+    {
+        var old = Snapshot(100).Certificate;
+        var (manifest, _, newest) = Snapshot(350);
+
+        Offer(_actor, peer => peer == 1 ? old : newest);
+
+        Assert.Equal([manifest.Digest], Requests<SnapshotRequest>().Select(one => one.Request.Snapshot).Distinct());
+    }
+
+    [Fact]
+    public void A_snapshot_that_only_one_slow_peer_still_has_is_given_up()
+    {
+        var (manifest, contents, certificate) = Snapshot(350);
+        Offer(_actor, _ => certificate);
+
+        for (var asked = Requests<SnapshotRequest>(); asked.Count > 0; asked = Requests<SnapshotRequest>())
+        {
+            foreach (var (peer, piece) in asked.Where(one => one.Peer != 1))
+                _actor.Tell(new SnapshotResponse(TokenOf(peer), new ReplicaId(peer), piece.Request, default, 0));
+            foreach (var (peer, piece) in asked.Where(one => one.Peer == 1).Take(1))
+            {
+                Clock.Advance(0.9 * Timeout);
+                var (bytes, total) = Piece(manifest, contents, piece);
+                _actor.Tell(new SnapshotResponse(TokenOf(peer), new ReplicaId(peer), piece.Request, bytes, total));
+            }
+        }
+
+        _actor.Tell(new Effect.FetchBlocks(Chain[399].Id, Height.Genesis), TestActor);
+        Assert.NotEmpty(Requests<BlockRequest>());
+        Assert.Equal(0, _counters.SnapshotsFetched);
+    }
+
+    [Fact]
     public void A_manifest_that_is_not_the_certified_one_or_claims_to_be_endless_is_thrown_away()
     {
         var (manifest, contents, certificate) = Snapshot(350);
         var (other, _, _) = Snapshot(340);
-        _actor.Tell(new Effect.FetchBlocks(Chain[399].Id, Height.Genesis), TestActor);
-        var (first, request) = Requests<BlockRequest>().Single();
-        _actor.Tell(new BlockResponse(TokenOf(first), new ReplicaId(first), request.Request, [], false, new Unverified<CheckpointCertificate>(certificate)));
+        Offer(_actor, _ => certificate);
         var answers = 0;
         for (var asked = Requests<SnapshotRequest>(); asked.Count > 0; asked = Requests<SnapshotRequest>())
         {
@@ -189,9 +219,7 @@ public sealed class CatchUpTests : ActorTests
         var (_, _, certificate) = Snapshot(350);
         for (var attempt = 0; attempt < 2; attempt++)
         {
-            _actor.Tell(new Effect.FetchBlocks(Chain[399].Id, Height.Genesis), TestActor);
-            var (first, request) = Requests<BlockRequest>().Single();
-            _actor.Tell(new BlockResponse(TokenOf(first), new ReplicaId(first), request.Request, [], false, new Unverified<CheckpointCertificate>(certificate)));
+            Offer(_actor, _ => certificate);
             var rounds = 0;
             for (var asked = Requests<SnapshotRequest>(); asked.Count > 0; asked = Requests<SnapshotRequest>())
             {
@@ -241,9 +269,7 @@ public sealed class CatchUpTests : ActorTests
         {
             using var store = RocksDbStore.Open(directory, Validators.Genesis.ChainId, Samples.Limits, Durability.Os);
             var actor = StartActor(store);
-            actor.Tell(new Effect.FetchBlocks(Chain[399].Id, Height.Genesis), TestActor);
-            var (first, request) = Requests<BlockRequest>().Single();
-            actor.Tell(new BlockResponse(TokenOf(first), new ReplicaId(first), request.Request, [], false, new Unverified<CheckpointCertificate>(certificate)));
+            Offer(actor, _ => certificate);
             for (var asked = Requests<SnapshotRequest>(); asked.Count > 0; asked = Requests<SnapshotRequest>())
             {
                 foreach (var (peer, piece) in asked.Where(one => one.Request.OfManifest || start == 1 || served.Count == 0))
@@ -299,6 +325,20 @@ public sealed class CatchUpTests : ActorTests
         _actor.Tell(new Effect.FetchBlocks(Chain[399].Id, Height.Genesis), TestActor);
         var (peer, request) = Requests<BlockRequest>().Single();
         _actor.Tell(new BlockResponse(TokenOf(peer), new ReplicaId(peer), request.Request, [new Unverified<Block>(Chain[399])], More: true));
+    }
+
+    /// <summary>The protocol misses the last block; each peer has pruned the first ones, and offers a checkpoint.</summary>
+    private void Offer(IActorRef actor, Func<int, CheckpointCertificate> checkpointOf)
+    {
+        actor.Tell(new Effect.FetchBlocks(Chain[399].Id, Height.Genesis), TestActor);
+        for (var offers = 0; offers < 3;)
+        {
+            var peer = Enumerable.Range(1, 3).First(one => _peers[one].HasMessages);
+            var request = Sent<BlockRequest>(_peers[peer]);
+            actor.Tell(new BlockResponse(
+                TokenOf(peer), new ReplicaId(peer), request.Request, [], false, new Unverified<CheckpointCertificate>(checkpointOf(peer))));
+            offers++;
+        }
     }
 
     private void AllAreFed()
