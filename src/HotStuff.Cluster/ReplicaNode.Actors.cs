@@ -28,7 +28,7 @@ public sealed partial class ReplicaNode
         };
 
         _stored = state.Stored is null ? null : OpenStoredState(state, settings);
-        var served = new ServedCheckpoints(TimeProvider.System);
+        var served = new Sync.ServedCheckpoints(TimeProvider.System);
         var traces = CommandTraces.Create(settings.Traces, _self);
         var watch = _system.ActorOf(NodeWatch.Props(End), "watch");
         _system.EventStream.Subscribe(watch, typeof(Error));

@@ -24,14 +24,15 @@ public class ArchitectureTests
         ["HotStuff.Crypto"] = ["HotStuff.Consensus", "HotStuff.Curves", "HotStuff.Bls12381", "HotStuff.Signatures", "HotStuff.Configuration"],
         ["HotStuff.StateMachine"] = ["HotStuff.Consensus"],
         ["HotStuff.States"] = ["HotStuff.StateMachine", "HotStuff.Storage"],
+        ["HotStuff.Sync"] = ["HotStuff.Consensus", "HotStuff.Crypto", "HotStuff.States", "HotStuff.Storage"],
         ["HotStuff.ClientProtocol"] = ["HotStuff.Consensus", "HotStuff.Crypto", "HotStuff.StateMachine"],
         ["HotStuff.Client"] = ["HotStuff.Consensus", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.ClientProtocol"],
-        ["HotStuff.Simulation"] = ["HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine"],
+        ["HotStuff.Simulation"] = ["HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Sync"],
         ["HotStuff.Network"] = ["HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto"],
         ["HotStuff.Cluster"] =
         [
             "HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.ClientProtocol", "HotStuff.Client", "HotStuff.Network",
-            "HotStuff.States",
+            "HotStuff.States", "HotStuff.Sync",
         ],
         ["HotStuff.Operator"] = ["HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Client", "HotStuff.Cluster"],
         ["HotStuff.Web"] = ["HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Client", "HotStuff.Cluster"],

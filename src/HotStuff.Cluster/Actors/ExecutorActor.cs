@@ -206,7 +206,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         if (!_recovery.IsMissing)
             return;
-        _recovery.RequestSnapshot(_sync);
+        StateRecovery.RequestSnapshot(_sync);
         Timers.StartSingleTimer(nameof(AskAgain), new AskAgain(), StateRecovery.Repetition);
     }
 }

@@ -23,7 +23,7 @@ public sealed partial class SnapshotActor
 
         internal States.StoredState? Stored { get; init; }
 
-        internal ServedCheckpoints? Served { get; init; }
+        internal Sync.ServedCheckpoints? Served { get; init; }
     }
 
     /// <summary>

@@ -45,12 +45,7 @@ internal sealed class StateRecovery(ExecutorActor.Setup setup, ILoggingAdapter l
     public void RestoreMissing(Block root) => IsMissing = !(TryRestore(root) && TryReplay(setup.Store.CommittedHeight));
 
     /// <summary>Has a snapshot fetched; the answer is <see cref="ReplicaEvent.CheckpointFetched"/>.</summary>
-    public void RequestSnapshot(IActorRef sync)
-    {
-        // Request the newest missing block. Peers that have pruned it offer a snapshot instead.
-        if (setup.Store.FindCommitted(setup.Store.OldestHeight) is { } oldest)
-            sync.Tell(new SyncActor.FetchState(oldest.Parent));
-    }
+    public static void RequestSnapshot(IActorRef sync) => sync.Tell(new SyncActor.FetchState());
 
     private bool TryReplay(Height committed)
     {

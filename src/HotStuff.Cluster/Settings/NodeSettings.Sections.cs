@@ -126,7 +126,7 @@ public sealed record SyncSettings(int MaxResponseBytes, TimeSpan RequestTimeout,
 {
     private const int LeastResponseBytes = 32 * 1024;
 
-    /// <summary>Shrinks answers so that they cross a full link in half a timeout. Late ones are dropped.</summary>
+    /// <summary>Shrinks answers so that they cross a full link in half a timeout.</summary>
     /// <param name="spreadAbove">The bytes that the link sends in <see cref="LaneContext.ThresholdTime"/>; 0 if unknown.</param>
     /// <param name="replicas">The size of the committee.</param>
     internal SyncSettings FitTo(long spreadAbove, int replicas)

@@ -4,10 +4,11 @@ using Akka.Event;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Storage;
+using HotStuff.Sync;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Handles the unsigned catch-up messages: fetches missing blocks and snapshots, and serves peers' requests.</summary>
+/// <summary>Carries out the effects of the catch-up state machine, and passes peers' requests to the block server.</summary>
 [System.Diagnostics.CodeAnalysis.SuppressMessage(
     "Design", "CA1001:Types that own disposable fields should be disposable", Justification = "An actor ends in PostStop.")]
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -15,14 +16,30 @@ public sealed class SyncActor : UntypedActor, IWithTimers
 {
     private readonly Setup _setup;
     private readonly IActorRef _server;
-    private SyncRequests _requests = null!;
-    private Fetching _fetching = null!;
+    private readonly CatchUp _catchUp;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private PeersSnapshot _peers = PeersSnapshot.Empty;
+    private IActorRef _consensus = ActorRefs.Nobody;
+    private IActorRef _executor = ActorRefs.Nobody;
+    private DateTimeOffset _clock = Context.System.Scheduler.Now;
+    private TimeSpan _now;
 
     /// <summary>Made by <see cref="Props"/>.</summary>
     public SyncActor(Setup setup)
     {
         _setup = setup;
         _server = Context.ActorOf(BlockServerActor.Props(setup).WithDispatcher(Context.Props.Dispatcher), "blocks");
+        _catchUp = new CatchUp(new CatchUpSetup
+        {
+            Self = setup.Self,
+            Store = new SyncStore(setup.Store, setup.Checkpoints, setup.Chain),
+            VerifierOf = setup.VerifierOf ?? (_ => setup.Verifier),
+            LimitsIn = setup.LimitsIn,
+            MaxResponseBytes = setup.Settings.MaxResponseBytes,
+            RequestTimeout = setup.Settings.RequestTimeout,
+            MaxBlocks = setup.Settings.MaxBlocks,
+            ParallelRequests = setup.Settings.ParallelRequests,
+        });
     }
 
     /// <summary>The actor's dependencies.</summary>
@@ -62,16 +79,10 @@ public sealed class SyncActor : UntypedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <inheritdoc/>
-    protected override void PreStart()
-    {
-        _requests = new SyncRequests(_setup, Timers, Context.System.Scheduler);
-        var self = Self;
-        _fetching = new Fetching(_setup, _requests, Context.GetLogger(), () => self.Tell(new CopyPages()));
-        _setup.Peers.Tell(new PeersActor.Subscribe(Self));
-    }
+    protected override void PreStart() => _setup.Peers.Tell(new PeersActor.Subscribe(Self));
 
     /// <inheritdoc/>
-    protected override void PostStop() => _fetching.Dispose();
+    protected override void PostStop() => _catchUp.Dispose();
 
     /// <inheritdoc/>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate);
@@ -82,35 +93,30 @@ public sealed class SyncActor : UntypedActor, IWithTimers
         switch (message)
         {
             case Effect.FetchBlocks wanted:
-                _fetching.Start(Sender, wanted);
+                _consensus = Sender;
+                Handle(new SyncInput.FetchBlocks(wanted));
                 break;
-            case FetchState wanted:
-                _fetching.StartState(Sender, wanted.Missing);
-                break;
-            case BlockResponse response:
-                _fetching.OnResponse(_requests.Take(response.From, response.Request), response);
-                break;
-            case RangeResponse response:
-                _fetching.OnResponse(_requests.Take(response.From, response.Request), response);
-                break;
-            case SnapshotResponse response:
-                _fetching.OnResponse(_requests.Take(response.From, response.Request), response);
-                break;
-            case SyncRequests.Expired expired:
-                _fetching.OnExpired(_requests.Take(expired));
-                break;
-            case CopyPages:
-                _fetching.OnTurn();
+            case FetchState:
+                _executor = Sender;
+                Handle(new SyncInput.FetchState());
                 break;
             case ChunkTaken:
-                _fetching.OnChunkTaken();
+                Handle(new SyncInput.BlocksTaken());
                 break;
-            case BlockRequest or RangeRequest or SnapshotRequest:
-                if (_requests.Peers.Find(((TokenMessage)message).From) is { } link)
-                    _server.Tell(new BlockServerActor.Serve((TokenMessage)message, link));
+            case SyncEffect.WakeAt wake:
+                Handle(new SyncInput.Woken(), notBefore: wake.Time);
                 break;
             case PeersChanged changed:
-                _requests.Peers = changed.Peers;
+                _peers = changed.Peers;
+                Handle(new SyncInput.Connected(
+                    [.. _peers.Links.Where(link => link is { Proven: true, IsLost: false }).Select(link => link.Address.Replica)]));
+                break;
+            case BlockRequest or RangeRequest or SnapshotRequest:
+                if (_peers.Find(((TokenMessage)message).From) is { } asker)
+                    _server.Tell(new BlockServerActor.Serve((TokenMessage)message, asker));
+                break;
+            case TokenMessage frame when SyncFrames.Read(frame) is SyncResponse response:
+                Handle(new SyncInput.Received(frame.From, response));
                 break;
             default:
                 Unhandled(message);
@@ -118,13 +124,53 @@ public sealed class SyncActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>
-    /// Asks for a snapshot; answered with <see cref="ReplicaEvent.CheckpointFetched"/>, unless something else is being fetched.
-    /// </summary>
-    /// <param name="Missing">A block that the snapshot has, and that is not in the store.</param>
-    internal sealed record FetchState(BlockId Missing);
+    private void Handle(SyncInput input, TimeSpan notBefore = default)
+    {
+        // The scheduler's time of day is virtual in tests, unlike its monotonic clock. It may be set back, so only steps forward count.
+        var clock = Context.System.Scheduler.Now;
+        _now = TimeSpan.FromTicks(Math.Max(_now.Ticks + Math.Max(0, (clock - _clock).Ticks), notBefore.Ticks));
+        _clock = clock;
+        foreach (var effect in _catchUp.Handle(input, _now))
+            Perform(effect);
+    }
 
-    private sealed record CopyPages;
+    private void Perform(SyncEffect effect)
+    {
+        switch (effect)
+        {
+            case SyncEffect.Send send:
+                if (_peers.Find(send.To) is { } link)
+                    link.Target.Tell(SyncFrames.Encode(send.Request, link.Own, _setup.Self), ActorRefs.NoSender);
+                break;
+            case SyncEffect.WakeAt wake when wake.Time <= _now:
+                Self.Tell(wake);
+                break;
+            case SyncEffect.WakeAt wake:
+                Timers.StartSingleTimer(nameof(SyncEffect.WakeAt), wake, wake.Time - _now);
+                break;
+            case SyncEffect.DeliverBlocks fetched:
+                _consensus.Tell(new ReplicaEvent.BlocksFetched(fetched.Blocks));
+                break;
+            case SyncEffect.DeliverSnapshot fetched:
+                _setup.Counters.FetchedSnapshot();
+                (fetched.IsForState ? _executor : _consensus).Tell(new ReplicaEvent.CheckpointFetched(fetched.Root));
+                break;
+            case SyncEffect.CountBlocks blocks:
+                _setup.Counters.Fetched(blocks.Count);
+                break;
+            case SyncEffect.CountRefusal refusal:
+                _setup.Counters.Refused(refusal.Reason);
+                break;
+            case SyncEffect.Log line:
+                _log.Log(line.IsWarning ? LogLevel.WarningLevel : LogLevel.InfoLevel, line.Text);
+                break;
+            default:
+                throw new ArgumentException($"not an effect: {effect}", nameof(effect));
+        }
+    }
+
+    /// <summary>Asks for a snapshot; answered with <see cref="ReplicaEvent.CheckpointFetched"/>, unless another fetch is running.</summary>
+    internal sealed record FetchState;
 
     /// <summary>The protocol has taken a chunk of blocks.</summary>
     public sealed class ChunkTaken

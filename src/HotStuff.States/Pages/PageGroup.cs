@@ -8,20 +8,14 @@ internal sealed class PageGroup(int chunkBytes)
 
     private readonly List<(Page Page, ReadOnlyMemory<byte> Entries)> _pages = [];
     private readonly List<(byte[] Start, int Length)> _runs = [];
-    private int _missingBytes;
     private int _requestBytes;
-    private byte[] _received = [];
-    private int _receivedBytes;
 
     public int Bytes { get; private set; }
 
-    public bool IsComplete => _missingBytes == 0;
+    /// <summary>The length of the missing pages, according to the certified index.</summary>
+    public int MissingBytes { get; private set; }
 
-    /// <summary>Whether a long page has come in part. That cannot be verified, so the rest must come from the same peer.</summary>
-    public bool IsBegun => _receivedBytes > 0;
-
-    /// <summary>The request for the bytes that are still missing.</summary>
-    public byte[] Request => PageRequest.Encode(_runs, _receivedBytes);
+    public bool IsComplete => MissingBytes == 0;
 
     /// <summary>The entries of each page, once complete.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> Entries => _pages.Select(page => page.Entries);
@@ -36,48 +30,36 @@ internal sealed class PageGroup(int chunkBytes)
         return true;
     }
 
-    /// <summary>Takes an untrusted answer to <see cref="Request"/>. False if it is wrong; the group then starts over.</summary>
-    public bool Take(ReadOnlySpan<byte> answer)
-    {
-        if (answer.Length != Math.Min(chunkBytes, _missingBytes - _receivedBytes))
-            return StartOver();
-        // The certified index gives the length.
-        if (_received.Length == 0)
-            _received = new byte[_missingBytes];
-        answer.CopyTo(_received.AsSpan(_receivedBytes));
-        _receivedBytes += answer.Length;
-        if (_receivedBytes < _missingBytes)
-            return true;
+    /// <summary>The request for the missing pages, without the bytes that a peer has already sent.</summary>
+    public byte[] RequestAfter(int receivedBytes) => PageRequest.Encode(_runs, receivedBytes);
 
+    /// <summary>Verifies and keeps the untrusted bytes of all missing pages. False if they are wrong.</summary>
+    public bool Take(ReadOnlyMemory<byte> received)
+    {
+        if (received.Length != MissingBytes)
+            return false;
         var missing = Enumerable.Range(0, _pages.Count).Where(i => _pages[i].Entries.IsEmpty).ToList();
         var found = new List<ReadOnlyMemory<byte>>();
-        ReadOnlyMemory<byte> rest = _received;
+        var rest = received;
         foreach (var page in missing.Select(i => _pages[i].Page))
         {
             found.Add(rest[..page.Length]);
             rest = rest[page.Length..];
             if (!page.Has(found[^1].Span))
-                return StartOver();
+                return false;
         }
 
         foreach (var (i, entries) in missing.Zip(found))
             _pages[i] = (_pages[i].Page, entries);
-        _missingBytes = 0;
+        MissingBytes = 0;
         return true;
-    }
-
-    /// <summary>Drops unverified bytes, and returns false.</summary>
-    public bool StartOver()
-    {
-        _receivedBytes = 0;
-        return false;
     }
 
     private bool TryAddMissing(Page page)
     {
         var continuesRun = _pages is [.., { Entries.IsEmpty: true }];
         var requestBytes = _requestBytes + (continuesRun ? 0 : KeyValueFields.SizeOf(page.Start) + 4);
-        if (_runs.Count > 0 && (_missingBytes + page.Length > chunkBytes || requestBytes > chunkBytes
+        if (_runs.Count > 0 && (MissingBytes + page.Length > chunkBytes || requestBytes > chunkBytes
             || (!continuesRun && _runs.Count == PageRequest.MostRuns)))
         {
             return false;
@@ -87,7 +69,8 @@ internal sealed class PageGroup(int chunkBytes)
             _runs[^1] = (_runs[^1].Start, _runs[^1].Length + page.Length);
         else
             _runs.Add((page.Start, page.Length));
-        (_missingBytes, _requestBytes) = (_missingBytes + page.Length, requestBytes);
+        MissingBytes += page.Length;
+        _requestBytes = requestBytes;
         return true;
     }
 }

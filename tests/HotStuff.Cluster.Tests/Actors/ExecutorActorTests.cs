@@ -106,7 +106,7 @@ public sealed class ExecutorActorTests : ActorTests
         _store.Prune(new Height(3));
         var actor = Start();
         actor.Tell(new ExecutorActor.SyncReady(sync));
-        Assert.Equal(_blocks[1].Id, sync.ExpectMsg<SyncActor.FetchState>().Missing);
+        sync.ExpectMsg<SyncActor.FetchState>();
         // Consensus does not wait for it.
         _store.Commit([_blocks[4]]);
         actor.Tell(new Effect.Commit([_blocks[4]]));

@@ -112,7 +112,7 @@ public sealed class CatchUpTests : ActorTests
     public void A_snapshot_is_fetched_when_the_blocks_are_gone_with_each_piece_checked_and_the_liars_passed_by()
     {
         var (manifest, contents, certificate) = Snapshot(350);
-        Offer(_actor, _ => certificate);
+        Offer(_actor, certificate);
 
         var lies = 0;
         for (var asked = Requests<SnapshotRequest>(); asked.Count > 0; asked = Requests<SnapshotRequest>())
@@ -144,45 +144,11 @@ public sealed class CatchUpTests : ActorTests
     }
 
     [Fact]
-    public void The_highest_certified_checkpoint_is_taken_although_a_peer_offers_an_older_one_first()
-    {
-        var old = Snapshot(100).Certificate;
-        var (manifest, _, newest) = Snapshot(350);
-
-        Offer(_actor, peer => peer == 1 ? old : newest);
-
-        Assert.Equal([manifest.Digest], Requests<SnapshotRequest>().Select(one => one.Request.Snapshot).Distinct());
-    }
-
-    [Fact]
-    public void A_snapshot_that_only_one_slow_peer_still_has_is_given_up()
-    {
-        var (manifest, contents, certificate) = Snapshot(350);
-        Offer(_actor, _ => certificate);
-
-        for (var asked = Requests<SnapshotRequest>(); asked.Count > 0; asked = Requests<SnapshotRequest>())
-        {
-            foreach (var (peer, piece) in asked.Where(one => one.Peer != 1))
-                _actor.Tell(new SnapshotResponse(TokenOf(peer), new ReplicaId(peer), piece.Request, default, 0));
-            foreach (var (peer, piece) in asked.Where(one => one.Peer == 1).Take(1))
-            {
-                Clock.Advance(0.9 * Timeout);
-                var (bytes, total) = Piece(manifest, contents, piece);
-                _actor.Tell(new SnapshotResponse(TokenOf(peer), new ReplicaId(peer), piece.Request, bytes, total));
-            }
-        }
-
-        _actor.Tell(new Effect.FetchBlocks(Chain[399].Id, Height.Genesis), TestActor);
-        Assert.NotEmpty(Requests<BlockRequest>());
-        Assert.Equal(0, _counters.SnapshotsFetched);
-    }
-
-    [Fact]
     public void A_manifest_that_is_not_the_certified_one_or_claims_to_be_endless_is_thrown_away()
     {
         var (manifest, contents, certificate) = Snapshot(350);
         var (other, _, _) = Snapshot(340);
-        Offer(_actor, _ => certificate);
+        Offer(_actor, certificate);
         var answers = 0;
         for (var asked = Requests<SnapshotRequest>(); asked.Count > 0; asked = Requests<SnapshotRequest>())
         {
@@ -219,7 +185,7 @@ public sealed class CatchUpTests : ActorTests
         var (_, _, certificate) = Snapshot(350);
         for (var attempt = 0; attempt < 2; attempt++)
         {
-            Offer(_actor, _ => certificate);
+            Offer(_actor, certificate);
             var rounds = 0;
             for (var asked = Requests<SnapshotRequest>(); asked.Count > 0; asked = Requests<SnapshotRequest>())
             {
@@ -269,7 +235,7 @@ public sealed class CatchUpTests : ActorTests
         {
             using var store = RocksDbStore.Open(directory, Validators.Genesis.ChainId, Samples.Limits, Durability.Os);
             var actor = StartActor(store);
-            Offer(actor, _ => certificate);
+            Offer(actor, certificate);
             for (var asked = Requests<SnapshotRequest>(); asked.Count > 0; asked = Requests<SnapshotRequest>())
             {
                 foreach (var (peer, piece) in asked.Where(one => one.Request.OfManifest || start == 1 || served.Count == 0))
@@ -328,7 +294,7 @@ public sealed class CatchUpTests : ActorTests
     }
 
     /// <summary>The protocol misses the last block; each peer has pruned the first ones, and offers a checkpoint.</summary>
-    private void Offer(IActorRef actor, Func<int, CheckpointCertificate> checkpointOf)
+    private void Offer(IActorRef actor, CheckpointCertificate certificate)
     {
         actor.Tell(new Effect.FetchBlocks(Chain[399].Id, Height.Genesis), TestActor);
         for (var offers = 0; offers < 3;)
@@ -336,7 +302,7 @@ public sealed class CatchUpTests : ActorTests
             var peer = Enumerable.Range(1, 3).First(one => _peers[one].HasMessages);
             var request = Sent<BlockRequest>(_peers[peer]);
             actor.Tell(new BlockResponse(
-                TokenOf(peer), new ReplicaId(peer), request.Request, [], false, new Unverified<CheckpointCertificate>(checkpointOf(peer))));
+                TokenOf(peer), new ReplicaId(peer), request.Request, [], false, new Unverified<CheckpointCertificate>(certificate)));
             offers++;
         }
     }
@@ -385,8 +351,12 @@ public sealed class CatchUpTests : ActorTests
         var requests = new List<(int, T)>();
         for (var peer = 1; peer < 4; peer++)
         {
+            // A request for this piece only makes the peer keep the snapshot.
             while (_peers[peer].HasMessages)
-                requests.Add((peer, Sent<T>(_peers[peer])));
+            {
+                if (Sent<T>(_peers[peer]) is var request and not SnapshotRequest { Piece: int.MaxValue })
+                    requests.Add((peer, request));
+            }
         }
 
         return requests;

@@ -1,4 +1,5 @@
 using HotStuff.Consensus;
+using HotStuff.Sync;
 
 namespace HotStuff.Cluster.Tests;
 
@@ -8,17 +9,19 @@ public sealed class ServedCheckpointsTests
 
     private static readonly Height Checkpoint = new(100);
 
+    private static readonly ReplicaId Peer = new(1);
+
     private readonly ManualTime _time = new(DateTimeOffset.UnixEpoch);
 
     [Fact]
     public void A_checkpoint_stays_while_a_peer_asks_for_it_or_its_blocks_and_goes_after_a_silence()
     {
         var served = new ServedCheckpoints(_time);
-        served.Note(Checkpoint, Limits, () => 10 * 1024 * 1024);
+        served.Note(Peer, Checkpoint, Limits, () => 10 * 1024 * 1024);
         _time.Advance(TimeSpan.FromSeconds(20));
-        served.NoteBlocks(Checkpoint);
+        served.NoteBlocks(Peer, Checkpoint);
         _time.Advance(TimeSpan.FromSeconds(20));
-        served.NoteBlocks(new Height(99));
+        served.NoteBlocks(Peer, new Height(99));
         Assert.Equal([Checkpoint], served.Keep());
 
         _time.Advance(TimeSpan.FromSeconds(11));
@@ -27,17 +30,14 @@ public sealed class ServedCheckpointsTests
     }
 
     [Fact]
-    public void One_whole_snapshot_stays_for_four_checkpoints_however_many_a_peer_asks_for()
+    public void A_peer_holds_one_checkpoint_and_cannot_displace_that_of_another_peer()
     {
         var served = new ServedCheckpoints(_time);
-        for (var later = 1; later <= 4; later++)
-        {
-            served.NoteWhole(Checkpoint, Limits);
-            served.NoteWhole(new Height(Checkpoint.Number + later), Limits);
-            Assert.Equal([Checkpoint], served.Keep());
-        }
+        served.Note(new ReplicaId(2), new Height(80), Limits, () => 0);
+        served.Note(Peer, Checkpoint, Limits, () => 0);
+        served.Note(new ReplicaId(2), new Height(90), Limits, () => 0);
 
-        Assert.Empty(served.Keep());
+        Assert.Equal([new Height(90), Checkpoint], served.Keep().Order());
     }
 
     [Fact]
@@ -47,7 +47,8 @@ public sealed class ServedCheckpointsTests
 
         var kept = Enumerable.Range(0, 100).TakeWhile(_ =>
         {
-            served.Note(Checkpoint, Limits, () => 10 * 1024 * 1024);
+            served.Note(Peer, Checkpoint.Next, Limits, () => 10 * 1024 * 1024);
+            served.Note(Peer, Checkpoint, Limits, () => 10 * 1024 * 1024);
             return served.Keep().Count > 0;
         });
 

@@ -144,7 +144,7 @@ public sealed class SyncActorTests : ActorTests
     }
 
     [Fact]
-    public void Another_peer_is_asked_after_a_timeout_and_the_late_answer_is_refused()
+    public void Another_peer_is_asked_after_a_timeout_and_the_late_answer_still_counts()
     {
         Fetch(head: 5);
         var first = Request(1, head: 5);
@@ -153,10 +153,9 @@ public sealed class SyncActorTests : ActorTests
         Clock.Advance(Ms(1));
         var second = Request(2, head: 5);
         Answer(1, first, 5, 1);
-        ExpectNoMsg(TimeSpan.Zero);
-        Assert.Equal(1, _counters.RefusedFor(Refusal.Unrequested));
-        Answer(2, second, 5, 1);
         Assert.Equal(5, Fed().Count);
+        Answer(2, second, 5, 1);
+        ExpectNoMsg(TimeSpan.Zero);
         Clock.Advance(Timeout);
         NoRequests();
     }
@@ -176,11 +175,10 @@ public sealed class SyncActorTests : ActorTests
     }
 
     [Fact]
-    public void For_the_missing_state_another_peer_is_asked_when_one_still_has_the_blocks()
+    public void For_the_missing_state_all_peers_are_asked_for_their_checkpoints()
     {
-        _actor.Tell(new SyncActor.FetchState(_blocks[9].Id), TestActor);
-        Answer(1, Request(1, head: 10), 10, 1);
-        Request(2, head: 10);
+        _actor.Tell(new SyncActor.FetchState(), TestActor);
+        Assert.All(_peers[1..], peer => Assert.Equal(Height.Genesis, Sent<BlockRequest>(peer).Above));
     }
 
     [Fact]
@@ -252,21 +250,14 @@ public sealed class SyncActorTests : ActorTests
     }
 
     [Fact]
-    public void After_a_late_answer_a_request_may_take_twice_as_long()
+    public void Another_peer_is_asked_at_once_when_the_connection_ends()
     {
         Fetch(head: 10);
-        var first = Request(1, head: 10);
-        Clock.Advance(Timeout);
+        Request(1, head: 10);
+
+        _actor.Tell(Changed(Proven(1, _peers[1]) with { IsLost = true }, Proven(2, _peers[2])));
+
         Request(2, head: 10);
-        Answer(1, first, newest: 10, oldest: 1);
-        AwaitAssert(() => Assert.Equal(1, _counters.RefusedFor(Refusal.Unrequested)));
-        Clock.Advance(Timeout);
-        var third = Request(3, head: 10);
-
-        Clock.Advance(1.9 * Timeout);
-        Answer(3, third, newest: 10, oldest: 1);
-
-        Assert.Equal(10, Fed().Count);
     }
 
     [Fact]

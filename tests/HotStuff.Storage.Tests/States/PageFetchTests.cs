@@ -76,8 +76,8 @@ public sealed class PageFetchTests : IDisposable
         using (var fetch = _replica.BeginFetch(_peer))
         {
             var group = fetch.Missing.First();
-            var right = _peer.Answer(group.Request);
-            var other = _peer.Answer(fetch.Missing.Last().Request);
+            var right = _peer.Answer(group.RequestAfter(0));
+            var other = _peer.Answer(fetch.Missing.Last().RequestAfter(0));
             byte[][] wrong = [[], right[..^1], [.. right, 0], [.. right[..^1], (byte)~right[^1]], other];
 
             Assert.All(wrong, answer => Assert.False(group.Take(answer)));
@@ -170,7 +170,14 @@ public sealed class PageFetchTests : IDisposable
         {
             if (fetch.Missing.LastOrDefault() is not { } group)
                 continue;
-            var answer = peer.Answer(group.Request);
+            var answer = peer.Answer(group.RequestAfter(0));
+            while (answer.Length < group.MissingBytes)
+            {
+                var piece = peer.Answer(group.RequestAfter(answer.Length));
+                Assert.NotEmpty(piece);
+                answer = [.. answer, .. piece];
+            }
+
             Assert.True(group.Take(answer));
             sent += answer.Length;
         }

@@ -1,0 +1,40 @@
+using HotStuff.Consensus;
+using HotStuff.States;
+using HotStuff.Storage;
+using HotStuff.Sync;
+
+namespace HotStuff.Cluster;
+
+/// <summary>A node's stores, for fetching and serving. Checkpoints of pages are null unless the state is kept in entries.</summary>
+internal sealed class SyncStore(IReplicaStore store, Checkpoints? checkpoints, ChainId chain) : IFetchStore, IServedStore
+{
+    public Height CommittedHeight => store.CommittedHeight;
+
+    public Height OldestHeight => store.OldestHeight;
+
+    public CheckpointCertificate? Checkpoint => store.Snapshots.All.LastOrDefault(stored => stored.Certificate is not null)?.Certificate;
+
+    public Block? Find(BlockId id) => store.Find(id);
+
+    public Block? FindCommitted(Height height) => store.FindCommitted(height);
+
+    public void Put(IReadOnlyList<Block> blocks) => store.Put(blocks);
+
+    public StoredSnapshot? FindSnapshot(Digest snapshot) => store.Snapshots.All.FirstOrDefault(one => one.Manifest.Digest == snapshot);
+
+    public long StateBytes(SnapshotManifest manifest) =>
+        checkpoints?.Has(manifest) == true ? checkpoints.Read(manifest, entries => entries.Bytes) : manifest.Size;
+
+    public ReadOnlyMemory<byte> ReadChunk(SnapshotManifest manifest, int chunk) => store.Snapshots.ReadChunk(manifest.Digest, chunk);
+
+    public ReadOnlyMemory<byte> ReadPages(SnapshotManifest manifest, ReadOnlyMemory<byte> runs) =>
+        checkpoints?.Read(manifest, entries => PageRequest.Answer(entries, runs.Span, manifest.ChunkBytes)) ?? default;
+
+    public IPartialSnapshot BeginChunks(SnapshotManifest manifest, CheckpointCertificate certificate) =>
+        store.Snapshots.Fetch(manifest, certificate);
+
+    public PageFetch? BeginPages(SnapshotManifest manifest) => checkpoints?.IsPaged(manifest) == true ? checkpoints.Fetch(manifest) : null;
+
+    public Block? LastBlockOf(SnapshotManifest manifest, ProtocolLimits limits) =>
+        store.Snapshots.LastBlockOf(manifest.Digest, limits, chain);
+}

@@ -1,0 +1,46 @@
+using HotStuff.States;
+
+namespace HotStuff.Sync;
+
+/// <summary>The dependencies and settings of <see cref="CatchUp"/>.</summary>
+internal sealed record CatchUpSetup
+{
+    public required ReplicaId Self { get; init; }
+
+    public required IFetchStore Store { get; init; }
+
+    /// <summary>Returns null for an epoch that is not known yet.</summary>
+    public required Func<Epoch, MessageVerifier?> VerifierOf { get; init; }
+
+    public required Func<Epoch, ProtocolLimits> LimitsIn { get; init; }
+
+    public required int MaxResponseBytes { get; init; }
+
+    /// <summary>The shortest wait before another peer is asked.</summary>
+    public required TimeSpan RequestTimeout { get; init; }
+
+    /// <summary>Limit of blocks in one fetch.</summary>
+    public required int MaxBlocks { get; init; }
+
+    public required int ParallelRequests { get; init; }
+}
+
+/// <summary>The stores, as <see cref="CatchUp"/> uses them.</summary>
+internal interface IFetchStore
+{
+    Height CommittedHeight { get; }
+
+    Block? Find(BlockId id);
+
+    /// <summary>Stores certified blocks. It may ignore those up to <see cref="CommittedHeight"/>.</summary>
+    void Put(IReadOnlyList<Block> blocks);
+
+    /// <summary>Starts or resumes storing the chunks of a snapshot.</summary>
+    IPartialSnapshot BeginChunks(SnapshotManifest manifest, CheckpointCertificate certificate);
+
+    /// <summary>The last block of a stored snapshot; null if the snapshot is missing, damaged or of another chain.</summary>
+    Block? LastBlockOf(SnapshotManifest manifest, ProtocolLimits limits);
+
+    /// <summary>Starts storing the entries of a stored snapshot; null unless the snapshot is an index of pages.</summary>
+    PageFetch? BeginPages(SnapshotManifest manifest);
+}

@@ -1,0 +1,58 @@
+namespace HotStuff.Sync;
+
+/// <summary>Chooses the snapshot to download, and remembers the attempts that were abandoned since the last successful fetch.</summary>
+/// <remarks>
+/// The highest checkpoint comes first. A snapshot is abandoned when f+1 peers lack it, since its only source may be a slow liar. Faulty
+/// peers could abuse both rules:
+/// <list type="bullet">
+/// <item>They may know a certificate for a snapshot that all honest peers have dropped. So peers take turns after a failed offer.</item>
+/// <item>
+/// Together with one lagging peer, they can claim to lack every snapshot. So each attempt lasts as long as all earlier ones of the same
+/// peer together, and one of them is long enough for the download.
+/// </item>
+/// </list>
+/// </remarks>
+internal sealed class CheckpointChoice(CatchUpSetup setup)
+{
+    private readonly Dictionary<ReplicaId, History> _histories = [];
+    private int _abandoned;
+
+    /// <summary>Null if there is no offer.</summary>
+    public SnapshotAttempt? Choose(IReadOnlyList<Offer> offers, bool isForState, TimeSpan now)
+    {
+        var best = offers
+            .OrderBy(offer => _histories.GetValueOrDefault(offer.Peer).LastAbandoned)
+            .ThenByDescending(offer => offer.Statement.Height)
+            .FirstOrDefault();
+        return best is null ? null : new SnapshotAttempt(best.Certificate, setup.LimitsIn(best.Statement.Epoch), isForState)
+        {
+            OfferedBy = [.. offers.Where(offer => offer.Statement == best.Statement).Select(offer => offer.Peer)],
+            Begun = now,
+            LastsUntil = now + setup.RequestTimeout + _histories.GetValueOrDefault(best.Peer).Spent,
+        };
+    }
+
+    public void Abandon(SnapshotAttempt attempt, TimeSpan now)
+    {
+        _abandoned++;
+        foreach (var peer in attempt.OfferedBy)
+            _histories[peer] = new History(_abandoned, _histories.GetValueOrDefault(peer).Spent + (now - attempt.Begun));
+    }
+
+    public void Reset() => _histories.Clear();
+
+    private readonly record struct History(int LastAbandoned, TimeSpan Spent);
+}
+
+/// <summary>An attempt to download the snapshot of a checkpoint.</summary>
+internal sealed record SnapshotAttempt(Verified<CheckpointCertificate> Certificate, ProtocolLimits Limits, bool IsForState)
+{
+    public required IReadOnlyList<ReplicaId> OfferedBy { get; init; }
+
+    public required TimeSpan Begun { get; init; }
+
+    /// <summary>Until then the attempt continues even if f+1 peers lack the snapshot.</summary>
+    public required TimeSpan LastsUntil { get; init; }
+
+    public CheckpointStatement Statement => Certificate.Value.Statement;
+}

@@ -1,0 +1,206 @@
+namespace HotStuff.Sync;
+
+/// <summary>The one download loop: it chooses peers, fills the window of requests, and handles timeouts and failures.</summary>
+/// <remarks>
+/// A request is first <em>timely</em>, and takes a place in the window. After <see cref="PeerShares.Timeout"/> it is <em>overdue</em>:
+/// another peer gets its part, and its own peer gets no more requests. After <see cref="PeerShares.ExpiryOf"/> it is <em>lost</em>. A late
+/// response is still used, because on a slow link all responses are late.
+/// </remarks>
+internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<SyncEffect> emit)
+{
+    private const int MaxLossesOfPatient = 5;
+    private const int MaxLostRequests = 256;
+
+    // An invalid response may be quick, but it wastes the link and CPU time.
+    private const int TimeoutsChargedForLie = 8;
+
+    private const long IdOfNotices = 1;
+
+    private readonly List<Request> _inFlight = [];
+    private readonly List<Request> _lost = [];
+    private PeerFailures _failures = new(maxLosses: 1);
+    private long _lastId = IdOfNotices;
+
+    public Download? Current { get; private set; }
+
+    public TimeSpan Now { get; private set; }
+
+    /// <summary>Whether f+1 peers lack the data of the current download. The remaining sources may then all be faulty.</summary>
+    public bool IsScarce => _failures.Lacking > peers.MaxFaulty;
+
+    /// <summary>When the next request becomes overdue or lost.</summary>
+    public TimeSpan? Deadline => _inFlight.Min(request => (TimeSpan?)(request.IsTimely ? request.Due : request.Expires));
+
+    /// <summary>Ends the current download, and begins another or none.</summary>
+    public void Begin(Download? next)
+    {
+        foreach (var request in _inFlight.Concat(_lost).Where(request => request.Download == Current))
+        {
+            Release(request);
+            request.Download = null;
+            if (Current is { IsPatient: true })
+                request.Part = null;
+        }
+
+        Current?.Dispose();
+        Current = next;
+        _failures = new PeerFailures(next is { IsPatient: true } ? MaxLossesOfPatient : 1);
+    }
+
+    /// <summary>Charges the time since the last call to the peers that the download waited for, and handles timeouts.</summary>
+    public void AdvanceTo(TimeSpan now)
+    {
+        // A longer step is a pause of this process, and no fault of the peers.
+        var waited = now - Now < peers.Timeout ? now - Now : peers.Timeout;
+        Now = now;
+        if (_inFlight.Count == 0)
+            return;
+        var timely = _inFlight.FindAll(request => request.IsTimely);
+        foreach (var request in timely)
+            peers.Charge(request.Peer, waited / timely.Count);
+        foreach (var request in timely.Where(request => request.Due <= now))
+            Release(request);
+        foreach (var request in _inFlight.FindAll(request => request.Expires <= now))
+            Lose(request);
+    }
+
+    public void Connect(IReadOnlyCollection<ReplicaId> connected)
+    {
+        peers.Connect(connected);
+        foreach (var request in _inFlight.FindAll(request => !connected.Contains(request.Peer)))
+            Lose(request);
+    }
+
+    /// <summary>Fills the window. False if no response is worth waiting for.</summary>
+    public bool Fill()
+    {
+        var download = Current!;
+        Fill(download, failedBy: Now - peers.Timeout);
+        if (!_inFlight.Exists(request => request.IsTimely))
+            Fill(download, failedBy: Now);
+        return _inFlight.Exists(request => request.IsTimely || download.IsPatient);
+    }
+
+    /// <summary>Sends a request to all peers, and ignores the responses.</summary>
+    public void Notify(SyncRequest notice)
+    {
+        foreach (var peer in peers.Connected)
+            emit(new SyncEffect.Send(peer, notice with { Id = IdOfNotices }));
+    }
+
+    public void Receive(ReplicaId from, SyncResponse response)
+    {
+        if (response.Id == IdOfNotices)
+            return;
+        if ((Take(_inFlight, from, response.Id) ?? Take(_lost, from, response.Id)) is not { } request)
+        {
+            emit(new SyncEffect.CountRefusal(Refusal.Unrequested));
+            return;
+        }
+
+        var outcome = request.Part?.Accept(response) ?? Outcome.Accepted;
+        if (outcome.Verdict == Verdict.Invalid)
+        {
+            emit(new SyncEffect.CountRefusal(Refusal.BadCertificate));
+            peers.Charge(from, TimeoutsChargedForLie * setup.RequestTimeout);
+        }
+
+        if (request.Download is not null && outcome.Verdict == Verdict.Accepted)
+            _failures.Delivered(from);
+        else if (request.Download is not null)
+            _failures.Lacks(from, Now);
+
+        if (outcome.Then is { } next)
+        {
+            // The part stays due at its first time, so that a peer cannot hold it for a timeout per piece.
+            Send(request, next);
+            return;
+        }
+
+        Release(request);
+        peers.Responded(from, Now - request.Begun);
+    }
+
+    private static Request? Take(List<Request> requests, ReplicaId from, long id)
+    {
+        var found = requests.Find(request => request.Id == id && request.Peer == from);
+        return found is not null && requests.Remove(found) ? found : null;
+    }
+
+    private static void Release(Request request)
+    {
+        request.Release?.Invoke();
+        request.Release = null;
+    }
+
+    private void Fill(Download download, TimeSpan failedBy)
+    {
+        var window = download.Window ?? setup.ParallelRequests;
+        while (_inFlight.Count(request => request.IsTimely) < window)
+        {
+            List<ReplicaId> candidates = [.. peers.Connected.Where(peer => _failures.Admits(peer, failedBy) && !IsOverdue(peer))];
+            if (!peers.Rank(candidates, TimelyAt, window).Any(peer => TryAsk(download, peer)))
+                return;
+        }
+    }
+
+    private bool TryAsk(Download download, ReplicaId peer)
+    {
+        if (download.Next(peer) is not var (part, release))
+            return false;
+        Send(new Request(peer, Now, Now + peers.Timeout) { Download = download, Release = release }, part);
+        return true;
+    }
+
+    private void Send(Request request, Part part)
+    {
+        request.Id = ++_lastId;
+        request.Part = part;
+        request.Sent = Now;
+        request.Expires = Now + peers.ExpiryOf(request.Peer, _failures.LossesOf(request.Peer));
+        _inFlight.Add(request);
+        emit(new SyncEffect.Send(request.Peer, part.Request with { Id = request.Id }));
+    }
+
+    private void Lose(Request request)
+    {
+        Release(request);
+        _inFlight.Remove(request);
+        if (request.Download is not null)
+            _failures.Lost(request.Peer, request.Sent, Now);
+        if (_lost.Count == MaxLostRequests)
+            _lost.RemoveAt(0);
+        _lost.Add(request);
+    }
+
+    private bool IsOverdue(ReplicaId peer) => _inFlight.Exists(request => request.Peer == peer && request.Due <= Now);
+
+    private int TimelyAt(ReplicaId peer) => _inFlight.Count(request => request.Peer == peer && request.IsTimely);
+
+    /// <summary>One peer's attempt at one part, which may take several round trips.</summary>
+    private sealed class Request(ReplicaId peer, TimeSpan begun, TimeSpan due)
+    {
+        public ReplicaId Peer => peer;
+
+        public TimeSpan Begun => begun;
+
+        public TimeSpan Due => due;
+
+        public long Id { get; set; }
+
+        public TimeSpan Sent { get; set; }
+
+        public TimeSpan Expires { get; set; }
+
+        /// <summary>Null once the download has ended.</summary>
+        public Download? Download { get; set; }
+
+        /// <summary>Null once the response is of no use.</summary>
+        public Part? Part { get; set; }
+
+        /// <summary>Lets the download give the part to another peer; null once it has been called.</summary>
+        public Action? Release { get; set; }
+
+        public bool IsTimely => Release is not null;
+    }
+}

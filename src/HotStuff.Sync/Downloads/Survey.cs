@@ -1,0 +1,28 @@
+namespace HotStuff.Sync;
+
+/// <summary>Asks all peers at once for their checkpoints above a height. It ends when each peer has responded or is overdue.</summary>
+internal sealed class Survey(Offers offers, Height above) : Download
+{
+    private readonly HashSet<ReplicaId> _asked = [.. offers.Above(above).Select(offer => offer.Peer)];
+
+    public override bool IsPatient => false;
+
+    public override int? Window => int.MaxValue;
+
+    /// <summary>Whether the executor needs the snapshot, and not the protocol.</summary>
+    public bool IsForState { get; init; }
+
+    public IReadOnlyList<Offer> Offers => offers.Above(above);
+
+    public override Progress Advance() => Progress.Waiting;
+
+    // No block has this id, so the response holds only the checkpoint.
+    public override (Part Part, Action Release)? Next(ReplicaId peer) => _asked.Add(peer)
+        ? (new Part(new SyncRequest.Blocks(Head: default, above, MaxBytes: 1), response => Accept(peer, response)), () => { })
+        : null;
+
+    private Outcome Accept(ReplicaId peer, SyncResponse untrusted) =>
+        untrusted is SyncResponse.Blocks response && (response.Checkpoint is not { } offered || offers.TryAdd(peer, offered))
+            ? Outcome.Accepted
+            : Outcome.Invalid;
+}

@@ -1,0 +1,66 @@
+namespace HotStuff.Sync;
+
+/// <summary>
+/// Limits the rate of each peer's requests, because small requests cause large responses. Excess requests wait in a bounded queue: a fast
+/// honest peer would take dropped ones for failures. The host calls <see cref="BeginInterval"/> when <see cref="TakeTimer"/> says so.
+/// </summary>
+internal sealed class RequestQueues<T>(Action<T> serve)
+{
+    public const int ServedPerInterval = 32;
+
+    /// <summary>As many as an honest peer may have in flight.</summary>
+    public const int MaxWaiting = 64;
+
+    // Only replicas are peers, so there are few.
+    private readonly SortedDictionary<ReplicaId, Peer> _peers = [];
+    private bool _hasServed;
+    private bool _timerRuns;
+
+    /// <summary>Serves a request now or later. False if the peer's queue is full.</summary>
+    public bool TryAdd(ReplicaId from, T request)
+    {
+        if (!_peers.TryGetValue(from, out var peer))
+            _peers.Add(from, peer = new Peer());
+        if (peer.Waiting.Count >= MaxWaiting)
+            return false;
+        peer.Waiting.Enqueue(request);
+        Serve(peer);
+        return true;
+    }
+
+    public void BeginInterval()
+    {
+        _hasServed = false;
+        _timerRuns = false;
+        foreach (var peer in _peers.Values)
+        {
+            peer.Served = 0;
+            Serve(peer);
+        }
+    }
+
+    /// <summary>Whether the host must start the timer of an interval. An idle server needs none.</summary>
+    public bool TakeTimer()
+    {
+        var starts = _hasServed && !_timerRuns;
+        _timerRuns |= starts;
+        return starts;
+    }
+
+    private void Serve(Peer peer)
+    {
+        while (peer.Served < ServedPerInterval && peer.Waiting.TryDequeue(out var request))
+        {
+            peer.Served++;
+            _hasServed = true;
+            serve(request);
+        }
+    }
+
+    private sealed class Peer
+    {
+        public int Served { get; set; }
+
+        public Queue<T> Waiting { get; } = [];
+    }
+}

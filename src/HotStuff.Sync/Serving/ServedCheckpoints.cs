@@ -1,0 +1,64 @@
+namespace HotStuff.Sync;
+
+/// <summary>
+/// Checkpoints that peers are fetching. They and the blocks above them are not pruned: checkpoints can follow each other faster than a
+/// large state crosses the network. Thread-safe.
+/// </summary>
+/// <remarks>
+/// Each peer holds one checkpoint, so that a faulty peer cannot displace that of an honest one. It could ask for ever, so a checkpoint
+/// stays only until the later blocks may take about as much disk space as the state.
+/// </remarks>
+internal sealed class ServedCheckpoints(TimeProvider time)
+{
+    /// <summary>How often a fetching replica repeats its interest, because it asks for nothing while it copies its own pages.</summary>
+    public static readonly TimeSpan Reminder = TimeSpan.FromSeconds(5);
+
+    private const int MinLaterCheckpoints = 4;
+
+    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(30);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<ReplicaId, (Height Checkpoint, long Asked)> _holds = [];
+
+    // By checkpoint and not by peer, so that asking for another one in between renews nothing.
+    private readonly Dictionary<Height, long> _checkpointsLeft = [];
+
+    /// <summary>Notes a request for a checkpoint. The size of its state is asked for only the first time.</summary>
+    public void Note(ReplicaId peer, Height checkpoint, ProtocolLimits limits, Func<long> stateBytes)
+    {
+        lock (_gate)
+        {
+            if (!_checkpointsLeft.ContainsKey(checkpoint))
+                _checkpointsLeft[checkpoint] = MinLaterCheckpoints + (stateBytes() / limits.SnapshotBytes);
+            _holds[peer] = (checkpoint, time.GetTimestamp());
+        }
+    }
+
+    /// <summary>Notes a request for the blocks above a height, which follows the fetch of a checkpoint.</summary>
+    public void NoteBlocks(ReplicaId peer, Height above)
+    {
+        lock (_gate)
+        {
+            if (_holds.TryGetValue(peer, out var hold) && hold.Checkpoint <= above)
+                _holds[peer] = (hold.Checkpoint, time.GetTimestamp());
+        }
+    }
+
+    /// <summary>The heights to keep. Call it once for each certified checkpoint.</summary>
+    public IReadOnlyList<Height> Keep()
+    {
+        lock (_gate)
+        {
+            var held = _holds.Values.Where(hold => time.GetElapsedTime(hold.Asked) <= Silence).Select(hold => hold.Checkpoint).ToHashSet();
+            foreach (var (checkpoint, left) in _checkpointsLeft.ToList())
+            {
+                if (left > 0 && held.Contains(checkpoint))
+                    _checkpointsLeft[checkpoint] = left - 1;
+                else
+                    _checkpointsLeft.Remove(checkpoint);
+            }
+
+            return [.. _checkpointsLeft.Keys];
+        }
+    }
+}

@@ -1,0 +1,41 @@
+namespace HotStuff.Sync;
+
+/// <summary>A catch-up message, without its link token and encoding.</summary>
+internal abstract record SyncMessage
+{
+    /// <summary>Chosen by the requester, and repeated in the response.</summary>
+    public long Id { get; init; }
+}
+
+/// <summary>A request for blocks or for a piece of a snapshot. A snapshot is named by the digest of its manifest.</summary>
+internal abstract record SyncRequest : SyncMessage
+{
+    /// <summary>The block <paramref name="Head"/> and its ancestors higher than <paramref name="Above"/>.</summary>
+    public sealed record Blocks(BlockId Head, Height Above, int MaxBytes) : SyncRequest;
+
+    /// <summary>Committed blocks by height.</summary>
+    public sealed record Range(Height First, int Count, int MaxBytes) : SyncRequest;
+
+    public abstract record OfSnapshot(Digest Snapshot) : SyncRequest;
+
+    public sealed record Manifest(Digest Snapshot, int Piece) : OfSnapshot(Snapshot);
+
+    public sealed record Chunk(Digest Snapshot, int Index) : OfSnapshot(Snapshot);
+
+    /// <summary>Entries of a paged checkpoint. <paramref name="Runs"/> is an encoded <see cref="States.PageRequest"/>.</summary>
+    public sealed record Pages(Digest Snapshot, ReadOnlyMemory<byte> Runs) : OfSnapshot(Snapshot);
+}
+
+/// <summary>An untrusted response. It is empty if the peer lacks the data.</summary>
+internal abstract record SyncResponse : SyncMessage
+{
+    /// <summary>A peer that has pruned some of the requested blocks adds its newest checkpoint.</summary>
+    public sealed record Blocks(ImmutableArray<Unverified<Block>> NewestFirst, bool More, Unverified<CheckpointCertificate>? Checkpoint)
+        : SyncResponse;
+
+    /// <summary>The certificate is that of the last block.</summary>
+    public sealed record Range(ImmutableArray<Unverified<Block>> OldestFirst, Unverified<QuorumCertificate>? Certificate) : SyncResponse;
+
+    /// <summary>Bytes of a snapshot. <paramref name="Total"/> is the length of the manifest in its pieces, and otherwise 0.</summary>
+    public sealed record Piece(ReadOnlyMemory<byte> Bytes, int Total = 0) : SyncResponse;
+}

@@ -1,0 +1,220 @@
+using HotStuff.Consensus;
+using HotStuff.Sync;
+using static HotStuff.Cluster.Tests.CatchUpRun;
+
+namespace HotStuff.Cluster.Tests;
+
+/// <summary>Peer 1 is faulty, and is asked first. It must not set the pace of a catch-up, or keep it from ending.</summary>
+public sealed class CatchUpPaceTests
+{
+    private static readonly TimeSpan Timeout = CatchUpRun.Timeout;
+    private static readonly Snapshot Old = SnapshotAt(100, chunks: 1000);
+    private static readonly Snapshot Newest = SnapshotAt(350, chunks: 1000);
+
+    [Theory]
+    [InlineData("descent")]
+    [InlineData("ranges")]
+    [InlineData("chunks")]
+    [InlineData("pages")]
+    public void A_peer_that_responds_just_in_time_slows_no_download_by_more_than_half(string download)
+    {
+        var honest = Fetch(delay: RoundTrip);
+
+        var disturbed = Fetch(delay: 0.98 * Timeout);
+
+        // It may also hold up each stage of the fetch once.
+        Assert.InRange(disturbed, honest, (1.5 * honest) + (3 * Timeout));
+
+        TimeSpan Fetch(TimeSpan delay)
+        {
+            var run = new CatchUpRun { IsPaged = download == "pages" };
+            run.Peers[1].Delay = () => delay;
+            foreach (var peer in run.Peers)
+            {
+                peer.MaxResponseBytes = 1;
+                peer.Snapshots = download switch { "chunks" => [Newest], "pages" => [SnapshotAt(350, chunks: 1)], _ => [] };
+                if (download == "descent")
+                    peer.Change = (request, response) => request is SyncRequest.Range ? new SyncResponse.Range([], null) { Id = request.Id } : response;
+            }
+
+            return run.Fetch();
+        }
+    }
+
+    [Fact]
+    public void A_peer_that_responds_later_each_time_does_not_stretch_the_wait_for_it()
+    {
+        var run = AllWith(SnapshotAt(350, chunks: 20_000));
+        var delay = Timeout;
+        run.Peers[1].Delay = () => delay *= 1.2;
+
+        Assert.InRange(run.Fetch(), TimeSpan.Zero, 1.5 * (20_000 / 4 + 20_000 / 32) * RoundTrip);
+    }
+
+    [Fact]
+    public void An_obsolete_checkpoint_is_not_downloaded_although_it_is_offered_first()
+    {
+        var run = AllWith(Newest);
+        run.Peers[1].Snapshots = [Old];
+
+        run.Fetch();
+
+        Assert.Equal(350, run.FetchedSnapshot);
+        Assert.DoesNotContain(run.Requests, asked => (asked.Request as SyncRequest.OfSnapshot)?.Snapshot == Old.Stored.Manifest.Digest);
+    }
+
+    [Fact]
+    public void The_highest_checkpoint_is_taken_although_the_first_two_peers_offer_a_lower_one()
+    {
+        var run = AllWith(Old);
+        run.Peers[3].Snapshots = [Old, Newest];
+        run.Peers[2].Snapshots = [Newest, Old];
+
+        run.Fetch();
+
+        Assert.Equal(350, run.FetchedSnapshot);
+    }
+
+    [Fact]
+    public void A_higher_checkpoint_that_only_a_slow_peer_has_is_left_for_the_one_that_the_others_have()
+    {
+        var run = AllWith(Old);
+        run.Peers[1].Snapshots = [Newest];
+        run.Peers[1].Delay = () => 0.9 * Timeout;
+
+        var took = run.Fetch();
+
+        Assert.Equal(100, run.FetchedSnapshot);
+        Assert.InRange(took, TimeSpan.Zero, 20 * Timeout);
+    }
+
+    [Theory]
+    [InlineData(0.02)]
+    [InlineData(3)]
+    public void One_offer_of_a_checkpoint_starts_no_snapshot_while_other_peers_have_the_blocks(double timeoutsPerResponse)
+    {
+        var run = new CatchUpRun();
+        run.Peers[1].Snapshots = [Newest];
+        run.Peers[2].Delay = run.Peers[3].Delay = () => timeoutsPerResponse * Timeout;
+
+        run.Fetch();
+
+        Assert.Null(run.FetchedSnapshot);
+    }
+
+    [Fact]
+    public void A_peer_that_serves_pruned_blocks_slowly_is_left_for_the_snapshot_of_the_others()
+    {
+        var run = AllWith(SnapshotAt(350, chunks: 1));
+        run.Peers[1].Snapshots = [];
+        run.Peers[1].Delay = () => 0.9 * Timeout;
+
+        var took = run.Fetch();
+
+        Assert.Equal(350, run.FetchedSnapshot);
+        Assert.InRange(took, TimeSpan.Zero, 6 * Timeout);
+    }
+
+    [Fact]
+    public void A_liar_and_a_lagging_peer_that_lack_every_snapshot_do_not_restart_the_download_for_ever()
+    {
+        var run = new CatchUpRun();
+        run.Peers[1].CommittedHeight = run.Peers[2].CommittedHeight = Height.Genesis;
+        run.Peers[3].Snapshots = [Old];
+        // A download takes three seconds, and a newer checkpoint comes every second.
+        for (var second = 1; second < 20; second++)
+        {
+            var height = 100 + second;
+            run.After(TimeSpan.FromSeconds(second), () => run.Peers[3].Snapshots.Add(SnapshotAt(height, chunks: 1000)));
+        }
+
+        Assert.InRange(run.Fetch(), TimeSpan.Zero, TimeSpan.FromSeconds(10));
+    }
+
+    [Fact]
+    public void Newer_checkpoints_do_not_interrupt_a_snapshot_that_the_peers_still_have()
+    {
+        var run = AllWith(Old);
+        run.After(2 * Timeout, () => Array.ForEach(run.Peers, peer => peer.Snapshots.Add(Newest)));
+
+        run.Fetch();
+
+        Assert.Equal(100, run.FetchedSnapshot);
+        Assert.Equal(1000, run.Requests.Count(asked => asked.Request is SyncRequest.Chunk));
+    }
+
+    [Fact]
+    public void A_peer_that_sends_an_endless_manifest_holds_the_download_up_for_one_timeout()
+    {
+        var run = AllWith(SnapshotAt(350, chunks: 1));
+        run.Peers[1].Change = (request, response) =>
+        {
+            if (request is not SyncRequest.Manifest { Piece: < int.MaxValue })
+                return response;
+            run.Peers[1].Delay = () => 0.9 * Timeout;
+            return new SyncResponse.Piece(new byte[1024], Total: 8_000_000) { Id = request.Id };
+        };
+        run.Peers[1].Delay = () => TimeSpan.Zero;
+
+        Assert.InRange(run.Fetch(), Timeout, 2 * Timeout);
+    }
+
+    [Fact]
+    public void Peers_that_were_unreachable_for_a_long_time_get_their_share_again_at_once()
+    {
+        var run = AllWith(Newest);
+        var healed = TimeSpan.FromSeconds(30);
+        run.Peers[1].Delay = () => 0.9 * Timeout;
+        run.Peers[2].Delay = run.Peers[3].Delay = () => run.Now < Timeout || run.Now >= healed ? RoundTrip : healed - run.Now;
+
+        Assert.InRange(run.Fetch(), healed, healed + TimeSpan.FromSeconds(6));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_link_that_takes_several_timeouts_for_each_response_carries_few_duplicates(bool isPaged)
+    {
+        var run = new CatchUpRun { LinkTime = isPaged ? Timeout : 4 * Timeout, IsPaged = isPaged };
+        var snapshot = SnapshotAt(350, chunks: isPaged ? 1 : 500);
+        Array.ForEach(run.Peers, peer => peer.Snapshots = [snapshot]);
+
+        Assert.InRange(run.Fetch(), TimeSpan.Zero, 1.2 * (isPaged ? 1500 : 500) * run.LinkTime);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_only_source_is_used_although_all_its_responses_are_late(bool hasPruned)
+    {
+        var run = new CatchUpRun();
+        run.Peers[1].CommittedHeight = run.Peers[2].CommittedHeight = Height.Genesis;
+        run.Peers[3].Snapshots = hasPruned ? [SnapshotAt(5, chunks: 20)] : [];
+        run.Peers[3].Delay = () => 6 * Timeout;
+
+        run.Fetch(head: 10);
+
+        Assert.Equal(hasPruned ? 5 : null, run.FetchedSnapshot);
+    }
+
+    [Fact]
+    public void Ranges_leave_out_the_heights_of_stored_blocks()
+    {
+        var run = new CatchUpRun();
+        long[] stored = [1, 7, 8, 200];
+        run.Put([.. stored.Select(height => Chain[(int)height - 1])]);
+
+        run.Fetch(head: 300, stored);
+
+        var asked = run.Requests.Select(one => one.Request).OfType<SyncRequest.Range>()
+            .SelectMany(range => Enumerable.Range((int)range.First.Number, range.Count));
+        Assert.Equal(Enumerable.Range(1, 250).Except(stored.Select(height => (int)height)), asked.Where(height => height <= 250).Distinct().Order());
+    }
+
+    private static CatchUpRun AllWith(Snapshot snapshot)
+    {
+        var run = new CatchUpRun();
+        Array.ForEach(run.Peers, peer => peer.Snapshots = [snapshot]);
+        return run;
+    }
+}
