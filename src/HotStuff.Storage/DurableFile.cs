@@ -4,47 +4,80 @@ using Microsoft.Win32.SafeHandles;
 
 namespace HotStuff.Storage;
 
-/// <summary>File operations that survive power loss.</summary>
-/// <remarks>No LibraryImport: this file is compiled into two projects, and the mutants' compiler runs no generators.</remarks>
+/// <summary>File operations that survive power loss. They call libc directly, because .NET 10 ignores fsync errors on Unix.</summary>
+/// <remarks>
+/// After a failed flush the data may be lost even if a retry succeeds: Linux marks the cached pages as clean. So callers must not use the
+/// file again. No LibraryImport: this file is compiled into two projects, and the mutants' compiler runs no generators.
+/// </remarks>
 internal static class DurableFile
 {
     private const int Interrupted = 4;
     private const int ReadOnly = 0;
     private const int MarkBytes = 16;
 
+    // macOS: F_FULLFSYNC, and the errors of file systems that lack it (EINVAL, ENOTTY, ENOTSUP).
+    private const int FullSync = 51;
+    private const int InvalidArgument = 22;
+    private const int UnknownControl = 25;
+    private const int NotSupported = 45;
+
     /// <summary>Creates a file atomically, by renaming.</summary>
     public static void Create(string path, ReadOnlySpan<byte> content, bool overwrite)
     {
         var begun = path + ".new";
-        using (var file = File.OpenHandle(begun, FileMode.Create, FileAccess.Write, FileShare.None))
-        {
-            RandomAccess.Write(file, content, 0);
-            RandomAccess.FlushToDisk(file);
-        }
-
+        Write(begun, content, FileMode.Create);
         File.Move(begun, path, overwrite);
         FlushDirectory(Path.GetDirectoryName(path)!);
     }
 
-    /// <summary>Flushes data but no timestamps, avoiding journal writes. Three times faster than .NET on preallocated files.</summary>
-    /// <exception cref="IOException">The data may be lost, even if a retry succeeds.</exception>
-    public static void FlushData(SafeFileHandle file)
+    /// <summary>Writes and flushes a file, and deletes it if that fails. The caller flushes the directory.</summary>
+    public static void Write(string path, ReadOnlySpan<byte> content, FileMode mode, UnixFileMode? permissions = null)
     {
-        // On macOS only .NET's flush empties the drive cache.
-        if (!OperatingSystem.IsLinux())
+        var options = new FileStreamOptions { Mode = mode, Access = FileAccess.Write, Share = FileShare.None, BufferSize = 0 };
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = permissions;
+        using var file = new FileStream(path, options);
+        try
         {
-            RandomAccess.FlushToDisk(file);
-            return;
+            file.Write(content);
+            Flush(file.SafeFileHandle);
         }
-
-        while (SynchronizeData(file) != 0)
+        catch (IOException)
         {
-            if (Marshal.GetLastPInvokeError() is var error and not Interrupted)
-                throw new IOException($"the disk did not take what was written (error {error})");
+            // Windows cannot delete an open file.
+            file.Close();
+            File.Delete(path);
+            throw;
         }
     }
 
-    /// <summary>Makes renames durable. .NET cannot open directories. On macOS only F_FULLFSYNC would also empty the drive cache.</summary>
+    /// <summary>Flushes a file's data and metadata.</summary>
+    /// <exception cref="IOException">The data may be lost.</exception>
+    public static void Flush(SafeFileHandle file)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+#pragma warning disable RS0030 // On Windows, .NET checks the result of FlushFileBuffers.
+            RandomAccess.FlushToDisk(file);
+#pragma warning restore RS0030
+        }
+        else
+        {
+            Check(OperatingSystem.IsMacOS() ? SynchronizeDrive : Synchronize, file);
+        }
+    }
+
+    /// <summary>Flushes data but no timestamps, avoiding journal writes. Three times faster on preallocated files.</summary>
+    /// <exception cref="IOException">The data may be lost.</exception>
+    public static void FlushData(SafeFileHandle file)
+    {
+        if (OperatingSystem.IsLinux())
+            Check(SynchronizeData, file);
+        else
+            Flush(file);
+    }
+
+    /// <summary>Makes renames durable. .NET cannot open directories.</summary>
     public static void FlushDirectory(string directory)
     {
         // Windows cannot flush directories. NTFS persists its journal within seconds.
@@ -54,8 +87,7 @@ internal static class DurableFile
         if (descriptor < 0)
             throw new IOException($"{directory} cannot be opened to be flushed (error {Marshal.GetLastPInvokeError()})");
         using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
-        if (Synchronize(descriptor) != 0)
-            throw new IOException($"{directory} cannot be flushed (error {Marshal.GetLastPInvokeError()})");
+        Flush(handle);
     }
 
     /// <summary>Writes the number of the last flushed write at the file's start: number (8, big-endian), complement (8).</summary>
@@ -77,13 +109,34 @@ internal static class DurableFile
         return isComplete && BinaryPrimitives.ReadInt64BigEndian(mark[8..]) == ~number ? number : null;
     }
 
+    private static void Check(Func<SafeFileHandle, int> flush, SafeFileHandle file)
+    {
+        while (flush(file) != 0)
+        {
+            if (Marshal.GetLastPInvokeError() is var error and not Interrupted)
+                throw new IOException($"fsync failed with error {error}: {Marshal.GetPInvokeErrorMessage(error)}");
+        }
+    }
+
+    /// <summary>On macOS, fsync leaves the data in the drive's cache. It is the fallback where F_FULLFSYNC is not supported.</summary>
+    private static int SynchronizeDrive(SafeFileHandle file)
+    {
+        if (Control(file, FullSync) != -1)
+            return 0;
+        return Marshal.GetLastPInvokeError() is InvalidArgument or UnknownControl or NotSupported ? Synchronize(file) : -1;
+    }
+
+    [DllImport("libc", EntryPoint = "fcntl", SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int Control(SafeFileHandle file, int command);
+
     [DllImport("libc", EntryPoint = "open", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int Open([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags);
 
     [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int Synchronize(int descriptor);
+    private static extern int Synchronize(SafeFileHandle file);
 
     [DllImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

@@ -93,6 +93,31 @@ public sealed class SavedFileTests : IDisposable
         Assert.True(FileStatus.IsPipeOrDevice(pipe));
     }
 
+    [FailingFsyncFact]
+    public void A_key_whose_fsync_failed_is_reported_and_can_be_created_again()
+    {
+        var (file, key) = (_directory.File("r0.key"), KeyGenerator.Generate("saved", 1).Keys[0]);
+
+        var problem = Assert.Throws<ConfigurationProblemException>(() => FailingFsync.Run(() => ReplicaKeyFile.Save(file, key)));
+
+        Assert.Contains(file, problem.Message, StringComparison.Ordinal);
+        Assert.False(File.Exists(file));
+    }
+
+    [FailingFsyncFact]
+    public void A_secret_is_not_replaced_by_one_whose_fsync_failed()
+    {
+        var (file, next, retired) = (_directory.File("key"), _directory.File("key.next"), _directory.File("key.retired"));
+        ConfigurationFile.CreateSecret(file, "old"u8.ToArray());
+        ConfigurationFile.CreateSecret(retired, "old"u8.ToArray());
+        ConfigurationFile.CreateSecret(next, "new"u8.ToArray());
+
+        Assert.Throws<ConfigurationProblemException>(() => FailingFsync.Run(() => ConfigurationFile.ReplaceSecret(file, "new"u8.ToArray())));
+        Assert.Throws<ConfigurationProblemException>(() => FailingFsync.Run(() => ConfigurationFile.Supersede(file, next, retired)));
+
+        Assert.Equal(("old", "new"), (File.ReadAllText(file), File.ReadAllText(next)));
+    }
+
     private static void SaveAgain(string file, Encoding encoding, bool isMarked)
     {
         var text = File.ReadAllText(file);

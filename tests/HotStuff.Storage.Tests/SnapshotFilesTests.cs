@@ -237,6 +237,55 @@ public sealed class SnapshotFilesTests(ITestOutputHelper output) : SnapshotContr
         Assert.True(File.Exists(head));
     }
 
+    [FailingFsyncFact]
+    public void A_snapshot_whose_fsync_failed_is_not_kept_and_the_earlier_one_stays()
+    {
+        var earlier = Write(Blocks[2], Contents(1, 3000));
+
+        Assert.Throws<StoreException>(() => FailingFsync.Run(() => Write(Blocks[5], Contents(2, 3000))));
+
+        using var restarted = Open(_directory);
+        Assert.Equal(earlier.Manifest.Digest, Assert.Single(Store.All).Manifest.Digest);
+        Assert.Equal(earlier.Manifest.Digest, Assert.Single(restarted.All).Manifest.Digest);
+    }
+
+    [FailingFsyncFact]
+    public void A_certificate_whose_fsync_failed_is_not_kept()
+    {
+        var stored = Write(Blocks[2], Contents(1, 3000));
+
+        Assert.Throws<StoreException>(() => FailingFsync.Run(() => Store.Certify(CertificateOf(stored.Manifest))));
+
+        using var restarted = Open(_directory);
+        Assert.Null(Assert.Single(restarted.All).Certificate);
+    }
+
+    [FailingFsyncFact]
+    public void Snapshots_are_not_used_while_the_fsync_of_their_directory_fails()
+    {
+        Write(Blocks[2], Contents(1, 3000));
+
+        Assert.Throws<StoreException>(() => FailingFsync.Run(() => Open(_directory).Dispose()));
+    }
+
+    [FailingFsyncFact]
+    public void A_download_whose_fsync_failed_starts_over_after_a_restart()
+    {
+        var contents = Contents(3, 2000);
+        var manifest = SnapshotManifest.Of(Blocks[7], new ReadOnlySequence<byte>(contents), 1024);
+        using (var partial = Store.Fetch(manifest, CertificateOf(manifest)))
+        {
+            Assert.True(Add(partial, contents, 0));
+            Assert.True(Add(partial, contents, 1));
+            Assert.Throws<StoreException>(() => FailingFsync.Run(() => partial.Complete()));
+        }
+
+        using var restarted = Open(_directory);
+        Assert.Empty(restarted.All);
+        using var resumed = restarted.Fetch(manifest, CertificateOf(manifest));
+        Assert.Equal([0, 1], resumed.Missing);
+    }
+
     [Fact]
     public void A_full_disk_is_one_clear_line_and_takes_nothing_that_was_there()
     {

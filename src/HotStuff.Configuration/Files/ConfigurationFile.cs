@@ -80,7 +80,7 @@ internal static class ConfigurationFile
 
         // Its writer may not have flushed it. Flushing needs write access on Windows.
         using (var file = File.OpenHandle(next, access: OperatingSystem.IsWindows() ? FileAccess.ReadWrite : FileAccess.Read))
-            RandomAccess.FlushToDisk(file);
+            DurableFile.Flush(file);
         File.Move(next, target, overwrite: true);
         FlushName(target);
     });
@@ -152,15 +152,8 @@ internal static class ConfigurationFile
 
     private static string FolderOf(string path) => Path.GetDirectoryName(Path.GetFullPath(path))!;
 
-    private static void WriteSecret(string path, ReadOnlyMemory<byte> content, UnixFileMode mode = OwnerOnly)
-    {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Share = FileShare.None };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = mode;
-        using var file = new FileStream(path, options);
-        file.Write(content.Span);
-        file.Flush(flushToDisk: true);
-    }
+    private static void WriteSecret(string path, ReadOnlyMemory<byte> content, UnixFileMode mode = OwnerOnly) =>
+        DurableFile.Write(path, content.Span, FileMode.CreateNew, mode);
 
     /// <summary>Allows group read on root-owned files, as PostgreSQL does: Kubernetes and systemd mount secrets that way.</summary>
     private static UnixFileMode AllowedMode(string path) =>

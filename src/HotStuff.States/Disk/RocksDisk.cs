@@ -58,11 +58,8 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
     /// <summary>Notes the length of a closed database's MANIFEST, unless it has a seal.</summary>
     public void Seal(string name)
     {
-        if (File.Exists(SealOf(name)))
-            return;
-        using var file = File.Create(SealOf(name));
-        file.Write(BitConverter.GetBytes(ManifestBytes(name)));
-        file.Flush(flushToDisk: true);
+        if (!File.Exists(SealOf(name)))
+            DurableFile.Write(SealOf(name), BitConverter.GetBytes(ManifestBytes(name)), FileMode.Create);
     }
 
     public void Delete(string name)

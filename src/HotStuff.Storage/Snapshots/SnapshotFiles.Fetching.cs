@@ -66,7 +66,18 @@ internal sealed partial class SnapshotFiles
         protected override StoredSnapshot Install() => files.Try("written", () =>
         {
             RandomAccess.SetLength(file, Manifest.Size);
-            files.Flush(file);
+            try
+            {
+                files.Flush(file);
+            }
+            catch (IOException)
+            {
+                // A resumed download would find its chunks in the page cache, although they never reached the disk.
+                file.Dispose();
+                files.RemovePartial();
+                throw;
+            }
+
             file.Dispose();
             var installed = files.Install(snapshot, files.PathOf(Partial + Data));
             File.Delete(files.PathOf(Partial + Head));

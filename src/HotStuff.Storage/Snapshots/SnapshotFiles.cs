@@ -36,6 +36,9 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
             HashSet<string> known = [.. _all.Keys.Select(NameOf).Append(Partial).SelectMany(name => new[] { name + Head, name + Data })];
             foreach (var file in Directory.EnumerateFiles(directory).Where(file => !known.Contains(Path.GetFileName(file))))
                 File.Delete(file);
+            // The previous process may have placed a head and then failed to flush the directory.
+            if (flushes)
+                DurableFile.FlushDirectory(directory);
         });
     }
 
@@ -167,7 +170,7 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
     private void Flush(SafeFileHandle file)
     {
         if (_flushes)
-            RandomAccess.FlushToDisk(file);
+            DurableFile.Flush(file);
     }
 
     /// <summary>Returns false for missing bytes, and null for transient errors such as descriptor exhaustion.</summary>

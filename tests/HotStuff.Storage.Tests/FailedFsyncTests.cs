@@ -1,0 +1,32 @@
+using HotStuff.States;
+
+namespace HotStuff.Storage.Tests;
+
+/// <summary>A failed fsync is reported, and its file is deleted: a second fsync could succeed without writing the data.</summary>
+public sealed class FailedFsyncTests : IDisposable
+{
+    private readonly string _directory = Directory.CreateTempSubdirectory("hotstuff-fsync-").FullName;
+
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
+
+    [FailingFsyncFact]
+    public void A_new_file_does_not_appear()
+    {
+        var path = Path.Combine(_directory, "votes");
+
+        Assert.Throws<IOException>(() => FailingFsync.Run(() => DurableFile.Create(path, [1], overwrite: false)));
+
+        Assert.Empty(Directory.GetFiles(_directory));
+    }
+
+    [FailingFsyncFact]
+    public void A_checkpoint_gets_no_seal()
+    {
+        var disk = new RocksDisk(_directory, cacheBytes: 1024);
+        Directory.CreateDirectory(disk.PathOf("checkpoint"));
+
+        Assert.Throws<IOException>(() => FailingFsync.Run(() => disk.Seal("checkpoint")));
+
+        Assert.Empty(Directory.GetFiles(disk.PathOf("checkpoint")));
+    }
+}
