@@ -27,6 +27,22 @@ public sealed class RunningHostTests : IDisposable
     }
 
     [Fact]
+    public async Task A_host_with_a_signer_is_disposed_without_an_exception()
+    {
+        var socket = _chain.File("signer.sock");
+        var options = new SignerOptions(_chain.Genesis, _chain.KeyFile(0), _chain.File("record"), new SignerAddress.Local(socket), null);
+        using var signer = SignerServer.Start(options, _ => { });
+        var settings = _chain.Settings();
+        settings["HotStuff:Signer:Address"] = $"unix:{socket}";
+        var host = _chain.Host(settings);
+        await host.StartAsync();
+        Assert.Equal(5, await Counter.AddAsync(host.Services.GetRequiredService<IHotStuffClient>(), 5));
+        await host.StopAsync();
+
+        Assert.Null(Record.Exception(host.Dispose));
+    }
+
+    [Fact]
     public async Task A_replica_that_fails_stops_its_host_and_the_process_ends_with_exit_code_1()
     {
         var before = Environment.ExitCode;

@@ -30,6 +30,7 @@ internal sealed class SignerLink : IDisposable
     private string? _problem;
     private uint _lastId;
     private bool _waits = true;
+    private int _isDisposed;
 
     public SignerLink(SignerAccess access, SignerSession session)
     {
@@ -110,6 +111,8 @@ internal sealed class SignerLink : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
+        if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
+            return;
         _ending.Cancel();
         StopWaiting();
         lock (_lock)

@@ -114,7 +114,7 @@ internal sealed class ReplicaService(
             await replica.DisposeAsync();
         // A replica that is still stopping keeps its keys, and the lock, until the process ends.
         if (_replica is not { Node.WhenStopped.IsCompleted: false })
-            _identity?.Dispose();
+            Interlocked.Exchange(ref _identity, null)?.Dispose();
     }
 
     /// <inheritdoc/>
