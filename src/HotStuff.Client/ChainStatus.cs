@@ -37,6 +37,9 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
     /// <summary>The highest executed height that a validator reports.</summary>
     public Height Height => Replicas.Max(replica => replica?.Executed ?? Height.Genesis);
 
+    /// <summary>Why <see cref="Configuration"/> must not be taken for the current epoch, in one line; otherwise null.</summary>
+    internal string? WhyOutdated { get; init; }
+
     /// <summary>Why the chain stands in its latest epoch, in one line; null if a quorum runs in it.</summary>
     internal string? WhyItStands => Missing.Count <= Configuration.Committee.MaxFaulty
         ? null

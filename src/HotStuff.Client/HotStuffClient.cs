@@ -86,19 +86,30 @@ public sealed class HotStuffClient : IHotStuffClient
     /// <summary>Requests the current validators and their status. It needs neither a session nor a quorum.</summary>
     /// <param name="options">The genesis file, and optionally an <see cref="ClientOptions.EpochFile"/>.</param>
     /// <param name="includeDigest">Requests state digests, which are costly.</param>
-    /// <param name="timeout">How long to wait.</param>
+    /// <param name="timeout">
+    /// How long to wait for the answers. If the replicas report a later epoch than is proven, the client waits as long again for the proof,
+    /// and then repeats the request.
+    /// </param>
     /// <param name="includeEvidence">Requests evidence of misbehaviour.</param>
     /// <param name="cancellation">Stops waiting.</param>
     /// <exception cref="HotStuffClientException">f+1 replicas have another chain or protocol version.</exception>
     /// <exception cref="ConfigurationProblemException">The epoch file cannot be read, or is another chain's.</exception>
-    public static Task<ChainStatus> AskStatusAsync(
+    public static async Task<ChainStatus> AskStatusAsync(
         ClientOptions options,
         bool includeDigest,
         TimeSpan timeout,
         bool includeEvidence = false,
-        CancellationToken cancellation = default) =>
-        AskAllAsync(options, timeout, async (session, left) =>
+        CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        await using var session = new Session(options);
+        // Check after the request: connections may come up, and an epoch may begin, while it is in flight.
+        var first = await AskOnceAsync();
+        return first.WhyOutdated is not null && await session.WaitForProofAsync(timeout, cancellation) ? await AskOnceAsync() : first;
+
+        async Task<ChainStatus> AskOnceAsync()
         {
+            var left = await session.WaitForReplicasAsync(timeout, cancellation);
             var replicas = session.Links.Latest;
             var next = session.Links.Next;
             var asked = session.Questions.StatusAsync(replicas, includeDigest, left, includeEvidence, cancellation);
@@ -108,6 +119,7 @@ public sealed class HotStuffClient : IHotStuffClient
             return new ChainStatus(replicas.Configuration, await asked)
             {
                 Epochs = session.Epochs,
+                WhyOutdated = session.WhyOutdated(replicas),
                 WithoutEpochs = [.. replicas.All.Where(link => link.Welcome is { KnowsAddresses: false }).Select(link => link.Replica)],
                 Followers = next is null ? [] :
                 [
@@ -115,7 +127,8 @@ public sealed class HotStuffClient : IHotStuffClient
                         .Where(follower => replicas.Configuration.Find(follower.Replica.Replica) is null),
                 ],
             };
-        }, cancellation);
+        }
+    }
 
     /// <summary>
     /// Proposes the next epoch to all reachable validators, without a session. Even while approvals are missing, this lets its new replicas
@@ -277,25 +290,12 @@ public sealed class HotStuffClient : IHotStuffClient
         ClientOptions options, TimeSpan timeout, Func<Session, TimeSpan, Task<T>> ask, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var time = options.TimeProvider;
-        var start = time.GetTimestamp();
         await using var session = new Session(options);
-
-        // Leave half of the time for the request, even if a connection hangs.
-        await session.WaitForAllAsync(timeout / 2, cancellation);
-        // On a busy machine all handshakes are slow. A quorum is worth most of the time, and a first connection all of it.
-        for (var tenths = 5; tenths < 10 && session.Hopeless is null; tenths++)
-        {
-            var replicas = session.Links.Latest;
-            if (replicas.All.Count(link => link.IsUp) >= (tenths < 8 ? replicas.Committee.Quorum : 1))
-                break;
-            await session.WaitForAllAsync(timeout / 10, cancellation);
-        }
-
-        if (session.Hopeless is { } reason)
-            throw reason;
-        var left = timeout - time.GetElapsedTime(start);
-        return await ask(session, left > TimeSpan.Zero ? left : TimeSpan.Zero);
+        var left = await session.WaitForReplicasAsync(timeout, cancellation);
+        // Check before the request, because a proposal itself may begin an epoch.
+        if (session.WhyOutdated(session.Links.Latest) is not null && await session.WaitForProofAsync(timeout, cancellation))
+            left = await session.WaitForReplicasAsync(timeout, cancellation);
+        return await ask(session, left);
     }
 
     private async Task<CommandResult?> TryReadAsync(ReadOnlyMemory<byte> command, bool isLast, CancellationToken cancellation)

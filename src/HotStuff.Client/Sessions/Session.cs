@@ -51,7 +51,7 @@ internal sealed class Session : IAsyncDisposable
     public EpochChain EpochsUpTo(Epoch epoch) => _follower.UpTo(epoch);
 
     /// <summary>The fatal error if f+1 replicas have another chain or protocol version.</summary>
-    public Exception? Hopeless => _enough.Task.Exception?.InnerException;
+    private Exception? Hopeless => _enough.Task.Exception?.InnerException;
 
     public bool IsSigned => _options.Genesis.Limits.SignedCommands;
 
@@ -78,26 +78,59 @@ internal sealed class Session : IAsyncDisposable
         await Commands.WaitForSessionAsync(Commands.Begun, cancellation);
     }
 
-    /// <summary>Waits until every replica was tried once, including those of later epochs.</summary>
-    public async Task WaitForAllAsync(TimeSpan timeout, CancellationToken cancellation)
+    /// <summary>Waits for connections to the validators, and returns the part of the timeout that is left for a request.</summary>
+    /// <exception cref="HotStuffClientException">f+1 replicas have another chain or protocol version.</exception>
+    public async Task<TimeSpan> WaitForReplicasAsync(TimeSpan timeout, CancellationToken cancellation)
     {
-        using var late = new CancellationTokenSource(timeout, _options.TimeProvider);
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        try
+        var start = _options.TimeProvider.GetTimestamp();
+        // Leave half of the time for the request, even if a connection hangs.
+        await WaitForAllAsync(timeout / 2, cancellation);
+        // On a busy machine all handshakes are slow. A quorum is worth most of the time, and a first connection all of it.
+        for (var tenths = 5; tenths < 10 && Hopeless is null; tenths++)
         {
-            while (true)
-            {
-                var kept = Links.Kept;
-                await Task.WhenAll(kept.Select(link => link.Tried)).WaitAsync(over.Token);
-                if (_follower.IsUpToDate && kept == Links.Kept)
-                    return;
-                await Task.Delay(ShortestTick, _options.TimeProvider, over.Token);
-            }
+            var replicas = Links.Latest;
+            if (replicas.All.Count(link => link.IsUp) >= (tenths < 8 ? replicas.Committee.Quorum : 1))
+                break;
+            await WaitForAllAsync(timeout / 10, cancellation);
         }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+
+        if (Hopeless is { } reason)
+            throw reason;
+        var left = timeout - _options.TimeProvider.GetElapsedTime(start);
+        return left > TimeSpan.Zero ? left : TimeSpan.Zero;
+    }
+
+    /// <summary>Why an epoch must not be taken for the current one, in one line; otherwise null.</summary>
+    /// <remarks>
+    /// Claims are not proofs. They count if f+1 validators make them, so that one is honest, or if no connected validator contradicts
+    /// them. A liar therefore achieves no more than by staying silent. An epoch with a proven successor is always outdated.
+    /// </remarks>
+    public string? WhyOutdated(EpochLinks epoch)
+    {
+        if (Links.Latest.Epoch > epoch.Epoch)
+            return $"epoch {epoch.Epoch.Number} ended during the request: try again";
+        var ahead = epoch.All.Union(Links.Kept).Where(link => link.ClaimedEpoch > epoch.Epoch).ToList();
+        var isOutdated = epoch.All.Count(ahead.Contains) >= epoch.Committee.OneHonest
+            || (ahead.Count > 0 && !epoch.All.Except(ahead).Any(link => link.IsUp));
+        return isOutdated
+            ? $"replicas report a later epoch than epoch {epoch.Epoch.Number} "
+                + $"({string.Join(", ", ahead.Select(link => $"{link.Replica}: {link.ClaimedEpoch.Number}"))}), "
+                + "but its proof did not arrive in time: check the connection to them, and try again"
+            : null;
+    }
+
+    /// <summary>Waits until the latest proven epoch is not outdated. Returns false on timeout.</summary>
+    public async Task<bool> WaitForProofAsync(TimeSpan timeout, CancellationToken cancellation)
+    {
+        var start = _options.TimeProvider.GetTimestamp();
+        while (WhyOutdated(Links.Latest) is not null)
         {
-            // Proceed with the connected replicas.
+            if (_options.TimeProvider.GetElapsedTime(start) >= timeout)
+                return false;
+            await Task.Delay(ShortestTick, _options.TimeProvider, cancellation);
         }
+
+        return true;
     }
 
     public void LinkUp(ReplicaLink link)
@@ -165,6 +198,28 @@ internal sealed class Session : IAsyncDisposable
             ? guide
             : throw new ConfigurationProblemException(
                 $"{file}: it is for the chain {guide.ChainId}, and the genesis file is of {options.Genesis.ChainId}");
+    }
+
+    /// <summary>Waits until every replica was tried once, including those of later epochs.</summary>
+    private async Task WaitForAllAsync(TimeSpan timeout, CancellationToken cancellation)
+    {
+        using var late = new CancellationTokenSource(timeout, _options.TimeProvider);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+        try
+        {
+            while (true)
+            {
+                var kept = Links.Kept;
+                await Task.WhenAll(kept.Select(link => link.Tried)).WaitAsync(over.Token);
+                if (_follower.IsUpToDate && kept == Links.Kept)
+                    return;
+                await Task.Delay(ShortestTick, _options.TimeProvider, over.Token);
+            }
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            // Proceed with the connected replicas.
+        }
     }
 
     private void Tick()

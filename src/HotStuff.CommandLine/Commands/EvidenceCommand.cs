@@ -25,8 +25,7 @@ internal sealed class EvidenceCommand : HostCommand
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         CommonOptions.RequireWritable(arguments, _json);
-        var chain = await HotStuffClient.AskStatusAsync(
-            _replicas.Read(arguments), includeDigest: false, PresentReplicas.AnswerBound, includeEvidence: true, cancellationToken);
+        var chain = await PresentReplicas.AskAsync(_replicas.Read(arguments), includeEvidence: true, cancellationToken);
         var answers = chain.Replicas;
         var pieces = Collect(chain.Epochs!, answers);
         await JsonReport.WriteAsync(arguments.GetValue(_json), pieces, cancellationToken);

@@ -23,8 +23,7 @@ internal sealed class StatusCommand : HostCommand
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         CommonOptions.RequireWritable(arguments, _json);
-        var (epoch, answers) = await HotStuffClient.AskStatusAsync(
-            _present.Read(arguments), includeDigest: false, PresentReplicas.AnswerBound, cancellation: cancellationToken);
+        var (epoch, answers) = await PresentReplicas.AskAsync(_present.Read(arguments), includeEvidence: false, cancellationToken);
         var highest = answers.Max(answer => answer?.Committed.Number) ?? 0;
         var report = epoch.Validators.Zip(answers, (validator, answer) => Report(validator, answer, highest)).ToArray();
         await JsonReport.WriteAsync(arguments.GetValue(_json), report, cancellationToken);

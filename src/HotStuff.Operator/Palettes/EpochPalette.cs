@@ -118,7 +118,8 @@ internal sealed class EpochPalette : ICommandPalette
         var number = next.Configuration.Epoch.Number;
         if (next.Describes(present))
         {
-            var stands = (await node.AskChainAsync(file, cancellation)).WhyItStands;
+            var chain = await node.AskChainAsync(file, cancellation);
+            var stands = chain.WhyOutdated ?? chain.WhyItStands;
             return CommandResult.Line($"epoch {number} has begun already{(stands is null ? "" : $", but {stands}")}");
         }
 
@@ -141,7 +142,7 @@ internal sealed class EpochPalette : ICommandPalette
     private static async Task RequireFollowersAsync(IEpochNode node, NextEpoch next, string file, CancellationToken cancellation)
     {
         var chain = await node.AskChainAsync(file, cancellation);
-        if ((chain.WhyNoEpoch ?? chain.WhyItWouldStop(next.Configuration)) is { } problem)
+        if ((chain.WhyOutdated ?? chain.WhyNoEpoch ?? chain.WhyItWouldStop(next.Configuration)) is { } problem)
             throw new CommandProblemException(problem);
         if (await node.CheckNewKeysAsync(next, file, cancellation) is { } withoutKeys)
             throw new CommandProblemException(withoutKeys);

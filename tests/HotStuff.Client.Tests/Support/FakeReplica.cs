@@ -76,6 +76,9 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     /// <summary>Whether it answers when it is asked for its status.</summary>
     public bool SaysStatus { get; set; } = true;
 
+    /// <summary>Called for each status request.</summary>
+    public Action? OnStatusAsked { get; set; }
+
     /// <summary>How far the replica says that it is.</summary>
     public Height Height { get; set; } = new(7);
 
@@ -193,6 +196,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
 
     public void StatusAsked(ClientConnection connection, long id, bool includeDigest, bool includeEvidence)
     {
+        OnStatusAsked?.Invoke();
         if (SaysStatus)
             connection.TrySendStatus(id, Status(includeDigest));
     }

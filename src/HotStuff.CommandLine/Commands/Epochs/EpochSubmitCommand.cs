@@ -108,6 +108,10 @@ internal sealed class EpochSubmitCommand : HostCommand
                     return;
                 (hasBegun, outcome) = (true, $"has begun, but {why}");
             }
+            else if (!hasBegun && status.WhyOutdated is { } unproven)
+            {
+                outcome = $"may have begun: {unproven}";
+            }
             else if (!hasBegun)
             {
                 outcome = status.Replicas.Any(replica => replica is not null)

@@ -20,6 +20,14 @@ internal sealed class PresentReplicas
     public static Option<string?> EpochOption() => NewOption.OptionalText(
         "--epoch", "The file of a later epoch, when the replicas of the genesis file are all gone", "FILE");
 
+    /// <summary>Queries the current replicas, whether or not any responds.</summary>
+    /// <exception cref="ProblemException">The current epoch is not proven.</exception>
+    public static async Task<ChainStatus> AskAsync(ClientOptions options, bool includeEvidence, CancellationToken cancellationToken)
+    {
+        var status = await HotStuffClient.AskStatusAsync(options, includeDigest: false, AnswerBound, includeEvidence, cancellationToken);
+        return status.WhyOutdated is { } why ? throw new ProblemException(why) : status;
+    }
+
     public void AddTo(Command command)
     {
         command.Add(_directory);
@@ -34,12 +42,11 @@ internal sealed class PresentReplicas
     };
 
     /// <summary>Queries the current replicas, and any new ones in the epoch file <paramref name="next"/>.</summary>
-    /// <exception cref="ProblemException">No current replica responds.</exception>
+    /// <exception cref="ProblemException">No current replica responds, or the current epoch is not proven.</exception>
     public async Task<ChainStatus> AskAsync(ParseResult arguments, CancellationToken cancellationToken, string? next = null)
     {
         var options = Read(arguments);
-        options = next is null ? options : options with { EpochFile = next };
-        var status = await HotStuffClient.AskStatusAsync(options, includeDigest: false, AnswerBound, cancellation: cancellationToken);
+        var status = await AskAsync(next is null ? options : options with { EpochFile = next }, includeEvidence: false, cancellationToken);
         return status.Replicas.Any(replica => replica is not null) ? status : throw NoAnswer();
     }
 }

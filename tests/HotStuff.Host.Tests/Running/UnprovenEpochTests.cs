@@ -1,0 +1,67 @@
+using System.Net;
+using System.Net.Sockets;
+using HotStuff.Crypto;
+
+namespace HotStuff.Host.Tests.Running;
+
+/// <summary>Commands that need the current epoch, over a link on which its proof does not arrive.</summary>
+public sealed class UnprovenEpochTests
+{
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task Commands_fail_with_the_reason_instead_of_using_the_old_epoch()
+    {
+        var cluster = new PlainClusterUnderTest { Replicas = 1 };
+        await cluster.InitializeAsync();
+        try
+        {
+            var draft = cluster.File("epoch-1.json");
+            (await cluster.RunAsync("epoch", "draft", "--batch", "1000", "--out", draft)).Succeeded();
+            (await HotStuffProcess.RunAsync("epoch", "approve", draft, "--key", cluster.File("replica-0.key"))).Succeeded();
+            (await cluster.RunAsync("epoch", "submit", draft)).Succeeded();
+            using var proxy = new TcpListener(IPAddress.Loopback, 0);
+            proxy.Start();
+            var port = Genesis.Load(cluster.File("genesis.json")).Validators[0].Address.Ports.Client;
+            var far = BehindProxy(cluster.File("genesis.json"), port, proxy);
+            _ = AcceptAsync(proxy, port);
+
+            string[][] commands =
+            [
+                ["status"], ["evidence"], ["epoch", "status"], ["epoch", "submit", BehindProxy(draft, port, proxy)],
+                ["epoch", "draft", "--batch", "500", "--out", cluster.File("again.json")],
+            ];
+            foreach (var outcome in await Task.WhenAll(commands.Select(command => HotStuffProcess.RunAsync([.. command, "--genesis", far]))))
+                Assert.Contains("later epoch than epoch 0", outcome.FailedWith(1), StringComparison.Ordinal);
+        }
+        finally
+        {
+            await cluster.DisposeAsync();
+        }
+    }
+
+    /// <summary>Copies a genesis or epoch file, with the proxy's port in place of the replica's.</summary>
+    private static string BehindProxy(string file, int port, TcpListener proxy)
+    {
+        var copy = $"{file}.far";
+        File.WriteAllText(copy, File.ReadAllText(file).Replace(
+            $"\"clientPort\": {port}", $"\"clientPort\": {((IPEndPoint)proxy.LocalEndpoint).Port}", StringComparison.Ordinal));
+        return copy;
+    }
+
+    private static async Task AcceptAsync(TcpListener proxy, int port)
+    {
+        while (true)
+            _ = PassWelcomeOnlyAsync(await proxy.AcceptTcpClientAsync(), port);
+    }
+
+    private static async Task PassWelcomeOnlyAsync(TcpClient accepted, int port)
+    {
+        using var client = accepted;
+        using var replica = new TcpClient();
+        await replica.ConnectAsync(IPAddress.Loopback, port);
+        var requests = client.GetStream().CopyToAsync(replica.GetStream());
+        var welcome = new byte[4096];
+        await client.GetStream().WriteAsync(welcome.AsMemory(0, await replica.GetStream().ReadAsync(welcome)));
+        await requests;
+    }
+}
