@@ -21,9 +21,8 @@ internal class FakeGateway : IHotStuffClient
     public virtual ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
     {
         Take(command);
-        var result = new System.Buffers.ArrayBufferWriter<byte>();
-        _store.Apply(command.Span, result);
-        return ValueTask.FromResult(new CommandResult(1, Status, Status == CommandStatus.Executed ? result.WrittenMemory : default));
+        var result = Apply(command.Span);
+        return ValueTask.FromResult(new CommandResult(1, Status, Status == CommandStatus.Executed ? result : default));
     }
 
     /// <summary>These replicas sign nothing.</summary>
@@ -58,6 +57,13 @@ internal class FakeGateway : IHotStuffClient
         throw new NotSupportedException();
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    protected ReadOnlyMemory<byte> Apply(ReadOnlySpan<byte> command)
+    {
+        var result = new System.Buffers.ArrayBufferWriter<byte>();
+        _store.Apply(command, result);
+        return result.WrittenMemory;
+    }
 
     private void Take(ReadOnlyMemory<byte> bytes)
     {

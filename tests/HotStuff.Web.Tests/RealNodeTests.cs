@@ -31,10 +31,11 @@ public sealed class RealNodeTests
 
         Assert.Equal("1", Assert.Single(put.Headers.GetValues("X-HotStuff-Replies")));
         Assert.Equal("green", value);
-        Assert.Equal(2, state.GetProperty("commands").GetInt64());
+        // A PUT is a read and a compare-and-swap.
+        Assert.Equal(3, state.GetProperty("commands").GetInt64());
         Assert.True(state.GetProperty("ready").GetBoolean());
         Assert.Contains(blocks.EnumerateArray(), block => block.GetProperty("commands").GetInt32() == 1 && block.GetProperty("state").GetString() == "committed");
-        Assert.Contains("hotstuff_commands_total{replica=\"r0\"} 2 ", metrics.Replace("} 2\n", "} 2 \n", StringComparison.Ordinal), StringComparison.Ordinal);
+        Assert.Contains("hotstuff_commands_total{replica=\"r0\"} 3 ", metrics.Replace("} 3\n", "} 3 \n", StringComparison.Ordinal), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -112,30 +112,15 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
             return TooLarge();
         if (receipt is not null)
             return await ProveAsync(context, command, receipt);
-        if (await ExistsAsync(bytes, context.RequestAborted))
-            return OfStore(await SubmitAsync(context, command));
 
-        // Among concurrent writers, only the creator gets 201. The longest values lack this guarantee: PutIfAbsent does not fit.
-        var create = KeyValueCommand.PutIfAbsent(bytes, value) is var absent && absent.Length <= MaxBytes ? absent : command;
-        return KeyValueResult.TryRead(await SubmitAsync(context, create)) is { Status: KeyValueStatus.Ok }
-            ? TypedResults.StatusCode(StatusCodes.Status201Created)
-            : OfStore(await SubmitAsync(context, command));
+        var put = await KeyValuePut.RunAsync(client, bytes, value, MaxBytes, context.RequestAborted);
+        var result = Confirmed(context, put.Result);
+        if (KeyValueResult.TryRead(result) is not { Status: KeyValueStatus.Ok })
+            return OtherStateMachine();
+        if (!put.IsCertain)
+            context.Response.Headers["X-HotStuff-Uncertain-Status"] = "true";
+        return put.HadValue ? TypedResults.NoContent() : TypedResults.StatusCode(StatusCodes.Status201Created);
     });
-
-    /// <summary>Checks by a stale read; true if unknown.</summary>
-    private async Task<bool> ExistsAsync(byte[] key, CancellationToken cancellation)
-    {
-        try
-        {
-            // Limit 0 avoids transferring the value.
-            var answer = await client.QueryAsync(KeyValueCommand.Scan(key, [.. key, 0], limit: 0), cancellation);
-            return KeyValueResult.TryRead(answer.Result) is not { Status: KeyValueStatus.Entries, HasMore: false };
-        }
-        catch (HotStuffClientException exception) when (exception.Reason is ClientFailure.QueryFailed or ClientFailure.TimedOut)
-        {
-            return true;
-        }
-    }
 
     private Task<IResult> DeleteAsync(HttpContext context, string? key, string? receipt = null) => AnswerAsync(context, async () =>
         Key(context) is not { } bytes ? BadKey(key)
@@ -168,9 +153,11 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
         { Status: KeyValueStatus.Ok } => TypedResults.NoContent(),
         { Status: KeyValueStatus.Value, Value: var value } => TypedResults.Bytes(value, Bytes),
         { Status: KeyValueStatus.NotFound } => Problems.Of(StatusCodes.Status404NotFound, "the key has no value"),
-        _ => Problems.Of(
-            StatusCodes.Status501NotImplemented, "the replicas' answer is not one of a key-value store: they run another state machine"),
+        _ => OtherStateMachine(),
     };
+
+    private static ProblemHttpResult OtherStateMachine() => Problems.Of(
+        StatusCodes.Status501NotImplemented, "the replicas' answer is not one of a key-value store: they run another state machine");
 
     private async Task<ReadOnlyMemory<byte>> SubmitAsync(HttpContext context, byte[] command) =>
         Confirmed(context, await client.SubmitAsync(command, context.RequestAborted));
