@@ -11,7 +11,7 @@ namespace HotStuff.Client;
 #pragma warning disable CA1725
 
 /// <summary>A thread-safe client session. It accepts a result once f+1 replicas agree, since at least one of them is honest.</summary>
-public sealed class HotStuffClient : IHotStuffClient
+public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
 {
     private const int MaxReads = 16;
 
@@ -31,6 +31,16 @@ public sealed class HotStuffClient : IHotStuffClient
 
     /// <inheritdoc/>
     public ClientStatistics Statistics => _session.Commands.Statistics();
+
+    int ICommandSizeHistory.MaxCommandBytesEver
+    {
+        get
+        {
+            var epochs = _session.Epochs;
+            return Enumerable.Range(0, (int)epochs.Latest.Epoch.Number + 1)
+                .Max(number => epochs.Find(new Epoch(number))!.Limits.MaxCommandBytes);
+        }
+    }
 
     /// <summary>Connects to f+1 replicas, and keeps connecting to the others in the background.</summary>
     /// <exception cref="HotStuffClientException">

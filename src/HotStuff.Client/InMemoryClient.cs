@@ -9,7 +9,7 @@ namespace HotStuff.Client;
 /// A client for application tests, which runs commands on a local state machine, one per block. It uses the replicas' client table, so
 /// results, rejections and evictions match a real chain's.
 /// </summary>
-public sealed class InMemoryClient : IHotStuffClient
+public sealed class InMemoryClient : IHotStuffClient, ICommandSizeHistory
 {
     private static readonly ClientId Client = new(1);
 
@@ -51,6 +51,8 @@ public sealed class InMemoryClient : IHotStuffClient
             field = value;
         }
     } = 1;
+
+    int ICommandSizeHistory.MaxCommandBytesEver => _limits.MaxCommandBytes;
 
     internal TimeProvider Clock => _clock;
 

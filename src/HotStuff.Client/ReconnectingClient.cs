@@ -6,13 +6,15 @@ namespace HotStuff.Client;
 /// <summary>
 /// One session shared by a process, opened and reopened on demand. If connecting fails, the call fails and the next one retries.
 /// </summary>
-internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient, IDisposable
+internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient, ICommandSizeHistory, IDisposable
 {
     private readonly SemaphoreSlim _connecting = new(1, 1);
     private readonly CancellationTokenSource _closed = new();
     private volatile HotStuffClient? _client;
 
     public ClientStatistics Statistics => _client?.Statistics ?? new ClientStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0);
+
+    public int MaxCommandBytesEver => (_client as ICommandSizeHistory)?.MaxCommandBytesEver ?? int.MaxValue;
 
     public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
         new(UseAsync(client => client.SubmitAsync(command, cancellationToken).AsTask(), cancellationToken));

@@ -192,13 +192,24 @@ public sealed class TypedClient
                 failure = new(ClientFailure.TimedOut, $"no f+1 replicas answered within {Patience.TotalSeconds:0.#} s; it may have run");
             }
 
-            // An earlier call may have had the same identifier.
-            mayHaveRun |= failure.MayHaveRun || (isPassing && bytes[0] == (byte)RequestKind.NamedCommand);
+            mayHaveRun |= failure.MayHaveRun || MayHaveRunInEarlierCall(bytes);
             if (!isPassing || TimeProvider.System.GetElapsedTime(start) + pause >= Patience)
-                throw new HotStuffClientException(failure.Reason, $"{name}: {failure.Message}", failure) { MayHaveRun = mayHaveRun };
+            {
+                var caveat = mayHaveRun && !failure.MayHaveRun ? "; an earlier attempt may have run" : "";
+                var message = $"{name}: {failure.Message}{caveat}";
+                throw new HotStuffClientException(failure.Reason, message, failure) { MayHaveRun = mayHaveRun };
+            }
+
             await Task.Delay(pause, cancellation);
         }
     }
+
+    /// <summary>
+    /// Only the state machine knows whether an earlier call had the same identifier. Such a call may have run under a grant or a size limit
+    /// that no longer holds, so a rejection outside the state machine proves nothing, unless no epoch allowed the command's size.
+    /// </summary>
+    private bool MayHaveRunInEarlierCall(byte[] command) => command[0] == (byte)RequestKind.NamedCommand
+        && command.Length <= ((_client as ICommandSizeHistory)?.MaxCommandBytesEver ?? int.MaxValue);
 
     private ReadOnlyMemory<byte> BodyOf(ReadOnlyMemory<byte> answer, object request)
     {

@@ -67,6 +67,20 @@ public abstract class EpochTests(bool isSigned)
     }
 
     [Fact]
+    public async Task The_client_remembers_the_command_size_that_an_earlier_epoch_allowed()
+    {
+        await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned);
+        var first = EpochChain.Of(cluster.Genesis);
+        var lowered = NextEpoch.Draft(first.Latest, limits: first.Latest.Limits with { MaxCommandBytes = 1024 });
+        var next = FakeCluster.Prove(first, lowered, new Height(5), cluster.SignerOf);
+        cluster.Replicas.ForEach(replica => replica.Enter(next));
+
+        await using var client = await cluster.ConnectAsync();
+
+        Assert.Equal(cluster.Genesis.Limits.MaxCommandBytes, ((ICommandSizeHistory)client).MaxCommandBytesEver);
+    }
+
+    [Fact]
     public async Task A_replica_that_shows_false_handovers_is_ignored()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned);

@@ -86,7 +86,7 @@ public sealed class ClientTests
     }
 
     /// <summary>Fails the first commands, after they ran if the reason allows that. Queries get the lowest allowed height.</summary>
-    private sealed class Unreliable(IHotStuffClient chain, params ClientFailure[] failures) : IHotStuffClient
+    internal sealed class Unreliable(IHotStuffClient chain, params ClientFailure[] failures) : IHotStuffClient
     {
         private int _commands;
 

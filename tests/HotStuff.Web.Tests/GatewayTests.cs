@@ -174,7 +174,7 @@ public sealed class GatewayTests
     }
 
     [Theory]
-    [InlineData(ClientFailure.Overloaded, 429)]
+    [InlineData(ClientFailure.Overloaded, 503)]
     [InlineData(ClientFailure.CommandTooLarge, 413)]
     [InlineData(ClientFailure.TimedOut, 504)]
     [InlineData(ClientFailure.NoQuorumReachable, 503)]
@@ -188,8 +188,26 @@ public sealed class GatewayTests
 
         Assert.Equal(status, (int)answer.StatusCode);
         Assert.Equal("application/problem+json", answer.Content.Headers.ContentType?.MediaType);
-        Assert.Equal(status == 429, answer.Headers.RetryAfter is not null);
+        Assert.Null(answer.Headers.RetryAfter);
         Assert.NotEmpty(await DetailAsync(answer));
+    }
+
+    [Fact]
+    public async Task No_failure_after_which_the_command_may_have_run_is_a_4xx()
+    {
+        await using var gateway = new FakeGateway();
+        await using var server = await ServerUnderTest.StartAsync(gateway);
+        foreach (var failure in Enum.GetValues<ClientFailure>().Except([ClientFailure.None]))
+        {
+            gateway.Failure = failure;
+            var mayHaveRun = new HotStuffClientException(failure, "").MayHaveRun;
+
+            using var answer = await server.SendAsync(HttpMethod.Post, "/commands", [1]);
+
+            Assert.InRange((int)answer.StatusCode, mayHaveRun ? 500 : 400, 599);
+            var problem = JsonElement.Parse(await answer.Content.ReadAsStringAsync());
+            Assert.Equal($"{failure} {mayHaveRun}", $"{problem.GetProperty("code")} {problem.GetProperty("mayHaveRun")}");
+        }
     }
 
     [Fact]

@@ -5,8 +5,10 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using HotStuff.Client;
 using HotStuff.Typed;
+using HotStuff.Web;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -31,6 +33,7 @@ public static class HotStuffWebExtensions
         });
 
     /// <summary>Answers the client's exceptions as problem details (RFC 9457), with <c>code</c> and <c>mayHaveRun</c>.</summary>
+    /// <remarks>A failure after which the command may have run is never a 4xx.</remarks>
     /// <typeparam name="TCode">The enum that the rules give to <c>Refuse</c>. Codes with other names get 409.</typeparam>
     /// <param name="app">The application.</param>
     /// <param name="status">The HTTP status of each code.</param>
@@ -51,7 +54,7 @@ public static class HotStuffWebExtensions
             catch (BadHttpRequestException bad) when (!context.Response.HasStarted)
             {
                 var detail = (bad.InnerException as JsonException ?? (Exception)bad).Message;
-                await Problem(bad.StatusCode, nameof(RefusalKind.NotUnderstood), detail).ExecuteAsync(context);
+                await CommandProblems.Of(bad.StatusCode, nameof(RefusalKind.NotUnderstood), detail).ExecuteAsync(context);
             }
         });
     }
@@ -70,7 +73,7 @@ public static class HotStuffWebExtensions
         var after = 0L;
         if (given is not null && !long.TryParse(given, NumberStyles.None, CultureInfo.InvariantCulture, out after))
         {
-            await Problem(400, "BadNumber", "Last-Event-ID and after must be the number of a change, or 0").ExecuteAsync(http);
+            await CommandProblems.Of(400, "BadNumber", "Last-Event-ID and after must be the number of a change, or 0").ExecuteAsync(http);
             return;
         }
 
@@ -114,10 +117,10 @@ public static class HotStuffWebExtensions
         json.WriteEndObject();
     }
 
-    private static IResult? ProblemOf<TCode>(HotStuffException exception, Func<TCode, int> status)
+    private static ProblemHttpResult? ProblemOf<TCode>(HotStuffException exception, Func<TCode, int> status)
         where TCode : struct, Enum => exception switch
         {
-            RefusedException refusal => Problem(
+            RefusedException refusal => CommandProblems.Of(
                 refusal.Kind switch
                 {
                     RefusalKind.Refused => Enum.TryParse<TCode>(refusal.Code, out var code) ? status(code) : 409,
@@ -128,24 +131,17 @@ public static class HotStuffWebExtensions
                 },
                 refusal.Code,
                 refusal.Message),
-            HotStuffClientException failure => Problem(
+            HotStuffClientException failure => CommandProblems.Of(
                 failure.Reason switch
                 {
                     ClientFailure.CommandTooLarge => 413,
                     ClientFailure.Denied => 403,
                     _ => 503,
                 },
-                failure.Reason.ToString(),
-                failure.Message,
-                failure.MayHaveRun),
-            ChangesGoneException => Problem(410, "ChangesGone", exception.Message),
+                failure),
+            ChangesGoneException => CommandProblems.Of(410, "ChangesGone", exception.Message),
             _ => null,
         };
-
-    private static IResult Problem(int status, string code, string detail, bool mayHaveRun = false) => Results.Problem(
-        detail,
-        statusCode: status,
-        extensions: new Dictionary<string, object?>(StringComparer.Ordinal) { ["code"] = code, ["mayHaveRun"] = mayHaveRun });
 }
 
 /// <summary>The header <c>Idempotency-Key</c> as a parameter of an endpoint. Pass it to <c>SendAsync</c>.</summary>

@@ -145,8 +145,10 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
         StatusCodes.Status400BadRequest,
         $"'{key}' is not a key: a key has 1 to {KeyValueCommand.MaxKeyBytes} bytes, and follows /kv/ with %xx for what a path cannot hold");
 
-    private ProblemHttpResult TooLarge() =>
-        Problems.Of(StatusCodes.Status413PayloadTooLarge, $"a command has at most {MaxBytes} bytes, with its key and value");
+    private ProblemHttpResult TooLarge() => CommandProblems.Of(
+        StatusCodes.Status413PayloadTooLarge,
+        nameof(ClientFailure.CommandTooLarge),
+        $"a command has at most {MaxBytes} bytes, with its key and value");
 
     private static IResult OfStore(ReadOnlyMemory<byte> answer) => KeyValueResult.TryRead(answer) switch
     {
@@ -156,8 +158,11 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
         _ => OtherStateMachine(),
     };
 
-    private static ProblemHttpResult OtherStateMachine() => Problems.Of(
-        StatusCodes.Status501NotImplemented, "the replicas' answer is not one of a key-value store: they run another state machine");
+    private static ProblemHttpResult OtherStateMachine() => CommandProblems.Of(
+        StatusCodes.Status501NotImplemented,
+        nameof(ClientFailure.WrongChain),
+        "the replicas' answer is not one of a key-value store: they run another state machine",
+        mayHaveRun: true);
 
     private async Task<ReadOnlyMemory<byte>> SubmitAsync(HttpContext context, byte[] command) =>
         Confirmed(context, await client.SubmitAsync(command, context.RequestAborted));
@@ -180,7 +185,11 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
         if (Interlocked.Increment(ref _underWay) > MaxUnderWay)
         {
             Interlocked.Decrement(ref _underWay);
-            return Overloaded(context, $"{MaxUnderWay} requests wait already, as many as may; this one was not sent");
+            context.Response.Headers.RetryAfter = "1";
+            return CommandProblems.Of(
+                StatusCodes.Status429TooManyRequests,
+                nameof(ClientFailure.Overloaded),
+                $"too many concurrent requests (limit {MaxUnderWay}); this one was not sent");
         }
 
         try
@@ -189,17 +198,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
         }
         catch (HotStuffClientException exception)
         {
-            return exception.Reason switch
-            {
-                ClientFailure.Overloaded => Overloaded(context, exception.Message),
-                ClientFailure.CommandTooLarge => TooLarge(),
-                ClientFailure.Denied => Problems.Of(StatusCodes.Status403Forbidden, exception.Message),
-                ClientFailure.NoProof => Problems.Of(StatusCodes.Status501NotImplemented, exception.Message),
-                ClientFailure.ResultForgotten or ClientFailure.QueryFailed =>
-                    Problems.Of(StatusCodes.Status500InternalServerError, exception.Message),
-                ClientFailure.TimedOut => Problems.Of(StatusCodes.Status504GatewayTimeout, exception.Message),
-                _ => Problems.Of(StatusCodes.Status503ServiceUnavailable, exception.Message),
-            };
+            return CommandProblems.Of(StatusOf(exception.Reason), exception);
         }
         catch (BadHttpRequestException exception)
         {
@@ -214,11 +213,15 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
         }
     }
 
-    private static ProblemHttpResult Overloaded(HttpContext context, string detail)
+    private static int StatusOf(ClientFailure reason) => reason switch
     {
-        context.Response.Headers.RetryAfter = "1";
-        return Problems.Of(StatusCodes.Status429TooManyRequests, detail);
-    }
+        ClientFailure.CommandTooLarge => StatusCodes.Status413PayloadTooLarge,
+        ClientFailure.Denied => StatusCodes.Status403Forbidden,
+        ClientFailure.NoProof => StatusCodes.Status501NotImplemented,
+        ClientFailure.ResultForgotten or ClientFailure.QueryFailed => StatusCodes.Status500InternalServerError,
+        ClientFailure.TimedOut => StatusCodes.Status504GatewayTimeout,
+        _ => StatusCodes.Status503ServiceUnavailable,
+    };
 
     /// <summary>Returns null if the declared or actual length exceeds the command limit.</summary>
     private async Task<byte[]?> BodyAsync(HttpContext context)
