@@ -8,12 +8,13 @@ namespace HotStuff.Client;
 public enum GatewayChoice
 {
     /// <summary>Connected replicas take turns. A lone batch goes to the next proposer, if f+1 replicas have named it.</summary>
+    /// <remarks>A replica whose batches take twice as long as those of the others is skipped for a while.</remarks>
     RoundRobin,
 
     /// <summary>All batches go to the first connected replica, starting at <see cref="ClientOptions.PreferredGateway"/>.</summary>
     /// <remarks>
-    /// If it lets a batch wait, they go to the next one for eight times <see cref="ClientOptions.ResendAfter"/>,
-    /// and until it answers again.
+    /// If a batch takes <see cref="ClientOptions.ResendAfter"/> or longer there, batches go to the next replica for at least eight times
+    /// as long, and until the first one answers again.
     /// </remarks>
     Sticky,
 }
@@ -57,8 +58,8 @@ public sealed record ClientOptions
     public int MaxBatchBytes { get; init; } = 255 * 1024;
 
     /// <summary>
-    /// Delay before unanswered commands are resent to other replicas. It doubles per attempt, and grows where all answers are slow, up to
-    /// eightfold. A query is asked again after it; this wait also doubles, while fewer than n-f replicas answer in time.
+    /// Minimum timeout after which an unanswered batch or query is retried. It doubles with each timeout, up to eight times this value.
+    /// Where all answers are slow, the timeout is three times their latency, up to half of <see cref="OverallTimeout"/>.
     /// </summary>
     public TimeSpan ResendAfter { get; init; } = TimeSpan.FromSeconds(1);
 

@@ -21,7 +21,7 @@ public sealed class CommandWindowTests
         var vote = Gen.Select(Gen.Int[0, 6], Gen.Long[1, Capacity + 2], Gen.Byte[0, 2]);
         vote.Array[0, 80].Sample(votes =>
         {
-            var window = new CommandWindow(Capacity, Needed);
+            var window = new CommandWindow(Capacity, Needed) { MaxSpan = Capacity + 2 };
             var sink = new Sink();
             Send(window, sink, Capacity);
             var words = new Dictionary<(long, int), byte>();
@@ -43,7 +43,7 @@ public sealed class CommandWindowTests
             while (expected.ContainsKey(oldest))
                 oldest++;
             Assert.Equal(oldest, window.Oldest);
-            Assert.Equal(oldest - 1, window.Room);
+            Assert.Equal(Math.Min(expected.Count, oldest + 1), window.Room);
         });
     }
 

@@ -44,7 +44,7 @@ public abstract class EpochTests(bool isSigned)
     }
 
     [Fact]
-    public async Task A_large_batch_that_waits_at_a_validator_goes_to_the_others_only_after_an_answer_of_the_old_epoch()
+    public async Task In_a_new_epoch_every_replica_gets_a_waiting_batch_as_a_retry()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned);
         await using var client = await cluster.ConnectToAllAsync();
@@ -54,15 +54,14 @@ public abstract class EpochTests(bool isSigned)
         await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Received.Count) == 1, "the command");
         var segment = cluster.Replicas.SelectMany(replica => replica.Received).Single();
         var next = await cluster.NextAsync(EpochChain.Of(cluster.Genesis), [0, 1, 2, 3, 4]);
+        cluster[4].OnSubmitted = (_, _) => { };
 
-        cluster.Replicas.Skip(1).ToList().ForEach(replica => replica.Enter(next));
-        await Eventually.Holds(() => client.Statistics.Connected == 5, "the client in the new epoch");
-        Assert.Equal(0, client.Statistics.Resends);
+        cluster.Replicas.ForEach(replica => replica.Enter(next));
+        await Eventually.Holds(() => cluster.Replicas.TrueForAll(replica => replica.Retries.Count > 0), "a retry at every replica");
 
-        cluster[1].Execute(segment);
-        await Eventually.Holds(() => client.Statistics.RepliesCounted == 1, "a vote in epoch 1");
-        cluster.Replicas.Skip(1).ToList().ForEach(replica => replica.OnSubmitted = (_, again) => replica.Execute(again));
-        cluster[0].Execute(segment);
+        // Only the first gateway disseminates the batch.
+        await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Received.Count - replica.Retries.Count) == 1, "one gateway");
+        cluster.Execute(segment);
         Assert.Equal(large, (await submitted.Soon()).Result.ToArray());
     }
 

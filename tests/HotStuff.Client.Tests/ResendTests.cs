@@ -31,6 +31,8 @@ public abstract class ResendTests(bool isSigned)
         Assert.Equal(Command, (await submitted.Soon()).Result.ToArray());
         Assert.Equal(1, client.Statistics.Resends);
         await Eventually.Holds(() => cluster.Replicas.Count(replica => replica.Received.Count == 1) == 3, "two others");
+        Assert.Empty(cluster[2].Retries);
+        Assert.Equal(2, cluster.Replicas.Sum(replica => replica.Retries.Count));
     }
 
     [Fact]
@@ -83,7 +85,7 @@ public abstract class ResendTests(bool isSigned)
         cluster[3].OnSubmitted = (_, _) => { };
         var second = client.SubmitAsync(Command).AsTask();
         await Eventually.Holds(() => cluster[3].Received.Any(batch => batch.FirstSequence == 2), "the next command");
-        time.Advance(3 * ResendAfter);
+        time.Advance(2.9 * ResendAfter);
         Assert.Equal(1, client.Statistics.Resends);
         time.Advance(ResendAfter);
         await second.Soon();
@@ -115,24 +117,89 @@ public abstract class ResendTests(bool isSigned)
     }
 
     [Fact]
-    public async Task A_gateway_that_lets_a_batch_wait_but_answers_keeps_its_turn()
+    public async Task A_gateway_that_answers_but_drops_batches_loses_its_turn_for_eight_times_the_delay()
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync();
         await using var client = await cluster.ConnectToAllAsync(given => given with { TimeProvider = time, ResendAfter = ResendAfter });
-        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
-        var first = client.SubmitAsync(Command).AsTask();
-        await Eventually.Holds(() => cluster.Replicas.Exists(replica => replica.Received.Count > 0), "the command");
-        var slow = cluster.Replicas.Single(replica => replica.Received.Count > 0);
-        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, segment) => cluster.Execute(segment));
-        cluster.Replicas.Where(replica => replica != slow).Skip(1).ToList().ForEach(replica => replica.Replies = false);
+        cluster[0].OnSubmitted = (_, _) => { };
+        var dropped = await SubmitUntilAsync(cluster[0], client);
         time.Advance(ResendAfter);
-        await first.Soon();
+        await dropped.Soon();
 
+        time.Advance(7 * ResendAfter);
         for (var i = 0; i < 8; i++)
             await client.SubmitAsync(Command).Soon();
+        Assert.Single(cluster[0].Received);
 
-        Assert.Equal(3, slow.Received.Count);
+        // Results now need the gateway's reply, so the client has heard it.
+        time.Advance(ResendAfter);
+        cluster.Replicas[2..].ForEach(replica => replica.Replies = false);
+        await SubmitUntilAsync(cluster[0], client);
+    }
+
+    [Fact]
+    public async Task A_gateway_that_delays_batches_for_less_than_the_timeout_loses_its_turn()
+    {
+        var time = new ManualTime();
+        await using var cluster = await StartAsync();
+        await using var client = await cluster.ConnectToAllAsync(given => given with { TimeProvider = time, ResendAfter = ResendAfter });
+        cluster[0].OnSubmitted = (_, _) => { };
+        var delayed = await SubmitUntilAsync(cluster[0], client);
+        time.Advance(ResendAfter / 10);
+        cluster[0].OnSubmitted = (_, segment) => cluster.Execute(segment);
+
+        for (var i = 0; i < 8; i++)
+        {
+            if (i == 4)
+                cluster.Execute(cluster[0].Received.First());
+            await client.SubmitAsync(Command).Soon();
+        }
+
+        await delayed.Soon();
+        Assert.Single(cluster[0].Received);
+    }
+
+    [Fact]
+    public async Task Gateways_that_are_all_slow_keep_their_turns()
+    {
+        var time = new ManualTime();
+        await using var cluster = await StartAsync();
+        await using var client = await cluster.ConnectToAllAsync(
+            given => given with { TimeProvider = time, ResendAfter = ResendAfter, MaxBatchCommands = 1 });
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
+
+        for (var i = 0; i < 12; i++)
+        {
+            await client.SubmitManyAsync(new ReadOnlyMemory<byte>[] { Command }, new Sink());
+            time.Advance(ResendAfter / 20);
+        }
+
+        await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Received.Count) == 12, "all batches");
+        Assert.Equal("0:3 1:3 2:3 3:3", ReceivedBy(cluster));
+    }
+
+    [Fact]
+    public async Task A_gateway_cannot_restart_the_wait_by_repeating_its_rejection()
+    {
+        var time = new ManualTime();
+        await using var cluster = await StartAsync();
+        var rejecting = new TaskCompletionSource<Action>();
+        cluster[1].OnSubmitted = (connection, segment) =>
+            rejecting.SetResult(() => connection.TrySendRejected(segment, RejectReason.Overloaded, "busy", TimeSpan.FromHours(1)));
+        await using var client = await ConnectAsync(cluster, time, preferred: 1);
+        var submitted = client.SubmitAsync(Command).AsTask();
+        var reject = await rejecting.Task.Soon();
+
+        for (var rejections = 1; rejections <= 2; rejections++)
+        {
+            reject();
+            await Eventually.Holds(() => client.Statistics.Rejections == rejections, "the rejection");
+            time.Advance(0.6 * ResendAfter);
+        }
+
+        Assert.Equal(1, client.Statistics.Resends);
+        await submitted.Soon();
     }
 
     [Fact]
@@ -174,27 +241,25 @@ public abstract class ResendTests(bool isSigned)
     }
 
     [Fact]
-    public async Task Megabytes_of_unanswered_commands_are_sent_again_in_parts_that_wait_for_answers()
+    public async Task A_backlog_of_many_timeouts_is_not_retried_while_its_batches_are_answered_in_turn()
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync();
         cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
-        await using var client = await ConnectAsync(cluster, time, preferred: 0);
-        var submitted = Enumerable.Range(0, 40).Select(_ => client.SubmitAsync(new byte[60_000]).AsTask()).ToList();
-        await Eventually.Holds(() => cluster[0].Received.Sum(batch => batch.Count) == 40, "all commands");
+        await using var client = await cluster.ConnectToAllAsync(
+            given => given with { TimeProvider = time, ResendAfter = ResendAfter, MaxBatchCommands = 1 });
+        var sink = new Sink();
+        await client.SubmitManyAsync(Enumerable.Repeat<ReadOnlyMemory<byte>>(Command, 120).ToArray(), sink);
+        await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Received.Count) == 120, "all batches");
 
-        time.Advance(ResendAfter);
-        var part = client.Statistics.Resends;
-        Assert.InRange(part, 1, cluster[0].Received.Count / 3);
-        time.Advance(1.75 * ResendAfter);
-        Assert.Equal(part, client.Statistics.Resends);
+        foreach (var second in cluster.Replicas.SelectMany(replica => replica.Received).OrderBy(batch => batch.FirstSequence).Chunk(8))
+        {
+            time.Advance(0.9 * ResendAfter);
+            Array.ForEach(second, cluster.Execute);
+            await Eventually.Holds(() => sink.Outcomes.Count == second[^1].FirstSequence, "the results");
+        }
 
-        var copied = cluster[0].Received.Take((int)part).ToList();
-        copied.ForEach(batch => cluster.Execute(batch));
-        foreach (var command in submitted.Take(copied.Sum(batch => batch.Count)))
-            await command.Soon();
-        time.Advance(0.24 * ResendAfter);
-        Assert.InRange(client.Statistics.Resends - part, 1, 9);
+        Assert.Equal(0, client.Statistics.Resends);
     }
 
     [Fact]
@@ -231,6 +296,7 @@ public abstract class ResendTests(bool isSigned)
 
         Assert.Equal(Command, (await submitted.Soon()).Result.ToArray());
         Assert.Equal(1, client.Statistics.Resends);
+        Assert.All(cluster.Replicas, replica => Assert.Empty(replica.Retries));
     }
 
     [Fact]
@@ -280,6 +346,7 @@ public abstract class ResendTests(bool isSigned)
 
         Assert.Equal(Command, (await client.SubmitAsync(Command).Soon()).Result.ToArray());
         Assert.Single(cluster[1].Received);
+        Assert.All(cluster.Replicas, replica => Assert.Empty(replica.Retries));
     }
 
     [Fact]
@@ -370,6 +437,20 @@ public abstract class ResendTests(bool isSigned)
         await Eventually.Holds(() => gateway.Received.Count > had, "the command at the silent gateway");
         time.Advance(ResendAfter);
         await submitted.Soon();
+    }
+
+    /// <summary>Submits one command at a time until a gateway that answers none of them gets one, and returns that command.</summary>
+    private static async Task<Task> SubmitUntilAsync(FakeReplica gateway, HotStuffClient client)
+    {
+        var had = gateway.Received.Count;
+        for (var attempt = 0; ; attempt++)
+        {
+            Assert.InRange(attempt, 0, 8);
+            var submitted = client.SubmitAsync(Command).AsTask();
+            await Eventually.Holds(() => submitted.IsCompleted || gateway.Received.Count > had, "a result, or the command at the gateway");
+            if (gateway.Received.Count > had)
+                return submitted;
+        }
     }
 
     private static Task<HotStuffClientException> FailureOf(Task submitted) =>

@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using HotStuff.ClientProtocol;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
 
@@ -8,10 +7,11 @@ namespace HotStuff.Client.Sessions;
 internal sealed partial class CommandSession
 {
     // Replies from a later epoch are buffered. They could be requested again, but replicas soon forget long results.
+    // This limit is for the f+1 replicas that decide a result. Each has its own share, which a faulty one cannot fill.
     private const int MaxEarlyBytes = 8 * 1024 * 1024;
 
     private List<(ReplicaLink Link, Replies Replies)> _early = [];
-    private int _earlyBytes;
+    private readonly Dictionary<ReplicaLink, int> _earlyBytes = [];
 
     /// <summary>
     /// Enters a later epoch and resends commands in flight, since votes of two epochs do not add up. Replicas deduplicate.
@@ -24,13 +24,13 @@ internal sealed partial class CommandSession
         {
             if (next.Epoch <= _links.Present.Epoch)
                 return;
-            var before = _links.Present;
             _links.Enter(next);
-            _window.Enter(Outstanding, next.Committee.OneHonest);
+            _window.Enter(next.Committee.OneHonest);
+            _window.MaxSpan = next.Configuration.Limits.ClientWindow;
             _window.Replicas = next.Committee.Size;
             _window.RollBackTo(next.Start);
             _heights.Enter(next.Committee, next.Start);
-            _segments.Enter(before);
+            _segments.ClearRejections();
             TakeLimits();
             AbandonOversized(deliveries);
             foreach (var link in next.All)
@@ -39,8 +39,9 @@ internal sealed partial class CommandSession
                 _segments.ResendTo(link);
             }
 
-            _segments.SendDue();
-            (early, _early, _earlyBytes) = (_early, [], 0);
+            early = _early;
+            _early = [];
+            _earlyBytes.Clear();
         }
 
         deliveries.Flush(_delivering);
@@ -68,19 +69,6 @@ internal sealed partial class CommandSession
         }
     }
 
-    /// <summary>Answers of an earlier epoch do not count, but show which batches the replicas of this one can answer.</summary>
-    private void AskAgain(SegmentResults[] late)
-    {
-        lock (_lock)
-        {
-            foreach (var results in late)
-            {
-                if (_window.Find(results.FirstSequence, results.Count) is { } segment)
-                    _segments.ResendLate(segment);
-            }
-        }
-    }
-
     /// <summary>Returns whether the replies are from a later epoch, and buffers those if they fit.</summary>
     private bool BufferIfEarly(ReplicaLink link, Replies replies)
     {
@@ -91,11 +79,11 @@ internal sealed partial class CommandSession
         {
             if (epoch <= _links.Present.Epoch)
                 return false;
-            var size = replies.CalculateSize();
-            if (size > MaxEarlyBytes - _earlyBytes)
+            var bytes = _earlyBytes.GetValueOrDefault(link) + replies.CalculateSize();
+            if (bytes > MaxEarlyBytes / Committee.OneHonest)
                 return true;
             _early.Add((link, replies));
-            _earlyBytes += size;
+            _earlyBytes[link] = bytes;
             return true;
         }
     }

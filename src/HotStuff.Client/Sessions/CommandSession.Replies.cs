@@ -21,17 +21,21 @@ internal sealed partial class CommandSession
             if (_window.Find((long)rejected.FirstSequence, (int)rejected.Count) is not { } segment)
                 return;
 
-            var position = _links.Present.PositionOf(link);
             if (rejected.IsPostponement())
-                _segments.Postpone(segment, link.Replica, TimeSpan.FromMilliseconds(rejected.RetryAfterMs));
-            else if (position < 0 || (IsSigned && WireValues.Digest(rejected.Commands) != segment.Commands))
+            {
+                segment.WasOverloaded |= _segments.TryPostpone(segment, link, TimeSpan.FromMilliseconds(rejected.RetryAfterMs));
                 return;
-            else if (rejected.Reason == ClientProtocol.Rejected.Types.Reason.Expired)
-                SignAgain(segment, link.Replica, position, WireValues.Height(rejected.Height));
+            }
+
+            var position = _links.Present.PositionOf(link);
+            if (position < 0 || (IsSigned && WireValues.Digest(rejected.Commands) != segment.Commands))
+                return;
+            _segments.TryPostpone(segment, link, TimeSpan.Zero);
+            if (rejected.Reason == ClientProtocol.Rejected.Types.Reason.Expired)
+                SignAgain(segment, position, WireValues.Height(rejected.Height));
             else
                 Refuse(segment, position, deliveries);
             Flush();
-            _segments.SendDue();
         }
 
         deliveries.Flush(_delivering);
@@ -49,8 +53,6 @@ internal sealed partial class CommandSession
         if (position < 0 || WireValues.Epoch(replies.Epoch) != present.Epoch)
         {
             Interlocked.Increment(ref _repliesNotNeeded);
-            if (WireValues.Epoch(replies.Epoch) < present.Epoch && Read(identity.Client, replies) is { } late)
-                AskAgain(late);
             return;
         }
 
@@ -75,14 +77,9 @@ internal sealed partial class CommandSession
 
         lock (_lock)
         {
-            // Meanwhile a new session may have reused the sequence numbers.
-            if (identity != _identity)
+            // Meanwhile a new session may have reused the sequence numbers, or a new epoch may have begun.
+            if (identity != _identity || present != _links.Present)
                 return;
-            if (present != _links.Present)
-            {
-                AskAgain(batch);
-                return;
-            }
 
             _repliesCounted++;
             _usedAt = Math.Max(_usedAt, received);
@@ -138,11 +135,10 @@ internal sealed partial class CommandSession
     }
 
     // Everything below runs under the lock.
-    private void SignAgain(PendingSegment segment, ReplicaId replica, int position, Height height)
+    private void SignAgain(PendingSegment segment, int position, Height height)
     {
         _heights.Report(position, height);
         _identity!.Refresh(segment, height);
-        _segments.Retry(segment, replica);
     }
 
     /// <summary>Ends the session once f+1 replicas reject a batch: replicas execute at most one window of commands beyond a gap.</summary>
@@ -153,7 +149,6 @@ internal sealed partial class CommandSession
     private void Refuse(PendingSegment segment, int position, Deliveries deliveries)
     {
         segment.RefusedBy.Add(position);
-        segment.DueAt = _time.GetTimestamp();
         if (segment.RefusedBy.Count < Committee.OneHonest)
             return;
 

@@ -54,8 +54,8 @@ internal sealed partial class CommandSession
                 return;
             TakeHeight(up);
             TakeLimits();
-            _segments.ResendTo(up);
             _segments.SendDue();
+            _segments.ResendTo(up);
         }
     }
 

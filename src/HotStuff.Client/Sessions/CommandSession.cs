@@ -37,8 +37,13 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
         _links = links;
         _questions = questions;
         _time = options.TimeProvider;
-        _window = new CommandWindow(Outstanding, Committee.OneHonest) { Replicas = Committee.Size };
         _segments = new SegmentSender(options, links);
+        _window = new CommandWindow(options.MaxOutstanding, Committee.OneHonest)
+        {
+            MaxSpan = links.Present.Configuration.Limits.ClientWindow,
+            Replicas = Committee.Size,
+            Decided = _segments.Answered,
+        };
         _maxCommandBytes = links.Present.Configuration.Limits.MaxCommandBytes;
         _maxBatchCommands = options.MaxBatchCommands;
         _maxBatchBytes = options.MaxBatchBytes;
@@ -47,8 +52,6 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
     private bool MayAppend => !_isBeginning && _waiting.Count == 0;
 
     private Committee Committee => _links.Present.Committee;
-
-    private int Outstanding => Math.Min(_options.MaxOutstanding, _links.Present.Configuration.Limits.ClientWindow);
 
     private bool IsSigned => _options.Genesis.Limits.SignedCommands;
 
@@ -134,10 +137,10 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
         return waiting is null ? ValueTask.CompletedTask : new(WaitAsync(waiting, cancellation));
     }
 
-    public void LinkDown(ReplicaId replica)
+    public void LinkDown(ReplicaLink link)
     {
         lock (_lock)
-            _segments.Reroute(replica);
+            _segments.Reroute(link);
     }
 
     /// <summary>Handles timeouts and resends.</summary>

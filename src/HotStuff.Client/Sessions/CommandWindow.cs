@@ -11,8 +11,8 @@ internal sealed class CommandWindow(int capacity, int needed)
 {
     // Grows in powers of two: most clients never fill their window.
     private Slot[] _slots = new Slot[16];
-    private int _capacity = capacity;
     private int _needed = needed;
+    private int _undecided;
 
     // Results that differ from a command's first. Empty unless a replica lies or has forgotten a result.
     private readonly Dictionary<long, List<Rival>> _rivals = [];
@@ -22,7 +22,14 @@ internal sealed class CommandWindow(int capacity, int needed)
 
     public long Next { get; private set; } = 1;
 
-    public int Room => Math.Max(0, _capacity - (int)(Next - Oldest));
+    /// <summary>The chain's client window: the limit of the distance between the oldest and the newest command in flight.</summary>
+    public int MaxSpan { get; set; } = int.MaxValue;
+
+    /// <summary>Called when the last command of a batch is decided.</summary>
+    public Action<PendingSegment>? Decided { get; init; }
+
+    /// <summary>How many commands may be added. A delayed batch occupies only its own room, until the span is used up.</summary>
+    public int Room => Math.Max(0, Math.Min(capacity - _undecided, MaxSpan - (int)(Next - Oldest)));
 
     public bool IsEmpty => Next == Oldest;
 
@@ -46,6 +53,7 @@ internal sealed class CommandWindow(int capacity, int needed)
             Widen();
         ref var slot = ref SlotOf(Next);
         slot = new Slot { IsOpen = true, Owner = owner, Tag = tag, Index = index };
+        _undecided++;
         return Next++;
     }
 
@@ -68,9 +76,8 @@ internal sealed class CommandWindow(int capacity, int needed)
     public void RollBackTo(Height height) => Executed = height < Executed ? height : Executed;
 
     /// <summary>Enters an epoch and discards all votes: votes of two epochs do not add up.</summary>
-    public void Enter(int capacity, int needed)
+    public void Enter(int needed)
     {
-        _capacity = capacity;
         _needed = needed;
         _rivals.Clear();
         for (var sequence = Oldest; sequence < Next; sequence++)
@@ -121,7 +128,6 @@ internal sealed class CommandWindow(int capacity, int needed)
             ref var slot = ref SlotOf(result.Sequence);
             if (slot.Segment is not { } segment || Answer.Of(result, results.Execution, segment) is not { } answer)
                 continue;
-            segment.WasAnswered = true;
             // A receipt needs an answer to the batch as sent, which honest replicas give.
             if (segment.Receipt is not null && results.Count != segment.Count)
                 continue;
@@ -256,11 +262,13 @@ internal sealed class CommandWindow(int capacity, int needed)
     private void Decide(
         ref Slot slot, long sequence, CommandStatus status, ReadOnlyMemory<byte> result, ClientFailure failure, Deliveries deliveries)
     {
+        _undecided--;
+        if (--slot.Segment!.Undecided == 0)
+            Decided?.Invoke(slot.Segment);
         if (slot.Owner is { } owner)
             deliveries.Add(owner, new CommandOutcome(sequence, slot.Tag, slot.Index, status, result, failure));
         if (slot.HasRivals)
             _rivals.Remove(sequence);
-        slot.Segment!.Undecided--;
         slot = default;
     }
 

@@ -8,6 +8,9 @@ namespace HotStuff.Client.Sessions;
 /// <summary>Keeps links to the validators of the client's current and upcoming epochs, and chooses recipients.</summary>
 internal sealed class Links : IAsyncDisposable
 {
+    // Latencies below this fraction of ResendAfter are jitter, and make no gateway slow.
+    private const int JitterDivisor = 100;
+
     private static readonly TimeSpan AddressPause = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
@@ -70,6 +73,9 @@ internal sealed class Links : IAsyncDisposable
     }
 
     public int Up => _present.All.Count(link => link.IsUp);
+
+    /// <summary>A slow gateway is skipped for this multiple of its latency, so f of them stall a client less than half the time.</summary>
+    public int SampleValidity => Math.Max(8, 2 * _present.Committee.MaxFaulty);
 
     public long Malformed
     {
@@ -155,16 +161,16 @@ internal sealed class Links : IAsyncDisposable
         _suggestedBy.Add(from);
     }
 
-    /// <summary>Sends a batch to up to <paramref name="copies"/> replicas. Returns their count and the last one. Not thread-safe.</summary>
+    /// <summary>Sends a batch to up to <paramref name="copies"/> replicas. Returns the last recipient or null. Not thread-safe.</summary>
     /// <remarks>
     /// One copy goes to the next replica in turn or, if requested and known, the next proposer. Several go to random replicas, since
-    /// neighbours may fail together. Shunned replicas follow the others, as do those in an earlier epoch, which accept no commands.
+    /// neighbours may fail together. Slow replicas follow the others, as do those in an earlier epoch, which accept no commands.
     /// <paramref name="avoid"/> comes last.
     /// </remarks>
-    public (int Sent, ReplicaId Last) Send(Submit message, int copies, ReplicaId? avoid, bool toProposer)
+    public ReplicaLink? Send(Submit message, int copies, ReplicaLink? avoid, bool toProposer)
     {
-        var (all, committee) = (_present.All, _present.Committee);
-        var avoided = avoid is { } replica ? committee.PositionOf(replica) : -1;
+        var (all, committee, now) = (_present.All, _present.Committee, _options.TimeProvider.GetTimestamp());
+        var avoided = avoid is null ? -1 : _present.PositionOf(avoid);
         var proposer = toProposer && _suggestedBy.Count >= committee.OneHonest ? committee.PositionOf(WireValues.Replica(_suggested)) : -1;
         var next = proposer >= 0 ? proposer : _last + 1;
         var sticks = _options.Gateways == GatewayChoice.Sticky && avoid is null;
@@ -173,7 +179,7 @@ internal sealed class Links : IAsyncDisposable
         for (var i = 0; i < 2 * all.Length && sent < copies; i++)
         {
             var position = order?[i % all.Length] ?? (first + i) % all.Length;
-            var isLate = all[position].ClaimedEpoch < _present.Epoch || all[position].IsShunned;
+            var isLate = all[position].ClaimedEpoch < _present.Epoch || IsSlow(all[position], now);
             if (position == avoided || isLate != (i >= all.Length) || !all[position].TrySubmit(message))
                 continue;
             sent++;
@@ -181,15 +187,14 @@ internal sealed class Links : IAsyncDisposable
         }
 
         if (sent < copies && avoided >= 0 && all[avoided].TrySubmit(message))
-        {
-            sent++;
             last = avoided;
-        }
+        if (last < 0)
+            return null;
 
         // A stall of the chain must not move a client away from its near gateway for good.
-        if (sent > 0 && copies == 1 && !(sticks && all[_last % all.Length].IsShunned))
+        if (copies == 1 && !(sticks && IsSlow(all[_last % all.Length], now)))
             _last = last;
-        return (sent, last >= 0 ? committee.MemberAt(last) : new ReplicaId(-1));
+        return all[last];
     }
 
     public async ValueTask DisposeAsync()
@@ -204,6 +209,20 @@ internal sealed class Links : IAsyncDisposable
         await _stop.CancelAsync();
         await Task.WhenAll(running);
         _stop.Dispose();
+    }
+
+    /// <summary>Whether a gateway takes at least twice as long as all but f replicas.</summary>
+    /// <remarks>
+    /// So a gateway that drops, delays or rejects batches loses its turn, even if it answers. At most f gateways are slow. An honest one
+    /// returns as soon as its share has made the others as slow.
+    /// </remarks>
+    private bool IsSlow(ReplicaLink gateway, long now)
+    {
+        var latency = gateway.Latency.Current(now, gateway.RepliedAt);
+        var tolerated = _options.Gateways == GatewayChoice.Sticky ? _options.ResendAfter : _options.ResendAfter / JitterDivisor;
+        return _options.TimeProvider.GetElapsedTime(0, latency) >= tolerated
+            && _present.All.Count(link => link.IsUp && 2 * link.Latency.Current(now, link.RepliedAt) > latency)
+                <= _present.Committee.MaxFaulty;
     }
 
     private int[] Shuffled(int count) => [.. Enumerable.Range(0, count).OrderBy(_ => _options.Runtime.RandomBelow(int.MaxValue))];

@@ -8,9 +8,6 @@ namespace HotStuff.Client.Sessions;
 /// <summary>Requests that bypass consensus, such as queries and status.</summary>
 internal sealed class Questions(ClientOptions options, Links links)
 {
-    // In multiples of ResendAfter.
-    private const int LongestRound = 8;
-
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(5);
 
     // Round.Answer of each open request, by request id.
@@ -19,6 +16,7 @@ internal sealed class Questions(ClientOptions options, Links links)
     // Requests that outlast ResendAfter, for links that come up meanwhile.
     private readonly ConcurrentDictionary<ulong, (FrameType Type, IMessage Request)> _prolonged = new();
     private readonly TimeProvider _time = options.TimeProvider;
+    private readonly RetryTimer _timer = new(options);
     private ulong _lastId;
 
     /// <summary>The command size limit, with a minimum that keeps queries usable.</summary>
@@ -136,20 +134,23 @@ internal sealed class Questions(ClientOptions options, Links links)
     /// <summary>Retries with exponential backoff. <paramref name="problem"/> builds the timeout message from f+1.</summary>
     private async Task RepeatAsync(Func<TimeSpan, Task<bool>> ask, Func<int, string> problem, CancellationToken cancellation)
     {
-        var (start, patience) = (_time.GetTimestamp(), 1);
+        var (start, timeouts) = (_time.GetTimestamp(), 0);
         for (var pause = Shorter(FirstPause, options.ResendAfter); ; pause = Shorter(pause * 2, options.ResendAfter))
         {
             var left = options.OverallTimeout - _time.GetElapsedTime(start);
             if (left <= TimeSpan.Zero)
                 throw Unanswered(problem);
             var asked = _time.GetTimestamp();
-            var wait = left / patience < options.ResendAfter ? left : options.ResendAfter * patience;
+            var wait = Shorter(left, _timer.TimeoutAfter(timeouts));
             if (await ask(wait))
+            {
+                _timer.RecordLatency(_time.GetElapsedTime(asked));
                 return;
+            }
 
             // Late answers do not count. With a fixed wait, slow replicas would be asked forever, and get slower by that.
             if (_time.GetElapsedTime(asked) > wait / 2)
-                patience = Math.Min(2 * patience, LongestRound);
+                timeouts++;
 
             // The wait for answers counts as a pause, so a query for the next block is always with the replicas.
             left = Shorter(options.OverallTimeout - _time.GetElapsedTime(start), pause - _time.GetElapsedTime(asked));

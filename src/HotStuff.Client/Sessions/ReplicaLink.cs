@@ -50,10 +50,8 @@ internal sealed class ReplicaLink(Validator validator, ClientOptions options, Cl
     /// <summary>The timestamp of its last results, or 0. Every working replica sends those of every batch.</summary>
     public long RepliedAt => Volatile.Read(ref _repliedAt);
 
-    /// <summary>Batches go to other replicas until this one replies at or after this timestamp.</summary>
-    public long ShunnedUntil { get; set; }
-
-    public bool IsShunned => RepliedAt < ShunnedUntil;
+    /// <summary>Guarded by the lock of the command session.</summary>
+    public GatewayLatency Latency { get; } = new();
 
     /// <summary>Whether <see cref="TryAskHandovers"/> awaits an answer.</summary>
     public bool IsAsked => _asked is { } asked && asked.Sender == _sender;

@@ -3,32 +3,25 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>Sends an unanswered batch to one replica, then to twice as many each time, with backoff. Not thread-safe.</summary>
+/// <summary>Sends batches, and retries them until they are answered. Not thread-safe.</summary>
+/// <remarks>
+/// One replica, the batch's gateway, is responsible for disseminating it. All other copies are marked as retries, which replicas answer
+/// from their client table or hold back. So a retry costs the chain's links little. The rules:
+/// <list type="bullet">
+/// <item>On a timeout, the wait and the number of recipients double.</item>
+/// <item>If the gateway disconnects, another takes over at once. In a new epoch, every replica gets a retry at once.</item>
+/// <item>If the gateway rejects the batch, another takes over after the wait that the rejection asks for.</item>
+/// </list>
+/// </remarks>
 internal sealed class SegmentSender(ClientOptions options, Links links)
 {
-    // A replica's retry hint is clamped between this and ResendAfter.
-    private static readonly TimeSpan ShortestRetry = TimeSpan.FromMilliseconds(10);
-
-    // A copy for a slow chain would only fill its links. So a batch waits three times as long as the quickest of the last answers took.
-    // A faulty gateway does not raise that, since the next batches go elsewhere.
-    private const int AnswersInWait = 3;
-    private const int KeptAnswers = 8;
-    private const int LongestWait = 8;
-
-    private const int LeastResentBytes = 512 * 1024;
-    private const int PartsOfWindow = 32;
-
-    // Smaller batches go to all at an epoch change. That costs little, and helps if their gateway hangs.
-    private const int LeastCarriedBytes = 4 * 1024;
+    // Keeps a batch that all replicas reject from circling at network speed.
+    private static readonly TimeSpan MinPostponement = TimeSpan.FromMilliseconds(10);
 
     private readonly TimeProvider _time = options.TimeProvider;
-    private readonly TimeSpan _resendAfter = ClientOptions.ForTimer(options.ResendAfter);
+    private readonly RetryTimer _timer = new(options);
     private readonly List<PendingSegment> _pending = [];
     private readonly List<PendingSegment> _new = [];
-    private readonly Queue<TimeSpan> _answers = new();
-
-    // When the newest answered batch was created.
-    private long _newestAnswered;
 
     public long Sent { get; private set; }
 
@@ -36,7 +29,7 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
 
     public ClientIdentity? Identity { get; set; }
 
-    private Committee Committee => links.Present.Committee;
+    private IEnumerable<PendingSegment> Unanswered => _pending.Where(segment => segment.Undecided > 0);
 
     public void Add(PendingSegment segment)
     {
@@ -46,119 +39,73 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
 
     public void SendNew()
     {
-        if (_new.Count == 0)
-            return;
-
-        var now = _time.GetTimestamp();
         foreach (var segment in _new)
-            Send(segment, now);
+        {
+            // SendDue may have come first.
+            if (segment.Gateway is null)
+                SendToGateway(segment);
+        }
+
         _new.Clear();
     }
 
-    /// <summary>Sends due batches, oldest first.</summary>
-    /// <remarks>
-    /// Each recipient of a copy may send it to all replicas, which swamps a slow chain. So only a part of a large window is copied, and the
-    /// next part waits for its answers. The batches of a lost or hung gateway all go at once.
-    /// </remarks>
+    /// <summary>Sends the batches that are due, oldest first.</summary>
     public void SendDue()
     {
-        var (now, room) = (_time.GetTimestamp(), default(long?));
-        foreach (var segment in _pending.Where(segment => segment.Undecided > 0))
-        {
-            var isDue = segment.DueAt <= now;
-            if (segment is { IsPostponed: false, IsCutOff: false } && segment.Attempts > (isDue ? 0 : 1) && !HasHungGateway(segment))
-            {
-                room ??= Math.Max(LeastResentBytes, _pending.Sum(one => (long)one.Message.CalculateSize()) / PartsOfWindow);
-                if (room <= 0)
-                    continue;
-                room -= segment.Message.CalculateSize();
-            }
-
-            if (isDue)
-                Send(segment, now);
-        }
-    }
-
-    /// <summary>Reroutes batches sent only to this replica.</summary>
-    public void Reroute(ReplicaId replica)
-    {
         var now = _time.GetTimestamp();
-        foreach (var segment in _pending)
+        foreach (var segment in Unanswered)
         {
-            if (segment.Gateway == replica)
-                (segment.DueAt, segment.IsCutOff) = (now, true);
+            if (segment.NeedsGatewayAt <= now)
+                SendToGateway(segment);
+            else if (segment.NeedsGatewayAt is null && _time.GetElapsedTime(segment.SentAt, now) >= _timer.TimeoutAfter(segment.Timeouts))
+                Retry(segment);
         }
-
-        SendDue();
     }
 
-    /// <summary>Clears rejections on an epoch change, and notes the batches that validators take into the new epoch.</summary>
-    public void Enter(EpochLinks before)
+    /// <summary>Records the latency of a batch whose commands are all decided.</summary>
+    public void Answered(PendingSegment segment)
     {
-        // Answers can be missed on new links.
-        var kept = before.All.Intersect(links.Present.All).Select(link => link.Replica).ToList();
-        foreach (var segment in _pending)
-        {
-            segment.RefusedBy = default;
-            segment.IsCarriedOver = !segment.WasAnswered && segment.Message.CalculateSize() >= LeastCarriedBytes
-                && kept.Count >= Committee.OneHonest
-                && (kept.Count == before.All.Length || (segment.Gateway is { } gateway && kept.Contains(gateway)));
-        }
+        _timer.RecordLatency(_time.GetElapsedTime(segment.CreatedAt));
+        EndAssignment(segment);
     }
 
-    /// <summary>
-    /// Resends batches of earlier epochs to a replica that entered the client's epoch: its earlier answers no longer count.
-    /// </summary>
-    /// <remarks>A batch that still waits at a validator stays unsent, since each new validator would send it to all.</remarks>
+    /// <summary>Moves the batches of a disconnected gateway to others.</summary>
+    public void Reroute(ReplicaLink lost)
+    {
+        foreach (var segment in Unanswered.Where(segment => segment.Gateway == lost))
+            SendToGateway(segment);
+    }
+
+    /// <summary>Schedules a batch for another gateway if its own has rejected it. Only the first rejection counts.</summary>
+    public bool TryPostpone(PendingSegment segment, ReplicaLink from, TimeSpan retryAfter)
+    {
+        if (segment.Gateway != from || segment.NeedsGatewayAt is not null)
+            return false;
+        var wait = Math.Max(MinPostponement.TotalSeconds, Math.Min(retryAfter.TotalSeconds, options.ResendAfter.TotalSeconds));
+        segment.NeedsGatewayAt = _time.GetTimestamp() + (long)(wait * _time.TimestampFrequency);
+        return true;
+    }
+
+    /// <summary>Forgets the rejections of the previous epoch, whose limits and committee positions no longer apply.</summary>
+    public void ClearRejections()
+    {
+        foreach (var segment in _pending)
+            segment.RefusedBy = default;
+    }
+
+    /// <summary>Retries the batches of earlier epochs at a replica in the client's epoch: its earlier answers no longer count.</summary>
     public void ResendTo(ReplicaLink link)
     {
-        foreach (var segment in _pending.Where(segment => !segment.IsCarriedOver))
-            Resend(segment, link);
+        foreach (var segment in Unanswered.Where(segment => segment.Gateway is not null && segment.SentIn < links.Present.Epoch))
+        {
+            if (link.TrySubmit(segment.AsRetry()))
+                Resends++;
+        }
     }
 
-    /// <summary>Resends a batch to all once, if an answer of an earlier epoch shows that it was not carried over.</summary>
-    public void ResendLate(PendingSegment segment)
-    {
-        if (!segment.IsCarriedOver)
-            return;
-        (segment.WasAnswered, segment.IsCarriedOver) = (true, false);
-        foreach (var link in links.Present.All)
-            Resend(segment, link);
-    }
-
-    public void Postpone(PendingSegment segment, ReplicaId replica, TimeSpan retryAfter)
-    {
-        // One overloaded replica says nothing about other recipients.
-        if (segment.Gateway != replica)
-            return;
-
-        segment.WasOverloaded = true;
-        segment.IsPostponed = true;
-        var longest = _resendAfter > ShortestRetry ? _resendAfter : ShortestRetry;
-        segment.DueAt = _time.GetTimestamp()
-            + Timestamps(TimeSpan.FromTicks(Math.Clamp(retryAfter.Ticks, ShortestRetry.Ticks, longest.Ticks)));
-    }
-
-    /// <summary>Schedules a re-signed batch for another replica, with a delay after three attempts.</summary>
-    public void Retry(PendingSegment segment, ReplicaId replica)
-    {
-        if (segment.Gateway != replica)
-            return;
-        segment.IsPostponed = true;
-        segment.DueAt = _time.GetTimestamp() + (segment.Attempts < 3 ? 0 : Timestamps(ShortestRetry));
-    }
-
-    /// <summary>Returns batches that newly timed out. Resending continues, to avoid a sequence gap.</summary>
+    /// <summary>Returns batches that newly exceeded the overall timeout. Retries continue, to avoid a sequence gap.</summary>
     public IReadOnlyList<PendingSegment> TakeTimedOut()
     {
-        foreach (var answered in _pending.Where(segment => segment.Undecided == 0).TakeLast(KeptAnswers))
-        {
-            _answers.Enqueue(_time.GetElapsedTime(answered.CreatedAt));
-            _newestAnswered = Math.Max(_newestAnswered, answered.CreatedAt);
-        }
-
-        while (_answers.Count > KeptAnswers)
-            _answers.Dequeue();
         _pending.RemoveAll(segment => segment.Undecided == 0);
         var old = _pending.FindAll(segment => !segment.HasTimedOut && _time.GetElapsedTime(segment.CreatedAt) >= options.OverallTimeout);
         foreach (var segment in old)
@@ -174,32 +121,18 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
         return all;
     }
 
-    private void Resend(PendingSegment segment, ReplicaLink link)
+    private void SendToGateway(PendingSegment segment)
     {
-        if (segment is not { Undecided: > 0, Attempts: > 0 } || segment.SentIn >= links.Present.Epoch || !link.TrySubmit(segment.Message))
-            return;
-        Resends++;
-        segment.Gateway = null;
-    }
-
-    private void Send(PendingSegment segment, long now)
-    {
-        // Each recipient may send it to all. With f+1 at once, the copies of a large committee would keep a slow chain slow.
-        var copies = segment.IsPostponed ? 1 : (int)Math.Min(Math.Pow(2, segment.Attempts), Committee.Size);
-        if (segment.Attempts > 0)
+        var (now, isFirst) = (_time.GetTimestamp(), segment.Gateway is null);
+        if (!isFirst)
             Identity?.Refresh(segment);
-        // Where gateways take turns, one that is only slow must stay in use. The others would get its share, and become slow too.
-        var shunned = options.Gateways == GatewayChoice.Sticky ? _resendAfter * LongestWait : TimeSpan.Zero;
-        if (!segment.IsPostponed)
-            GatewayOf(segment)?.ShunnedUntil = now + Timestamps(shunned);
-        var (sent, last) = links.Send(segment.Message, copies, segment.Gateway, toProposer: segment.Attempts == 0 && IsAlone(segment));
-        if (sent == 0)
+        if (links.Send(segment.Message, copies: 1, segment.Gateway, toProposer: isFirst && IsAlone(segment)) is not { } gateway)
         {
-            segment.DueAt = now + Timestamps(_resendAfter / 4);
+            segment.NeedsGatewayAt = now;
             return;
         }
 
-        if (segment.Attempts == 0)
+        if (isFirst)
         {
             segment.SentIn = links.Present.Epoch;
             Sent++;
@@ -209,11 +142,28 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
             Resends++;
         }
 
-        var usual = _answers.Count == 0 ? 0 : AnswersInWait * _answers.Min() / _resendAfter;
-        segment.DueAt = now + Timestamps(_resendAfter * Math.Min(Math.Max(1, usual) * Math.Pow(2, segment.Attempts), LongestWait));
-        segment.Attempts++;
-        segment.Gateway = sent == 1 ? last : null;
-        (segment.IsPostponed, segment.IsCutOff) = (false, false);
+        EndAssignment(segment);
+        segment.Gateway = gateway;
+        segment.Assignment = gateway.Latency.Assign(now);
+        segment.NeedsGatewayAt = null;
+        segment.SentAt = now;
+    }
+
+    private void Retry(PendingSegment segment)
+    {
+        Identity?.Refresh(segment);
+        var copies = (int)Math.Min(Math.Pow(2, segment.Timeouts + 1), links.Present.Committee.Size);
+        if (links.Send(segment.AsRetry(), copies, segment.Gateway, toProposer: false) is null)
+            return;
+        Resends++;
+        segment.Timeouts++;
+        segment.SentAt = _time.GetTimestamp();
+    }
+
+    private void EndAssignment(PendingSegment segment)
+    {
+        if (segment is { Gateway: { } gateway, Assignment: { } assignment })
+            gateway.Latency.End(assignment, _time.GetTimestamp(), links.SampleValidity);
     }
 
     /// <summary>
@@ -221,14 +171,6 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
     /// changes before a batch arrives, so the replicas share the work.
     /// </summary>
     private bool IsAlone(PendingSegment segment) => _pending.TrueForAll(other => other == segment || other.Undecided == 0);
-
-    private ReplicaLink? GatewayOf(PendingSegment segment) =>
-        segment.Gateway is { } gateway && Committee.PositionOf(gateway) is >= 0 and var position ? links.Present.All[position] : null;
-
-    /// <summary>Whether its gateway has replied before, but not in all the time that another batch took.</summary>
-    private bool HasHungGateway(PendingSegment segment) => GatewayOf(segment)?.RepliedAt is > 0 and var at && at < _newestAnswered;
-
-    private long Timestamps(TimeSpan duration) => (long)(duration.TotalSeconds * _time.TimestampFrequency);
 }
 
 /// <summary>A batch with undecided commands. Times are TimeProvider timestamps.</summary>
@@ -254,29 +196,23 @@ internal sealed class PendingSegment(long firstSequence, int count, Submit messa
 
     public long CreatedAt { get; } = createdAt;
 
-    /// <summary>Time of the next send.</summary>
-    public long DueAt { get; set; } = createdAt;
+    /// <summary>The replica that got the latest unmarked copy; null before the first send.</summary>
+    public ReplicaLink? Gateway { get; set; }
 
-    public int Attempts { get; set; }
+    public GatewayLatency.Assignment? Assignment { get; set; }
 
-    /// <summary>Sole recipient of the last send; null if none or several.</summary>
-    public ReplicaId? Gateway { get; set; }
+    /// <summary>When to send the batch to a new gateway; null while its gateway holds it.</summary>
+    public long? NeedsGatewayAt { get; set; } = createdAt;
+
+    /// <summary>Start of the current wait for an answer.</summary>
+    public long SentAt { get; set; }
+
+    /// <summary>How many waits have expired.</summary>
+    public int Timeouts { get; set; }
 
     public bool WasOverloaded { get; set; }
 
-    /// <summary>Whether a replica has said that it was executed.</summary>
-    public bool WasAnswered { get; set; }
-
-    /// <summary>Whether it is large, had no answer at the last epoch change, and its recipients stayed validators.</summary>
-    public bool IsCarriedOver { get; set; }
-
-    /// <summary>Whether a replica deferred the batch. It then goes to only one other replica.</summary>
-    public bool IsPostponed { get; set; }
-
-    /// <summary>Whether the connection to its only recipient has ended.</summary>
-    public bool IsCutOff { get; set; }
-
-    /// <summary>Whether it timed out. Resending continues, to avoid a sequence gap.</summary>
+    /// <summary>Whether it exceeded the overall timeout. Retries continue, to avoid a sequence gap.</summary>
     public bool HasTimedOut { get; set; }
 
     /// <summary>The client's epoch at the first send.</summary>
@@ -284,4 +220,6 @@ internal sealed class PendingSegment(long firstSequence, int count, Submit messa
 
     /// <summary>Committee positions that rejected it permanently.</summary>
     public ReplicaSet RefusedBy;
+
+    public Submit AsRetry() => new() { Segment = Message.Segment, Retry = true };
 }

@@ -142,7 +142,7 @@ internal sealed class Session : IAsyncDisposable
 
     public void LinkDown(ReplicaLink link)
     {
-        Commands.LinkDown(link.Replica);
+        Commands.LinkDown(link);
         if (Refused(ClientProtocol.Refused.Types.Reason.WrongChain) is { } chain)
             _enough.TrySetException(Failures.WrongChain(_options.Genesis.ChainId, chain));
         else if (Refused(ClientProtocol.Refused.Types.Reason.WrongVersion) is { } version)

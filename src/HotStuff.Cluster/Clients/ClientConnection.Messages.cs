@@ -45,7 +45,7 @@ public sealed partial class ClientConnection
         (FrameType.Hello, false) when Frame.TryParse(Parsers.Hello, message, out var hello) => Greet(hello),
         (FrameType.OpenSession, true) when Signatures is { } signatures && Frame.TryParse(Parsers.OpenSession, message, out var open) =>
             Open(open, signatures),
-        (FrameType.Submit, true) when Frame.TryParse(Parsers.Submit, message, out var submit) => Take(submit.Segment.Memory),
+        (FrameType.Submit, true) when Frame.TryParse(Parsers.Submit, message, out var submit) => Take(submit),
         (FrameType.QueryRequest, true) when Frame.TryParse(Parsers.QueryRequest, message, out var query) => Ask(query),
         (FrameType.StatusRequest, true) when Frame.TryParse(Parsers.StatusRequest, message, out var status) => Ask(status),
         (FrameType.AddressNotices, true)
@@ -177,10 +177,10 @@ public sealed partial class ClientConnection
         _handler.Connected(this);
     }
 
-    private ClientDisconnect? Take(ReadOnlyMemory<byte> bytes)
+    private ClientDisconnect? Take(Submit submit)
     {
-        var rest = bytes;
-        var isTooLarge = bytes.Length > _options.SegmentBytes;
+        var rest = submit.Segment.Memory;
+        var isTooLarge = rest.Length > _options.SegmentBytes;
         var segment = CommandSegment.TryRead(ref rest, _options.PresentLimits.MaxCommandBytes);
         if (segment is null)
         {
@@ -216,7 +216,10 @@ public sealed partial class ClientConnection
         }
 
         _credit.Take(segment.Count, segment.Encoded.Length);
-        _handler.Submitted(this, segment);
+        if (submit.Retry)
+            _handler.Retried(this, segment);
+        else
+            _handler.Submitted(this, segment);
         return null;
     }
 

@@ -22,6 +22,9 @@ public interface IClientHandler
     /// </summary>
     void Submitted(ClientConnection connection, CommandSegment segment);
 
+    /// <summary>Like <see cref="Submitted"/>, for a batch that the client has also sent to another replica.</summary>
+    internal void Retried(ClientConnection connection, CommandSegment segment) => Submitted(connection, segment);
+
     /// <summary>
     /// A client sent a query. Answer once with
     /// <see cref="ClientConnection.TrySendQueryReply(long, Height, ReadOnlyMemory{byte}, QueryOutcome)"/>.

@@ -17,6 +17,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     private readonly ConcurrentDictionary<ClientId, ClientConnection> _clients = new();
     private readonly ConcurrentDictionary<ClientConnection, byte> _connections = new();
     private readonly ConcurrentQueue<CommandSegment> _received = new();
+    private readonly ConcurrentQueue<CommandSegment> _retries = new();
     private readonly Lock _opening = new();
 
     // Replies to sessions that are not open here yet: the test, or the other replicas, may have been quicker.
@@ -84,6 +85,9 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
 
     /// <summary>Segments that clients sent here.</summary>
     public IReadOnlyCollection<CommandSegment> Received => _received;
+
+    /// <summary>Those of them that were marked as retries.</summary>
+    public IReadOnlyCollection<CommandSegment> Retries => _retries;
 
     public async Task StartAsync(ClientListenerOptions options)
     {
@@ -163,6 +167,12 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
         if (Releases)
             connection.Release(segment);
         OnSubmitted(connection, segment);
+    }
+
+    void IClientHandler.Retried(ClientConnection connection, CommandSegment segment)
+    {
+        _retries.Enqueue(segment);
+        Submitted(connection, segment);
     }
 
     public void Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query)

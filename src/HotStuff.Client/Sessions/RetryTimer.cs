@@ -1,0 +1,41 @@
+namespace HotStuff.Client.Sessions;
+
+/// <summary>Decides how long a batch or query waits for its answer before it is retried. Thread-safe.</summary>
+/// <remarks>
+/// Retries only add load to a slow chain, so the timeout follows the minimum of the recent latencies. A faulty replica cannot inflate the
+/// minimum, because the next requests use other replicas.
+/// </remarks>
+internal sealed class RetryTimer(ClientOptions options)
+{
+    private const int LatenciesInTimeout = 3;
+    private const int KeptLatencies = 8;
+
+    // In multiples of ResendAfter.
+    private const int MaxBackoff = 8;
+
+    private readonly TimeSpan _resendAfter = ClientOptions.ForTimer(options.ResendAfter);
+    private readonly Lock _lock = new();
+    private readonly Queue<TimeSpan> _latencies = new();
+    private long _minLatencyTicks;
+
+    public void RecordLatency(TimeSpan latency)
+    {
+        lock (_lock)
+        {
+            if (_latencies.Count == KeptLatencies)
+                _latencies.Dequeue();
+            _latencies.Enqueue(latency);
+            Volatile.Write(ref _minLatencyTicks, _latencies.Min().Ticks);
+        }
+    }
+
+    /// <summary>The timeout of a request that has timed out so many times before.</summary>
+    public TimeSpan TimeoutAfter(int timeouts)
+    {
+        // However slow the chain was, a request is retried before its caller gives up.
+        var adapted = Math.Min(LatenciesInTimeout * Volatile.Read(ref _minLatencyTicks), options.OverallTimeout.Ticks / 2);
+        var first = Math.Max(_resendAfter.Ticks, adapted);
+        var max = Math.Max(MaxBackoff * _resendAfter.Ticks, first);
+        return TimeSpan.FromTicks((long)Math.Min(first * Math.Pow(2, timeouts), max));
+    }
+}
