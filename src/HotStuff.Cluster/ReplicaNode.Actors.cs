@@ -38,6 +38,8 @@ public sealed partial class ReplicaNode
         {
             SignedCommands = genesis.Limits.SignedCommands,
             Replicas = committee.Size,
+            Limits = present.Configuration.Limits,
+            Height = _executed,
             RecordsMetrics = settings.RecordsMetrics,
             Epoch = committee.Epoch,
         }).WithDispatcher(ConsensusSystem.ConsensusDispatcher));

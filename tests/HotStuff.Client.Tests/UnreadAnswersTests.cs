@@ -21,7 +21,7 @@ public sealed class UnreadAnswersTests
     public async Task A_client_that_reads_its_answers_late_is_read_no_further_and_gets_them_all(string kind)
     {
         await using var cluster = await FakeCluster.StartAsync(
-            configure: options => options with { MaxHeldBytes = MaxQueued / 4, MaxQueuedBytes = MaxQueued });
+            configure: options => options with { MaxHeldBytes = MaxQueued / 4, MaxQueuedBytes = MaxQueued, MaxOverheadRate = 1e9 });
         var answer = new byte[60_000];
         cluster[0].OnQuery = _ => (new Height(7), answer);
         var chain = await cluster.NextAsync(EpochChain.Of(cluster.Genesis), [0, 1, 2, 3]);

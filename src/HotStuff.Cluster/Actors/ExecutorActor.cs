@@ -111,7 +111,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             case SnapshotActor.PieceTaken:
                 break;
             case Repeated lookup:
-                Sender.Tell(State.FindResults(lookup.Segment) is { } results ? new Executed([results]) : lookup);
+                _queries.LookUp(lookup, Sender);
                 break;
             case HighestOf highest:
                 Sender.Tell(new Highest(highest.Client, State.HighestExecuted(highest.Client)));

@@ -11,9 +11,6 @@ public sealed partial class GatewayActor
     private const int MaxConnections = 8;
 
     private readonly Dictionary<ClientId, Client> _clients = [];
-    private int _waitingClients;
-    private int _pendingCommands;
-    private long _pendingBytes;
 
     private Client ClientOf(ClientId id)
     {
@@ -46,62 +43,33 @@ public sealed partial class GatewayActor
     private void OnEpoch(PresentEpoch present)
     {
         _setup = _setup with { Signer = present.Signer, Epoch = present.Configuration.Epoch };
+        _scheduler.Addresses.Limits = present.Configuration.Limits;
         foreach (var connection in _clients.Values.SelectMany(client => client.Connections))
             connection.TellEpoch(_setup.Epoch);
     }
 
-    /// <summary>
-    /// Whether a batch may be queued. Above the limit, each client has a fair share of an equally large reserve, so heavy senders cannot
-    /// lock others out.
-    /// </summary>
-    private bool HasRoom(Client client, CommandSegment segment)
-    {
-        var (commands, bytes) = (_pendingCommands + segment.Count, _pendingBytes + segment.Encoded.Length);
-        if (commands <= _setup.MaxPendingCommands && bytes <= _setup.MaxPendingBytes)
-            return true;
-        var sharers = _waitingClients + (client.Pending.Count == 0 ? 1 : 0);
-        return commands <= 2L * _setup.MaxPendingCommands
-            && bytes <= 2 * _setup.MaxPendingBytes
-            && client.Commands + segment.Count <= _setup.MaxPendingCommands / sharers
-            && client.Bytes + segment.Encoded.Length <= _setup.MaxPendingBytes / sharers;
-    }
+    private GatewayBatch? FindPending(SegmentKey key) => _clients.GetValueOrDefault(key.Client)?.Pending.GetValueOrDefault(key);
 
-    private void AddPending(Client client, Waiting waiting)
+    /// <summary>Frees the batch's room, turn and reading credit.</summary>
+    private void RemovePending(GatewayBatch batch)
     {
-        if (client.Pending.Count == 0)
-            _waitingClients++;
-        client.Pending.Add(waiting.Segment.Key, waiting);
-        CountPending(client, waiting.Segment.Count, waiting.Segment.Encoded.Length);
-    }
-
-    private void CountPending(Client client, int commands, int bytes)
-    {
-        _pendingCommands += commands;
-        _pendingBytes += bytes;
-        client.Commands += commands;
-        client.Bytes += bytes;
-    }
-
-    private Waiting? RemovePending(Client client, SegmentKey key)
-    {
-        if (!client.Pending.Remove(key, out var waiting))
-            return null;
-        if (client.Pending.Count == 0)
-            _waitingClients--;
-        CountPending(client, -waiting.Segment.Count, -waiting.Segment.Encoded.Length);
-        waiting.Connection.Release(waiting.Segment);
-        return waiting;
+        _clients[batch.Segment.Client].Pending.Remove(batch.Segment.Key);
+        _room.Release(batch.Address, batch.Segment);
+        _scheduler.End(batch);
+        batch.Connection?.Release(batch.Segment);
     }
 
     private void OnDisconnected(ClientConnection connection, ClientId id)
     {
         if (!_clients.TryGetValue(id, out var client))
             return;
-        // These commands cannot be answered any more, and some may never be executed.
-        foreach (var waiting in client.Pending.Values.Where(waiting => waiting.Connection == connection).ToList())
+        foreach (var batch in client.Pending.Values.Where(batch => batch.Connection == connection).ToList())
         {
-            RemovePending(client, waiting.Segment.Key);
-            _turns.Abandon(waiting.Turn);
+            connection.Release(batch.Segment);
+            batch.Connection = null;
+            // A submitted batch stays in the mempool, so it keeps counting. Otherwise reconnecting would evade every limit.
+            if (batch.Turn is not { HasBegun: true })
+                RemovePending(batch);
         }
 
         client.Connections.Remove(connection);
@@ -114,20 +82,14 @@ public sealed partial class GatewayActor
             _clients.Remove(id);
     }
 
-    private sealed record Waiting(ClientConnection Connection, CommandSegment Segment, long At, ExecutionTurns.Turn Turn);
-
     private sealed class Client
     {
         /// <summary>Subscribers to the client's results, oldest first.</summary>
         public List<ClientConnection> Connections { get; } = [];
 
-        public Dictionary<SegmentKey, Waiting> Pending { get; } = [];
+        public Dictionary<SegmentKey, GatewayBatch> Pending { get; } = [];
 
         public ExecutionTurns.Client Costs { get; } = new();
-
-        public int Commands { get; set; }
-
-        public long Bytes { get; set; }
 
         /// <summary>Null until the executor reports it, since commands from an earlier connection may have run.</summary>
         public long? HighestExecuted { get; set; }

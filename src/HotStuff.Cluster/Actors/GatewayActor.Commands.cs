@@ -10,57 +10,142 @@ public sealed partial class GatewayActor
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(50);
 
+    // Copies of a pending batch reach consensus at most this often.
+    private static readonly TimeSpan MinRepeatInterval = TimeSpan.FromMilliseconds(500);
+
+    // Consensus can lose a batch without notice. A client that still waits after this time has retried, and will retry again.
+    private static readonly TimeSpan MaxPending = TimeSpan.FromSeconds(30);
+
     private void OnSubmitted(Submitted submitted)
     {
-        var (connection, segment) = submitted;
+        var (connection, segment, isRetry) = submitted;
         var client = ClientOf(segment.Client);
-        if (client.Pending.ContainsKey(segment.Key))
+        if (client.Pending.TryGetValue(segment.Key, out var known))
         {
-            // A full mailbox may have dropped the first copy. Ordering it twice is harmless.
-            connection.Release(segment);
-            Order(segment);
+            OnRepeated(known, submitted);
             return;
         }
 
-        if (_consensus.IsNobody() || !HasRoom(client, segment))
+        if (_consensus.IsNobody() || !_room.TryTake(connection.Address, segment))
         {
-            connection.TrySendRejected(segment, RejectReason.Overloaded, "too many commands wait here", RetryAfter);
+            RejectAsOverloaded(connection, segment);
             connection.Release(segment);
             return;
         }
 
-        AddPending(client, new Waiting(connection, segment, TimeProvider.System.GetTimestamp(), new ExecutionTurns.Turn(client.Costs)));
-        // Consensus refuses duplicates, so look up a possible duplicate's result in the client table first.
+        var batch = new GatewayBatch(segment, connection.Address, client.Costs, _setup.Time.GetTimestamp())
+        {
+            Connection = connection,
+            IsRetry = isRetry,
+        };
+        client.Pending.Add(segment.Key, batch);
+        // Consensus ignores duplicates, so look up a possible duplicate's result in the client table first.
         // A connection's first batch may be one. If it has not run, the executor returns the message, and the batch is ordered then.
-        if (client.HighestExecuted is not { } highest || segment.FirstSequence <= highest)
+        if (isRetry || client.HighestExecuted is not { } highest || segment.FirstSequence <= highest || _committed.Contains(segment.Key))
             _executor.Tell(new ExecutorActor.Repeated(segment));
         else
-            Order(segment);
+            _scheduler.Order(batch);
     }
 
-    private void Order(CommandSegment segment)
+    /// <summary>Handles another copy of a pending batch. Its sender pays for it, and it restarts no wait.</summary>
+    private void OnRepeated(GatewayBatch batch, Submitted copy)
     {
-        if (_clients.TryGetValue(segment.Client, out var client) && client.Pending.TryGetValue(segment.Key, out var waiting))
-            _turns.Order(waiting.Turn, segment);
-    }
+        var (connection, segment, isRetry) = copy;
+        connection.ChargeOverhead(segment.Encoded.Length);
+        // A conflicting batch of another size would use room that nobody has taken. The first one wins.
+        var isSameSize = segment.Encoded.Length == batch.Segment.Encoded.Length;
+        if (isSameSize && batch.Connection is null)
+            batch.Connection = connection;
+        else
+            connection.Release(segment);
+        if (!isSameSize)
+            return;
 
-    private void ChargeExecution(ExecutorActor.Executed executed)
-    {
-        for (var i = 0; i < executed.Took.Count; i++)
+        if (segment.ValidUntil > batch.Segment.ValidUntil)
+            batch.Segment = segment;
+        if (batch.IsRetry && !isRetry)
         {
-            var results = executed.Results[i];
-            _turns.Executed(new SegmentKey(results.Client, results.FirstSequence, results.Count));
-            if (_clients.TryGetValue(results.Client, out var client))
-                client.Costs.Measure(results.Count, executed.Took[i]);
+            _scheduler.TakeOver(batch);
+        }
+        else if (_setup.Time.GetElapsedTime(batch.RepeatedAt) >= MinRepeatInterval)
+        {
+            batch.RepeatedAt = _setup.Time.GetTimestamp();
+            _executor.Tell(new ExecutorActor.Repeated(batch.Segment));
         }
     }
 
-    private void Reject(CommandSegment segment)
+    private void OnNotExecuted(SegmentKey key)
     {
-        if (_clients.TryGetValue(segment.Client, out var client) && RemovePending(client, segment.Key) is { } waiting)
+        if (FindPending(key) is not { } batch)
+            return;
+        if (!_committed.Contains(key))
         {
-            _turns.End(waiting.Turn);
-            waiting.Connection.TrySendRejected(segment, RejectReason.Overloaded, "too many commands wait here", RetryAfter);
+            _scheduler.Order(batch);
+            return;
         }
+
+        // It was committed, but its commands were refused. The mempool probably ignores it, so it must not hold a turn.
+        batch.Connection?.ChargeOverhead(batch.Segment.Encoded.Length);
+        RemovePending(batch);
+        Order(new ReplicaEvent.CommandsArrived([batch.Segment], PassedOn: false) { IsRetry = true });
     }
+
+    private void Order(ReplicaEvent.CommandsArrived arrived) => _consensus.Tell(new ClientEvent(arrived));
+
+    private void NoteExecution(ExecutorActor.Executed executed)
+    {
+        var (here, inAll) = (0L, 0L);
+        foreach (var (index, results) in executed.Results.Index())
+        {
+            var key = new SegmentKey(results.Client, results.FirstSequence, results.Count);
+            var batch = FindPending(key);
+            if (index >= executed.Took.Count)
+            {
+                // The results come from the client table.
+                batch?.Connection?.ChargeOverhead(batch.Segment.Encoded.Length + results.Encoded.Length);
+                continue;
+            }
+
+            _committed.Add(key);
+            _clients.GetValueOrDefault(results.Client)?.Costs.Measure(results.Count, executed.Took[index]);
+            inAll += results.Count;
+            here += batch is { IsRetry: false } ? results.Count : 0;
+        }
+
+        if (inAll > 0)
+            _scheduler.Addresses.Executed(here, inAll);
+    }
+
+    /// <summary>Drops the batches that consensus will not order any more.</summary>
+    private void OnSweep()
+    {
+        var height = _setup.Height?.Value ?? Height.Genesis;
+        foreach (var (id, client) in _clients)
+        {
+            foreach (var batch in client.Pending.Values)
+            {
+                var hasExpired = batch.Segment.ValidUntil < height;
+                if (hasExpired)
+                    batch.Connection?.RejectAsExpired(batch.Segment);
+                if (hasExpired || _setup.Time.GetElapsedTime(batch.ArrivedAt) >= MaxPending)
+                    RemovePending(batch);
+            }
+
+            ForgetIfIdle(id, client);
+        }
+
+        _scheduler.Addresses.Sweep();
+    }
+
+    private void OnRefused(CommandSegment segment)
+    {
+        if (FindPending(segment.Key) is not { } batch)
+            return;
+        RemovePending(batch);
+        if (batch.Connection is { } connection)
+            RejectAsOverloaded(connection, segment);
+    }
+
+    private static void RejectAsOverloaded(ClientConnection connection, CommandSegment segment) =>
+        connection.TrySendRejected(segment, RejectReason.Overloaded, "too many commands wait here", RetryAfter);
 }

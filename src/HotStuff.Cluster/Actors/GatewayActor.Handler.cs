@@ -13,7 +13,10 @@ public sealed partial class GatewayActor
         void IClientHandler.Connected(ClientConnection connection) => gateway.Tell(new Connected(connection, connection.ClientId));
 
         void IClientHandler.Submitted(ClientConnection connection, CommandSegment segment) =>
-            gateway.Tell(new Submitted(connection, segment));
+            gateway.Tell(new Submitted(connection, segment, IsRetry: false));
+
+        void IClientHandler.Retried(ClientConnection connection, CommandSegment segment) =>
+            gateway.Tell(new Submitted(connection, segment, IsRetry: true));
 
         void IClientHandler.Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query) =>
             gateway.Tell(new ExecutorActor.Ask(connection, id, query) { Client = connection.ClientId });
@@ -34,7 +37,9 @@ public sealed partial class GatewayActor
     // Carries the client id, because the connection may change sessions before the actor handles this.
     private sealed record Connected(ClientConnection Connection, ClientId Client);
 
-    private sealed record Submitted(ClientConnection Connection, CommandSegment Segment);
+    private sealed record Submitted(ClientConnection Connection, CommandSegment Segment, bool IsRetry);
+
+    private sealed record Sweep;
 
     private sealed record StatusAsked(StatusInquiry Inquiry);
 

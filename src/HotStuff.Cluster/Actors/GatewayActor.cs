@@ -17,9 +17,14 @@ public sealed partial class GatewayActor : UntypedActor
     /// <summary>Frame bytes per client batch, in addition to its results.</summary>
     private const int ReplyOverhead = 80;
 
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
+
     private Setup _setup;
     private readonly KeyValuePair<string, object?> _tag;
-    private readonly ExecutionTurns _turns;
+    private readonly PendingRoom _room;
+    private readonly BatchScheduler _scheduler;
+    private readonly RecentBatches _committed = new();
+    private readonly ITimer _sweeping;
     private IActorRef _executor = ActorRefs.Nobody;
     private IActorRef _consensus = ActorRefs.Nobody;
     private IActorRef _proofs = ActorRefs.Nobody;
@@ -30,9 +35,11 @@ public sealed partial class GatewayActor : UntypedActor
     {
         _setup = setup;
         _tag = NodeInstruments.Tag(setup.Signer.Replica);
-        _turns = new ExecutionTurns(
-            setup.Replicas,
-            TimeProvider.System, segment => _consensus.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([segment], PassedOn: false))));
+        _room = new PendingRoom(setup.MaxPendingCommands, setup.MaxPendingBytes);
+        _scheduler = new BatchScheduler(setup.Replicas, setup.Time, Order);
+        _scheduler.Addresses.Limits = setup.Limits;
+        var self = Self;
+        _sweeping = setup.Time.CreateTimer(_ => self.Tell(new Sweep(), ActorRefs.NoSender), null, SweepInterval, SweepInterval);
     }
 
     /// <summary>The actor's dependencies.</summary>
@@ -54,6 +61,13 @@ public sealed partial class GatewayActor : UntypedActor
         public bool SignedCommands { get; init; }
 
         internal int Replicas { get; init; } = 1;
+
+        /// <summary>The limits of the first epoch.</summary>
+        internal ProtocolLimits Limits { get; init; } = new();
+
+        internal ExecutedHeight? Height { get; init; }
+
+        internal TimeProvider Time { get; init; } = TimeProvider.System;
 
         internal bool RecordsMetrics { get; init; } = true;
 
@@ -81,6 +95,9 @@ public sealed partial class GatewayActor : UntypedActor
     public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new GatewayActor(setup));
 
     /// <inheritdoc/>
+    protected override void PostStop() => _sweeping.Dispose();
+
+    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         switch (message)
@@ -92,15 +109,18 @@ public sealed partial class GatewayActor : UntypedActor
                 _nextProposer = next.IsSpreading ? null : next.Replica;
                 break;
             case ExecutorActor.Executed executed:
-                ChargeExecution(executed);
+                NoteExecution(executed);
                 OnExecuted(executed.Results);
                 break;
             case ExecutorActor.Repeated notExecuted:
-                Order(notExecuted.Segment);
+                OnNotExecuted(notExecuted.Segment.Key);
+                break;
+            case Sweep:
+                OnSweep();
                 break;
             case Effect.RefuseCommands refused:
                 foreach (var segment in refused.Segments)
-                    Reject(segment);
+                    OnRefused(segment);
                 break;
             case ExecutorActor.Highest highest:
                 if (_clients.TryGetValue(highest.Client, out var known))
@@ -145,7 +165,7 @@ public sealed partial class GatewayActor : UntypedActor
                 break;
         }
 
-        _turns.GoOn();
+        _scheduler.GoOn();
     }
 
     private void OnExecuted(IReadOnlyList<SegmentResults> executed)
@@ -160,12 +180,12 @@ public sealed partial class GatewayActor : UntypedActor
             {
                 if (client.HighestExecuted is { } highest)
                     client.HighestExecuted = Math.Max(highest, results.LastSequence);
-                if (RemovePending(client, new SegmentKey(results.Client, results.FirstSequence, results.Count)) is not { } answered)
+                if (!client.Pending.TryGetValue(new SegmentKey(results.Client, results.FirstSequence, results.Count), out var answered))
                     continue;
-                _turns.End(answered.Turn);
+                RemovePending(answered);
                 RecordLatency(answered);
-                if (!to.Contains(answered.Connection))
-                    to = [.. to, answered.Connection];
+                if (answered.Connection is { } connection && !to.Contains(connection))
+                    to = [.. to, connection];
             }
 
             if (to.Count > 0)
@@ -196,9 +216,9 @@ public sealed partial class GatewayActor : UntypedActor
         }
     }
 
-    private void RecordLatency(Waiting answered)
+    private void RecordLatency(GatewayBatch answered)
     {
-        var took = TimeProvider.System.GetElapsedTime(answered.At);
+        var took = _setup.Time.GetElapsedTime(answered.ArrivedAt);
         if (NodeInstruments.CommitLatency.Enabled && _setup.RecordsMetrics)
             NodeInstruments.CommitLatency.Record(took.TotalSeconds, _tag);
         _setup.Traces?.Received(answered.Segment, took);

@@ -25,7 +25,7 @@ internal sealed class QueryScheduler(
 
     private readonly ArrayBufferWriter<byte> _answer = new();
     private readonly List<Waiting> _waiting = [];
-    private readonly FairTurns<object, Waiting> _ready = new();
+    private readonly FairTurns<object, Action> _ready = new();
     private bool _hasTurn;
     private long? _warned;
 
@@ -45,12 +45,24 @@ internal sealed class QueryScheduler(
             Reply(ask, asker, default, QueryOutcome.Behind);
     }
 
+    /// <summary>Schedules a lookup in the client table like a query: a short request can copy megabytes of results.</summary>
+    public void LookUp(ExecutorActor.Repeated lookup, IActorRef asker)
+    {
+        _ready.Add(lookup.Segment.Client, () =>
+        {
+            var results = state.FindResults(lookup.Segment);
+            asker.Tell(results is null ? lookup : new ExecutorActor.Executed([results]));
+            backlog.Add(asker, results?.Encoded.Length ?? 0);
+        });
+        ScheduleNext();
+    }
+
     public void AnswerNext()
     {
         _hasTurn = false;
         var (client, next) = _ready.Next();
         var started = TimeProvider.System.GetTimestamp();
-        Answer(next.Ask, next.Asker);
+        next();
         _ready.Charge(client, TimeProvider.System.GetElapsedTime(started));
         ScheduleNext();
     }
@@ -84,7 +96,7 @@ internal sealed class QueryScheduler(
 
     private void MakeReady(Waiting waiting)
     {
-        _ready.Add(waiting.Ask.Asker, waiting);
+        _ready.Add(waiting.Ask.Asker, () => Answer(waiting.Ask, waiting.Asker));
         ScheduleNext();
     }
 

@@ -133,6 +133,7 @@ public sealed partial class ClientConnection
 
     private ClientDisconnect? Reply(FrameType type, IMessage message)
     {
+        ChargeOverhead(message.CalculateSize());
         TrySend(type, message);
         return null;
     }
@@ -210,7 +211,7 @@ public sealed partial class ClientConnection
                 return ClientDisconnect.BadSignature;
             if (segment.ValidUntil.Number - signatures.Height().Number <= ShortestLife)
             {
-                TrySendRejected(segment, RejectReason.Expired, "the chain has passed the last height for these commands", TimeSpan.Zero);
+                RejectAsExpired(segment);
                 return null;
             }
         }

@@ -40,6 +40,7 @@ public sealed partial class ClientConnection
     public bool TrySendRejected(CommandSegment segment, RejectReason reason, string text, TimeSpan retryAfter)
     {
         ArgumentNullException.ThrowIfNull(segment);
+        ChargeOverhead(segment.Encoded.Length);
         var rejected = new Rejected
         {
             FirstSequence = (ulong)segment.FirstSequence,
@@ -58,6 +59,9 @@ public sealed partial class ClientConnection
 
         return TrySendSigned(FrameType.Rejected, rejected);
     }
+
+    internal void RejectAsExpired(CommandSegment segment) =>
+        TrySendRejected(segment, RejectReason.Expired, "the chain has passed the last height for these commands", TimeSpan.Zero);
 
     /// <summary>Answers a query with the state machine's result at <paramref name="height"/>.</summary>
     public bool TrySendQueryReply(long id, Height height, ReadOnlyMemory<byte> result) =>
@@ -123,6 +127,7 @@ public sealed partial class ClientConnection
         }
 
         Volatile.Write(ref _activeAt, _options.TimeProvider.GetTimestamp());
+        _credit.Update();
         if (_traffic.Queued > _options.MaxQueuedBytesInAll)
             _checkBacklog();
         return true;

@@ -21,10 +21,12 @@ public sealed partial class ClientConnection
     private readonly Action _checkBacklog;
     private readonly FrameSender _sender;
     private readonly ReadingCredit _credit;
+    private readonly OverheadThrottle _throttle;
     private readonly CancellationTokenSource _ending = new();
     private int _reason = -1;
     private bool _isWelcome;
     private bool _isEncrypted;
+    private bool _needsBytes;
     private long _activeAt;
     private long _takenAt;
     private long _taken;
@@ -37,6 +39,7 @@ public sealed partial class ClientConnection
         bool isRefused,
         Traffic traffic,
         SharedCredit shared,
+        OverheadThrottle.Shared overhead,
         Action checkBacklog)
     {
         _options = options;
@@ -45,10 +48,12 @@ public sealed partial class ClientConnection
         _traffic = traffic;
         _checkBacklog = checkBacklog;
         _activeAt = options.TimeProvider.GetTimestamp();
-        _credit = new ReadingCredit(
-            () => options.PresentLimits.ClientWindow, () => options.MaxQueryBytes, options.MaxHeldBytes, () => QueuedBytes, shared);
-        _sender = new FrameSender(options.MaxQueuedBytes, traffic, _credit.WakeReader);
         Remote = remote;
+        Address = (remote as IPEndPoint)?.Address ?? IPAddress.None;
+        _credit = new ReadingCredit(
+            () => options.PresentLimits.ClientWindow, () => options.MaxQueryBytes, options.MaxHeldBytes, () => QueuedBytes, shared, Address);
+        _throttle = new OverheadThrottle(overhead, options.TimeProvider);
+        _sender = new FrameSender(options.MaxQueuedBytes, traffic, _credit.Update);
     }
 
     /// <summary>The most encoded bytes that one <see cref="TrySendReplies"/> can carry: the results' and 80 for each segment.</summary>
@@ -62,7 +67,8 @@ public sealed partial class ClientConnection
     /// <summary>The client's endpoint.</summary>
     public EndPoint? Remote { get; }
 
-    internal IPAddress Address => (Remote as IPEndPoint)?.Address ?? IPAddress.None;
+    /// <summary>The client's IP address. Shares are per address, because sessions and connections are free.</summary>
+    internal IPAddress Address { get; }
 
     internal long QueuedBytes => _sender.QueuedBytes;
 
@@ -77,6 +83,8 @@ public sealed partial class ClientConnection
     /// <summary>Time since the last frame in either direction.</summary>
     internal TimeSpan Idle => _options.TimeProvider.GetElapsedTime(Volatile.Read(ref _activeAt));
 
+    private bool MayRead => !_throttle.IsExhausted && _credit.MayRead;
+
     /// <summary>Returns the reading credit of an answered or abandoned batch from <see cref="IClientHandler.Submitted"/>.</summary>
     public void Release(CommandSegment segment)
     {
@@ -90,6 +98,9 @@ public sealed partial class ClientConnection
     /// <inheritdoc/>
     public override string ToString() => $"{ClientId} at {Remote}";
 
+    /// <summary>Charges the connection for a request that adds no commands; see <see cref="OverheadThrottle"/>.</summary>
+    internal void ChargeOverhead(long bytes) => _throttle.Charge(bytes);
+
     internal void End(ClientDisconnect reason) => End(reason, atOnce: true);
 
     /// <summary>
@@ -102,7 +113,7 @@ public sealed partial class ClientConnection
             (_taken, _takenAt) = (taken, _options.TimeProvider.GetTimestamp());
         else if (_options.TimeProvider.GetElapsedTime(_takenAt) >= _options.ReadTimeout)
             End(ClientDisconnect.SlowReader);
-        _credit.WakeReader();
+        _credit.Update();
     }
 
     /// <summary>Takes ownership of an accepted socket and serves it until the connection ends.</summary>
@@ -200,12 +211,12 @@ public sealed partial class ClientConnection
                 if (ended is { } reason)
                     return reason;
                 _traffic.CountReceived(unread - buffer.Length);
-                var isPaused = !_credit.MayRead;
-                reader.AdvanceTo(buffer.Start, isPaused ? buffer.Start : buffer.End);
-                if (isPaused)
-                    await _credit.WaitAsync(_ending.Token);
-                else if (read.IsCompleted)
+                // After a pause the buffer may hold complete frames, even if the credit has returned meanwhile.
+                reader.AdvanceTo(buffer.Start, _needsBytes ? buffer.End : buffer.Start);
+                if (_needsBytes && read.IsCompleted)
                     return ClientDisconnect.Gone;
+                await _throttle.WaitAsync(_ending.Token);
+                await _credit.WaitAsync(_ending.Token);
             }
         }
         catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException)
@@ -225,16 +236,20 @@ public sealed partial class ClientConnection
     /// <summary>Handles complete frames while there is credit. Returns the reason to end the connection, or null.</summary>
     internal ClientDisconnect? HandleAll(ref ReadOnlySequence<byte> buffer)
     {
-        while (_credit.MayRead)
+        _needsBytes = false;
+        while (MayRead)
         {
             switch (Frame.TryRead(ref buffer, MaxFrameBytes, out var type, out var message, FrameType.ProposeEpoch, MaxProposalBytes))
             {
                 case FrameRead.Incomplete:
+                    _needsBytes = true;
                     return null;
                 case FrameRead.BadLength:
                     return ClientDisconnect.BadFrame;
                 default:
                     Volatile.Write(ref _activeAt, _options.TimeProvider.GetTimestamp());
+                    if (type is not (FrameType.Submit or FrameType.QueryRequest))
+                        ChargeOverhead(message.Length);
                     if (Handle(type, message) is { } reason)
                         return reason;
                     break;

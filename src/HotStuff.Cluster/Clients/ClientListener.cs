@@ -34,6 +34,7 @@ public sealed class ClientListener : IAsyncDisposable
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Traffic _traffic = new();
     private readonly SharedCredit _credit;
+    private readonly OverheadThrottle.Shared _overhead;
     private readonly ITimer _checking;
     private readonly Task _accepting;
     private long _accepted;
@@ -49,7 +50,8 @@ public sealed class ClientListener : IAsyncDisposable
         {
             IsClosing = one => one.IsEnding,
         };
-        _credit = new SharedCredit(options.MaxQueuedBytesInAll, _traffic);
+        _credit = new SharedCredit(options.MaxQueuedBytesInAll);
+        _overhead = new OverheadThrottle.Shared(options.MaxOverheadRate);
         LocalEndPoint = (IPEndPoint)socket.LocalEndPoint!;
         _checking = options.TimeProvider.CreateTimer(_ => CheckReading(), null, CheckInterval, CheckInterval);
         _accepting = Task.Run(() => TcpPort.AcceptAsync(socket, Begin, options.TimeProvider, _stop.Token));
@@ -128,7 +130,7 @@ public sealed class ClientListener : IAsyncDisposable
             return;
         }
 
-        var connection = new ClientConnection(remote, _options, _handler, isRefused, _traffic, _credit, CheckBacklog);
+        var connection = new ClientConnection(remote, _options, _handler, isRefused, _traffic, _credit, _overhead, CheckBacklog);
         _connections.Serve(connection, () => ServeAsync(connection, socket));
     }
 
@@ -149,14 +151,16 @@ public sealed class ClientListener : IAsyncDisposable
         ClientConnection? LongestIdle(IEnumerable<ClientConnection> some) => some.MaxBy(one => (byAddress[one.Address], one.Idle));
     }
 
-    /// <summary>Closes the connection with the largest send queue if the total exceeds its limit.</summary>
+    /// <summary>Above the limit of unsent bytes, closes the longest send queue of the address with the most such bytes.</summary>
     private void CheckBacklog()
     {
         lock (_backlog)
         {
             // Closing connections free their queues soon, so they do not count.
-            if (_connections.Open.Sum(connection => connection.QueuedBytes) > _options.MaxQueuedBytesInAll)
-                _connections.Open.MaxBy(connection => connection.QueuedBytes)?.End(ClientDisconnect.SlowReader);
+            if (_connections.Open.Sum(connection => connection.QueuedBytes) <= _options.MaxQueuedBytesInAll)
+                return;
+            var largest = _connections.Open.GroupBy(one => one.Address).MaxBy(address => address.Sum(one => one.QueuedBytes));
+            largest?.MaxBy(one => one.QueuedBytes)?.End(ClientDisconnect.SlowReader);
         }
     }
 

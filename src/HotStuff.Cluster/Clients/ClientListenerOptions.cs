@@ -61,8 +61,8 @@ public sealed record ClientListenerOptions
     public int MaxQueuedBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>
-    /// Limit of unsent bytes for all clients. Above it, the client with the longest queue is disconnected. When unsent bytes and pending
-    /// requests together reach it, each connection gets one request at a time.
+    /// Limit of unsent bytes for all clients. Above it, the address with the most loses its longest queue. When unsent bytes and pending
+    /// requests together reach it, the connections of addresses that hold their share get one request at a time.
     /// </summary>
     public long MaxQueuedBytesInAll { get; init; } = 64 * 1024 * 1024;
 
@@ -71,6 +71,9 @@ public sealed record ClientListenerOptions
 
     /// <summary>How long a new connection has for its Hello.</summary>
     public TimeSpan HelloTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>Requests a second for all throttled connections together: about a tenth of a core.</summary>
+    internal double MaxOverheadRate { get; init; } = 1000;
 
     internal Action<string>? Warn { get; init; }
 

@@ -10,30 +10,29 @@ namespace HotStuff.Cluster.Clients;
 internal sealed class ExecutionTurns(int replicas, TimeProvider time, Action<CommandSegment> order)
 {
     // Limit of estimated work in flight, over all replicas. It exceeds the consensus latency, so execution never runs dry.
-    private static readonly TimeSpan MostWork = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MaxWorkInAll = TimeSpan.FromMilliseconds(250);
 
-    // A batch this cheap skips the queue if it is its client's only one.
-    private static readonly TimeSpan NextToNothing = TimeSpan.FromMilliseconds(1);
+    // A client's share of that limit, however many clients there are.
+    private static readonly TimeSpan MinShare = TimeSpan.FromMilliseconds(1);
 
-    // Commands can be lost. After this long without a completion, work in flight is written off.
-    private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(5);
+    // Batches can be lost. Each stops counting this long after its submission, whatever other batches do.
+    private static readonly TimeSpan MaxCounted = TimeSpan.FromSeconds(5);
 
-    private readonly TimeSpan _mostWork = MostWork / replicas;
+    private readonly TimeSpan _maxWork = MaxWorkInAll / replicas;
     private readonly FairTurns<ClientId, Turn> _waiting = new();
-    private readonly Dictionary<SegmentKey, Turn> _abandoned = [];
+    private readonly LinkedList<Submitted> _counted = [];
+    private readonly Dictionary<ClientId, TimeSpan> _workOf = [];
     private TimeSpan _work;
-    private long _round;
-    private long _heard = time.GetTimestamp();
 
-    /// <summary>Schedules a batch. A retry of a submitted batch is resubmitted at once.</summary>
+    /// <summary>Schedules a batch. If its turn has begun, the batch is submitted again at once.</summary>
     public void Order(Turn turn, CommandSegment segment)
     {
         var isNew = turn.Segment is null;
         // The same commands may come again with a signature that is valid for longer.
         turn.Segment = segment;
-        if (turn.Round is not null)
+        if (turn.HasBegun)
             order(segment);
-        else if (isNew && turn.IsAlone && turn.Expected <= NextToNothing)
+        else if (isNew && FitsShare(segment.Client, turn.Expected))
             Begin(turn, segment);
         else if (isNew)
             _waiting.Add(segment.Client, turn);
@@ -42,49 +41,59 @@ internal sealed class ExecutionTurns(int replicas, TimeProvider time, Action<Com
     /// <summary>Ends the turn of an executed or dropped batch.</summary>
     public void End(Turn turn)
     {
-        if (turn.Round == _round)
-            _work -= turn.Work;
-        turn.End();
-        _heard = time.GetTimestamp();
-    }
-
-    /// <summary>Handles a disconnect. A submitted batch will still execute, and counts until then.</summary>
-    public void Abandon(Turn turn)
-    {
-        if (turn.Round != _round || !_abandoned.TryAdd(turn.Segment!.Key, turn))
-            End(turn);
-    }
-
-    public void Executed(SegmentKey key)
-    {
-        if (_abandoned.Remove(key, out var turn))
-            End(turn);
+        turn.IsOver = true;
+        turn.Segment = null;
+        if (turn.Counted is { List: not null } counted)
+            Uncount(counted);
     }
 
     /// <summary>Submits waiting batches while there is room.</summary>
     public void GoOn()
     {
-        if (_waiting.Count > 0 && _work >= _mostWork && time.GetElapsedTime(_heard) >= LongestSilence)
-        {
-            (_work, _round, _heard) = (TimeSpan.Zero, _round + 1, time.GetTimestamp());
-            _abandoned.Clear();
-        }
+        while (_waiting.Count > 0 && _counted.First is { } oldest && time.GetElapsedTime(oldest.Value.At) >= MaxCounted)
+            Uncount(oldest);
 
-        while (_waiting.Count > 0 && _work < _mostWork)
+        while (_waiting.Count > 0 && _work < _maxWork)
         {
             var (client, turn) = _waiting.Next();
-            if (!turn.IsOver)
-                Begin(turn, turn.Segment!);
-            _waiting.Charge(client, turn.Work);
+            _waiting.Charge(client, turn.IsOver ? TimeSpan.Zero : Begin(turn, turn.Segment!));
         }
     }
 
-    private void Begin(Turn turn, CommandSegment segment)
+    /// <summary>A client within its equal share skips the queue, so other clients cannot block it by filling the limit.</summary>
+    private bool FitsShare(ClientId client, TimeSpan expected)
     {
-        turn.Begin(_round);
-        _work += turn.Work;
-        order(segment);
+        var work = _workOf.GetValueOrDefault(client) + expected;
+        return !_waiting.HasItemsOf(client) && (work <= MinShare || work <= _maxWork / (_workOf.Count + 1));
     }
+
+    private TimeSpan Begin(Turn turn, CommandSegment segment)
+    {
+        var work = turn.Expected;
+        turn.Counted = _counted.AddLast(new Submitted(segment.Client, work, time.GetTimestamp()));
+        AddWork(segment.Client, work);
+        order(segment);
+        return work;
+    }
+
+    private void Uncount(LinkedListNode<Submitted> counted)
+    {
+        _counted.Remove(counted);
+        AddWork(counted.Value.Client, -counted.Value.Work);
+    }
+
+    private void AddWork(ClientId client, TimeSpan work)
+    {
+        _work += work;
+        var own = _workOf.GetValueOrDefault(client) + work;
+        if (own == TimeSpan.Zero)
+            _workOf.Remove(client);
+        else
+            _workOf[client] = own;
+    }
+
+    /// <summary>The estimated work of a submitted batch.</summary>
+    public readonly record struct Submitted(ClientId Client, TimeSpan Work, long At);
 
     /// <summary>A client's cost estimate.</summary>
     public sealed class Client
@@ -92,9 +101,6 @@ internal sealed class ExecutionTurns(int replicas, TimeProvider time, Action<Com
         // The initial estimate exceeds the cost of most commands.
         private double _seconds = 50e-6;
         private double _commands = 1;
-
-        /// <summary>Number of pending batches.</summary>
-        public int Turns { get; set; }
 
         /// <summary>Updates the estimate; the latest commands count as much as all before them.</summary>
         public void Measure(int commands, TimeSpan took) =>
@@ -104,88 +110,18 @@ internal sealed class ExecutionTurns(int replicas, TimeProvider time, Action<Com
     }
 
     /// <summary>Scheduling state of one client batch.</summary>
-    public sealed class Turn
+    public sealed class Turn(Client client)
     {
-        private readonly Client _client;
-
-        public Turn(Client client)
-        {
-            _client = client;
-            _client.Turns++;
-        }
-
-        /// <summary>The commands; null until they may be ordered.</summary>
+        /// <summary>The commands; null until they may be ordered, and after the turn.</summary>
         public CommandSegment? Segment { get; set; }
 
-        /// <summary>The accounting round of the submission; null until then.</summary>
-        public long? Round { get; private set; }
+        /// <summary>Null until the batch is submitted. The node is in the list while the work counts.</summary>
+        public LinkedListNode<Submitted>? Counted { get; set; }
 
-        /// <summary>The cost estimated at submission; zero until then.</summary>
-        public TimeSpan Work { get; private set; }
+        public bool HasBegun => Counted is not null;
 
-        public bool IsOver { get; private set; }
+        public bool IsOver { get; set; }
 
-        public bool IsAlone => _client.Turns == 1;
-
-        public TimeSpan Expected => _client.CostOf(Segment!.Count);
-
-        public void Begin(long round) => (Round, Work) = (round, Expected);
-
-        public void End()
-        {
-            IsOver = true;
-            _client.Turns--;
-        }
+        public TimeSpan Expected => client.CostOf(Segment!.Count);
     }
-}
-
-/// <summary>
-/// Serves the client with the least cost so far (start-time fair queueing). A new client starts at the cost of the one being served, so it
-/// has neither debt nor credit. Each client's items stay in order.
-/// </summary>
-internal sealed class FairTurns<TClient, TItem>
-    where TClient : notnull
-{
-    // An idle client is remembered until the others reach its cost.
-    private readonly Dictionary<TClient, Queue<TItem>> _items = [];
-    private readonly PriorityQueue<TClient, (double Cost, long Number)> _clients = new();
-    private double _cost;
-    private long _number;
-
-    public int Count { get; private set; }
-
-    public void Add(TClient client, TItem item)
-    {
-        if (!_items.TryGetValue(client, out var items))
-        {
-            _items.Add(client, items = new Queue<TItem>());
-            Enqueue(client, 0);
-        }
-
-        items.Enqueue(item);
-        Count++;
-    }
-
-    /// <summary>Takes the next item; there must be one. To be followed by <see cref="Charge"/>.</summary>
-    public (TClient Client, TItem Item) Next()
-    {
-        while (true)
-        {
-            _clients.TryDequeue(out var client, out var rank);
-            _cost = rank.Cost;
-            if (_items[client!].TryDequeue(out var item))
-            {
-                Count--;
-                return (client!, item);
-            }
-
-            _items.Remove(client!);
-        }
-    }
-
-    /// <summary>Charges the cost of the item taken last.</summary>
-    public void Charge(TClient client, TimeSpan cost) => Enqueue(client, cost.TotalSeconds);
-
-    // Ties go to the client that has waited longest.
-    private void Enqueue(TClient client, double cost) => _clients.Enqueue(client, (_cost + cost, _number++));
 }

@@ -1,4 +1,4 @@
-using HotStuff.ClientProtocol;
+using System.Net;
 
 namespace HotStuff.Cluster.Clients;
 
@@ -7,12 +7,13 @@ namespace HotStuff.Cluster.Clients;
 /// counts as <paramref name="maxQuestionBytes"/>.
 /// </summary>
 internal sealed class ReadingCredit(
-    Func<int> maxCommands, Func<int> maxQuestionBytes, int maxBytes, Func<long> unreadBytes, SharedCredit shared)
+    Func<int> maxCommands, Func<int> maxQuestionBytes, int maxBytes, Func<long> unreadBytes, SharedCredit shared, IPAddress address)
 {
     private readonly Lock _lock = new();
     private long _commands;
     private long _questions;
     private long _bytes;
+    private long _reported;
     private bool _isOver;
     private TaskCompletionSource? _waiter;
 
@@ -35,15 +36,10 @@ internal sealed class ReadingCredit(
         }
     }
 
-    private bool HasRoom
-    {
-        get
-        {
-            var questionBytes = maxQuestionBytes();
-            var bytes = _bytes + (_questions * questionBytes) + unreadBytes();
-            return bytes == 0 || (_commands + _questions < maxCommands() && bytes < maxBytes && !shared.IsUsedUp(questionBytes));
-        }
-    }
+    private long HeldBytes => _bytes + (_questions * maxQuestionBytes()) + unreadBytes();
+
+    private bool HasRoom =>
+        HeldBytes is var held && (held == 0 || (_commands + _questions < maxCommands() && held < maxBytes && !shared.IsUsedUp(address)));
 
     public void Take(int commands, int bytes) => Count(commands, 0, bytes);
 
@@ -58,16 +54,20 @@ internal sealed class ReadingCredit(
     {
         lock (_lock)
         {
-            shared.Count(-_questions, -_bytes);
             _isOver = true;
+            Report();
         }
     }
 
-    /// <summary>Wakes the reader if there is room. Call it after replies are read, and periodically for freed shared credit.</summary>
-    public void WakeReader()
+    /// <summary>
+    /// Updates the shared credit, and wakes the reader if there is room. Call it after replies are queued or read, and periodically for
+    /// freed shared credit.
+    /// </summary>
+    public void Update()
     {
         lock (_lock)
         {
+            Report();
             if (_waiter is null || !HasRoom)
                 return;
             _waiter.TrySetResult();
@@ -93,31 +93,48 @@ internal sealed class ReadingCredit(
             _commands += commands;
             _questions += questions;
             _bytes += bytes;
-            if (!_isOver)
-                shared.Count(questions, bytes);
-            WakeReader();
+            Update();
         }
+    }
+
+    private void Report()
+    {
+        var held = _isOver ? 0 : HeldBytes;
+        if (held != _reported)
+            shared.Count(address, held - _reported);
+        _reported = held;
     }
 }
 
 /// <summary>
-/// Limit on the unanswered requests and unread replies of all clients. Above it, each connection still gets one frame at a time, so heavy
-/// senders cannot lock others out. Thread-safe.
+/// Limit on the unanswered requests and unread replies of all clients. Above it, the connections of an address that holds its equal share
+/// get one frame at a time. So heavy senders neither slow down other addresses nor lock out their own. Thread-safe.
 /// </summary>
-internal sealed class SharedCredit(long maxBytes, Traffic traffic)
+internal sealed class SharedCredit(long maxBytes)
 {
-    private long _questions;
-    private long _bytes;
+    private readonly Lock _lock = new();
+    private readonly Dictionary<IPAddress, long> _held = [];
+    private long _total;
 
-    public bool IsUsedUp(int questionBytes) =>
-        Interlocked.Read(ref _bytes) + (Interlocked.Read(ref _questions) * questionBytes) + traffic.Queued >= maxBytes;
-
-    /// <summary>Adds queries and command bytes; negative values release them.</summary>
-    public void Count(long questions, long bytes)
+    public bool IsUsedUp(IPAddress address)
     {
-        if (questions != 0)
-            Interlocked.Add(ref _questions, questions);
-        if (bytes != 0)
-            Interlocked.Add(ref _bytes, bytes);
+        if (Volatile.Read(ref _total) < maxBytes)
+            return false;
+        lock (_lock)
+            return _held.TryGetValue(address, out var held) && held >= maxBytes / _held.Count;
+    }
+
+    /// <summary>Adds bytes; a negative value releases them.</summary>
+    public void Count(IPAddress address, long bytes)
+    {
+        lock (_lock)
+        {
+            Volatile.Write(ref _total, _total + bytes);
+            var held = _held.GetValueOrDefault(address) + bytes;
+            if (held == 0)
+                _held.Remove(address);
+            else
+                _held[address] = held;
+        }
     }
 }

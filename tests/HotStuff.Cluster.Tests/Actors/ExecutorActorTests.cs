@@ -178,6 +178,21 @@ public sealed class ExecutorActorTests : ActorTests
     }
 
     [Fact]
+    public void A_flood_of_lookups_does_not_delay_the_lookup_of_another_client()
+    {
+        var scheduler = new QueryScheduler(
+            new ReplicatedState(new KeyValueStore(), Samples.Limits), Sys.Log, counters: null, new ResultBacklog(), () => { });
+        for (var i = 0; i < 100; i++)
+            scheduler.LookUp(new ExecutorActor.Repeated(Counting.Segment(7, 1)), TestActor);
+        scheduler.LookUp(new ExecutorActor.Repeated(Counting.Segment(8, 1)), TestActor);
+
+        scheduler.AnswerNext();
+        scheduler.AnswerNext();
+
+        Assert.Equal([new ClientId(7), new ClientId(8)], ReceiveN(2).Cast<ExecutorActor.Repeated>().Select(one => one.Segment.Client));
+    }
+
+    [Fact]
     public void The_highest_command_of_a_client_that_ran_is_told()
     {
         var actor = Start();

@@ -18,6 +18,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     private readonly TestProbe _executor;
     private readonly TestProbe _consensus;
     private readonly IActorRef _gateway;
+    private readonly ManualTime _time = new();
     private readonly List<RawClient> _clients = [];
     private ClientListener _listener = null!;
 
@@ -25,7 +26,10 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     {
         (_executor, _consensus) = (CreateTestProbe(), CreateTestProbe());
         _gateway = Sys.ActorOf(GatewayActor.Props(new GatewayActor.Setup(
-            Genesis.ChainId, TestValidators.Four.Signers[0], MaxPendingCommands: 3, MaxPendingBytes: 400, Describe)));
+            Genesis.ChainId, TestValidators.Four.Signers[0], MaxPendingCommands: 3, MaxPendingBytes: 400, Describe)
+        {
+            Time = _time,
+        }));
         _gateway.Tell(new GatewayActor.ExecutorReady(_executor));
         _gateway.Tell(new ConsensusReady(_consensus));
     }
@@ -122,7 +126,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_that_leaves_makes_room_for_others()
+    public async Task Submitted_commands_of_a_client_that_leaves_keep_their_room_until_they_are_executed()
     {
         var left = await ConnectAsync(1);
         await left.SendAsync(Segment(1, 1, count: 3));
@@ -131,9 +135,92 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         AwaitAssert(() => Assert.Equal(0, _listener.Connections));
         var client = await ConnectAsync(2);
         await client.SendAsync(Segment(2, 1, count: 3));
+        await client.ReceiveAsync(FrameType.Rejected, Rejected.Parser);
+
+        Execute(Segment(1, 1, count: 3));
+        await client.SendAsync(Segment(2, 1, count: 3));
         Assert.Equal(new ClientId(2), Ordered().Client);
-        Execute(Segment(1, 1, count: 3), Segment(2, 1, count: 3));
+    }
+
+    [Fact]
+    public async Task A_batch_that_is_never_executed_frees_its_room_in_time_however_often_it_is_repeated()
+    {
+        var client = await ConnectAsync(1);
+        await client.SendAsync(Segment(1, 1, count: 3));
+        Ordered();
+        _time.Advance(TimeSpan.FromSeconds(29));
+        await client.SendAsync(Segment(1, 1, count: 3));
+        _executor.ExpectMsg<ExecutorActor.Repeated>();
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        await client.SendAsync(Segment(1, 4, count: 3));
+        Assert.Equal(4, Ordered().FirstSequence);
+    }
+
+    [Fact]
+    public async Task A_pending_batch_that_expires_is_rejected_and_frees_its_room()
+    {
+        var (genesis, keys) = KeyGenerator.Generate("signed", 4);
+        using var replica = keys[0].CreateSigner();
+        using var session = ClientSigner.Create(genesis.ChainId, Height.Genesis);
+        var height = new ExecutedHeight();
+        var gateway = Sys.ActorOf(GatewayActor.Props(
+            new GatewayActor.Setup(genesis.ChainId, replica, MaxPendingCommands: 1, MaxPendingBytes: 400, Describe) { Time = _time, Height = height }));
+        gateway.Tell(new GatewayActor.ExecutorReady(_executor));
+        gateway.Tell(new ConsensusReady(_consensus));
+        var signatures = new ClientSignatures(replica, new MessageVerifier(genesis), new ClientKeys(), () => height.Value);
+        await using var listener = await ClientListener.StartAsync(
+            new ClientListenerOptions { Committee = genesis.Committee, Replica = replica.Replica, Limits = genesis.Limits, Signatures = signatures },
+            new GatewayActor.Handler(gateway));
+        using var client = await RawClient.OpenAsync(listener, replica.Replica, genesis.ChainId, session);
+        _executor.ExpectMsg<ExecutorActor.HighestOf>();
+        await SubmitAsync(sequence: 1, validUntil: 20_000);
+
+        height.Value = new Height(20_001);
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        var rejected = Rejected.Parser.ParseFrom((await client.ReceiveAsync(FrameType.Signed, Signed.Parser)).Message);
+        Assert.Equal(Rejected.Types.Reason.Expired, rejected.Reason);
+        await SubmitAsync(sequence: 2, validUntil: 50_000);
+
+        async Task SubmitAsync(long sequence, long validUntil)
+        {
+            await client.SendAsync(CommandSegment.Create(genesis.ChainId, session, sequence, new Height(validUntil), [new byte[1]]));
+            _executor.Reply(_executor.ExpectMsg<ExecutorActor.Repeated>());
+            Assert.Equal(sequence, Ordered().FirstSequence);
+        }
+    }
+
+    [Fact]
+    public async Task A_batch_that_was_committed_without_running_holds_no_room_when_it_comes_again()
+    {
+        var refused = Segment(1, 100_000, count: 3);
+        _gateway.Tell(new ExecutorActor.Executed([ResultOf(refused)]) { Took = [TimeSpan.Zero] });
+        var client = await ConnectAsync(1);
+        await client.SendAsync(refused);
+        _executor.Reply(_executor.ExpectMsg<ExecutorActor.Repeated>());
+        Ordered(isRetry: true);
+
+        await client.SendAsync(Segment(1, 1, count: 3));
+        Assert.Equal(1, Ordered().FirstSequence);
+    }
+
+    [Fact]
+    public async Task A_retry_is_answered_from_the_client_table_or_else_passed_on_as_a_retry()
+    {
+        var client = await ConnectAsync(1);
+        await RetryAsync(client, Segment(1, 1));
+        _executor.Reply(new ExecutorActor.Executed([ResultOf(_executor.ExpectMsg<ExecutorActor.Repeated>().Segment)]));
         Assert.Equal([1], await RepliesAsync(client));
+
+        await RetryAsync(client, Segment(1, 2));
+        _executor.Reply(_executor.ExpectMsg<ExecutorActor.Repeated>());
+        Assert.Equal(2, Ordered(isRetry: true).FirstSequence);
+
+        // The client has lost the first gateway, and makes this one responsible.
+        await client.SendAsync(Segment(1, 2));
+        Assert.Equal(2, Ordered().FirstSequence);
     }
 
     [Fact]
@@ -217,13 +304,22 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     }
 
     [Fact]
-    public async Task Commands_that_come_again_while_they_wait_are_ordered_again_because_a_full_mailbox_may_have_dropped_them()
+    public async Task Copies_of_a_pending_batch_are_ordered_again_but_only_twice_a_second_and_only_in_its_size()
     {
         var client = await ConnectAsync(1);
         await client.SendAsync(Segment(1, 1, count: 3));
         Ordered();
-        await client.SendAsync(Segment(1, 1, count: 3));
-        Assert.Equal(1, Ordered().FirstSequence);
+        _time.Advance(TimeSpan.FromMilliseconds(500));
+        await client.SendAsync(TestValidators.Segment(1, 1, new byte[1], new byte[1], new byte[100]));
+        for (var copy = 0; copy < 10; copy++)
+            await client.SendAsync(Segment(1, 1, count: 3));
+        await client.SendAsync(FrameType.QueryRequest, new QueryRequest());
+
+        // A full mailbox may have dropped the first copy.
+        _executor.Reply(_executor.ExpectMsg<ExecutorActor.Repeated>());
+        Assert.Equal(Segment(1, 1, count: 3).Encoded.Length, Ordered().Encoded.Length);
+        _executor.ExpectMsg<ExecutorActor.Ask>();
+        _consensus.ExpectNoMsg(TimeSpan.Zero);
         Execute(Segment(1, 1, count: 3));
         Assert.Equal([1], await RepliesAsync(client));
         await client.SendAsync(Segment(1, 4, count: 3));
@@ -263,6 +359,9 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     private static SegmentResults ResultOf(CommandSegment segment) =>
         SegmentResults.TryRead(segment.Client, segment.FirstSequence, segment.Count, new byte[2 * segment.Count])!;
 
+    private static Task RetryAsync(RawClient client, CommandSegment segment) =>
+        client.SendAsync(FrameType.Submit, new Submit { Segment = Google.Protobuf.ByteString.CopyFrom(segment.Encoded.Span), Retry = true });
+
     private async Task<RawClient> ConnectAsync(ulong id, long highest = 0, bool isNew = true)
     {
         var client = await RawClient.GreetAsync(_listener, Genesis.ChainId, id: id);
@@ -276,9 +375,10 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         return client;
     }
 
-    private CommandSegment Ordered()
+    private CommandSegment Ordered(bool isRetry = false)
     {
         var arrived = _consensus.ExpectMsg<ClientEvent>().Event;
+        Assert.Equal(isRetry, arrived.IsRetry);
         Assert.False(arrived.PassedOn);
         return arrived.Segments.Single();
     }

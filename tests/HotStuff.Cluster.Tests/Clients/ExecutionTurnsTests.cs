@@ -46,7 +46,7 @@ public sealed class ExecutionTurnsTests
         var all = expensive.Concat(cheap).ToList();
         while (_ordered.Count < 20)
         {
-            _turns.End(all.First(turn => turn is { Round: not null, IsOver: false }));
+            _turns.End(all.First(turn => turn is { HasBegun: true, IsOver: false }));
             _turns.GoOn();
         }
 
@@ -65,16 +65,26 @@ public sealed class ExecutionTurnsTests
     }
 
     [Fact]
-    public void Commands_of_a_client_that_has_left_count_until_they_are_executed()
+    public void A_client_within_its_share_is_not_blocked_by_batches_that_never_execute()
     {
-        var left = Submit(Client(cost: 300), id: 1, segments: 2);
-        left.ForEach(_turns.Abandon);
-        Submit(Client(cost: 300), id: 2, segments: 1);
-        Assert.Single(_ordered);
+        Submit(Client(cost: 300), id: 1, segments: 1);
+        Submit(Client(cost: 10), id: 2, segments: 5);
+        Assert.Equal(6, _ordered.Count);
+    }
 
-        _turns.Executed(_ordered[0].Key);
-        _turns.GoOn();
-        Assert.Equal([new ClientId(1), new ClientId(2)], _ordered.Select(segment => segment.Client));
+    [Fact]
+    public void Other_batches_do_not_restart_the_wait_for_a_lost_one()
+    {
+        Submit(Client(cost: 300), id: 1, segments: 1);
+        var waiting = Submit(Client(cost: 300), id: 2, segments: 1).Single();
+        for (var second = 0; second < 5; second++)
+        {
+            Assert.False(waiting.HasBegun);
+            _time.Advance(TimeSpan.FromSeconds(1));
+            _turns.End(Submit(Client(cost: 0.1), id: 3, segments: 1).Single());
+        }
+
+        Assert.True(waiting.HasBegun);
     }
 
     [Fact]

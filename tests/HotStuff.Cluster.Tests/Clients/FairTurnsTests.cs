@@ -51,6 +51,21 @@ public sealed class FairTurnsTests
         Assert.InRange(served, 4, 6);
     }
 
+    [Fact]
+    public void A_stream_of_new_clients_does_not_starve_an_old_one()
+    {
+        for (var item = 0; item < 100; item++)
+            _turns.Add("old", item);
+        var served = 0;
+        for (var turn = 0; turn < 100; turn++)
+        {
+            _turns.Add($"new {turn}", 0);
+            served += Serve(_ => 1) == "old" ? 1 : 0;
+        }
+
+        Assert.InRange(served, 8, 50);
+    }
+
     private string Serve(Func<string, int> cost)
     {
         var (client, _) = _turns.Next();

@@ -1,4 +1,4 @@
-using HotStuff.ClientProtocol;
+using System.Net;
 using HotStuff.Cluster.Clients;
 
 namespace HotStuff.Cluster.Tests;
@@ -9,10 +9,7 @@ public sealed class ReadingCreditTests
     private const int QuestionBytes = 10;
     private const int MaxBytes = 100;
 
-    private readonly Traffic _traffic = new();
-    private readonly SharedCredit _shared;
-
-    public ReadingCreditTests() => _shared = new SharedCredit(2 * MaxBytes, _traffic);
+    private readonly SharedCredit _shared = new(2 * MaxBytes);
 
     [Fact]
     public void Answers_that_the_client_has_not_read_count_as_its_questions_do()
@@ -24,7 +21,7 @@ public sealed class ReadingCreditTests
         Assert.False(waiting.IsCompleted);
 
         unread = MaxBytes - QuestionBytes;
-        credit.WakeReader();
+        credit.Update();
         Assert.True(credit.MayRead);
         Assert.True(waiting.IsCompletedSuccessfully);
         credit.TakeQuestion();
@@ -45,7 +42,7 @@ public sealed class ReadingCreditTests
         modest.TakeQuestion();
         greedy.Release(commands: 1, bytes: 2 * MaxBytes);
         Assert.True(modest.MayRead);
-        _traffic.CountQueued(2 * MaxBytes);
+        Create(() => 2 * MaxBytes).Update();
         Assert.False(modest.MayRead);
     }
 
@@ -62,11 +59,24 @@ public sealed class ReadingCreditTests
         Assert.True(other.MayRead);
         ended.Release(commands: 1, bytes: 2 * MaxBytes);
         other.Take(commands: 1, bytes: MaxBytes - (2 * QuestionBytes));
-        _traffic.CountQueued(MaxBytes);
+        Create(() => MaxBytes).Update();
         Assert.True(other.MayRead);
-        _traffic.CountQueued(QuestionBytes);
+        Create(() => QuestionBytes).Update();
         Assert.False(other.MayRead);
     }
 
-    private ReadingCredit Create(Func<long>? unread = null) => new(() => 1000, () => QuestionBytes, MaxBytes, unread ?? (() => 0), _shared);
+    [Fact]
+    public void An_address_that_fills_the_shared_credit_does_not_slow_down_another()
+    {
+        var (hostile, honest) = (Create(), Create(address: "10.0.0.2"));
+        hostile.Take(commands: 1, bytes: MaxBytes / 2);
+        Create(() => 2 * MaxBytes).Update();
+        honest.Take(commands: 1, bytes: MaxBytes / 2);
+
+        Assert.False(hostile.MayRead);
+        Assert.True(honest.MayRead);
+    }
+
+    private ReadingCredit Create(Func<long>? unread = null, string address = "10.0.0.1") =>
+        new(() => 1000, () => QuestionBytes, MaxBytes, unread ?? (() => 0), _shared, IPAddress.Parse(address));
 }

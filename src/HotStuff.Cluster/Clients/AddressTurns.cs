@@ -1,0 +1,99 @@
+using System.Net;
+using HotStuff.Consensus;
+
+namespace HotStuff.Cluster.Clients;
+
+/// <summary>Limits how much one client address has in consensus while other addresses submit commands, too.</summary>
+/// <remarks>
+/// The mempool orders a gateway's batches first come, first served, so a flood would delay every later batch. An address therefore gets
+/// enough to fill the consensus pipeline. Its other batches wait here, where its sessions take turns.
+/// </remarks>
+internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit)
+{
+    // The depth of the pipeline. A gateway gets the part of it that its clients have of the executed commands, and at least one block.
+    private const int BlocksInFlight = 6;
+
+    // Sizes are in parts of a block. A batch takes at least one, because every replica verifies its signature.
+    private const int PartsOfBlock = 512;
+
+    // The weight that earlier executions keep with each new one.
+    private const double Decay = 0.99;
+
+    private static readonly TimeSpan ActiveFor = TimeSpan.FromSeconds(5);
+
+    private readonly Dictionary<IPAddress, Sender> _senders = [];
+    private double _executedHere;
+    private double _executedInAll = 1;
+
+    public ProtocolLimits Limits { get; set; } = new();
+
+    private double MaxParts =>
+        _senders.Count > 1 ? PartsOfBlock * Math.Max(1, BlocksInFlight * _executedHere / _executedInAll) : double.PositiveInfinity;
+
+    public void Add(GatewayBatch batch)
+    {
+        if (!_senders.TryGetValue(batch.Address, out var sender))
+            _senders.Add(batch.Address, sender = new Sender());
+        sender.ActiveAt = time.GetTimestamp();
+        sender.Waiting.Add(batch.Segment.Client, batch);
+        AdmitWaiting(sender);
+    }
+
+    /// <summary>Frees the share of a batch that is over.</summary>
+    public void End(GatewayBatch batch)
+    {
+        if (batch.AdmittedParts == 0)
+            return;
+        var sender = _senders[batch.Address];
+        sender.Parts -= batch.AdmittedParts;
+        AdmitWaiting(sender);
+    }
+
+    /// <summary>Records how many commands were executed, and how many of them this gateway had submitted.</summary>
+    public void Executed(long here, long inAll)
+    {
+        _executedHere = (Decay * _executedHere) + here;
+        _executedInAll = (Decay * _executedInAll) + inAll;
+    }
+
+    /// <summary>Forgets idle addresses, which lifts the limit of the last one.</summary>
+    public void Sweep()
+    {
+        foreach (var (address, sender) in _senders)
+        {
+            if (sender.Parts == 0 && time.GetElapsedTime(sender.ActiveAt) >= ActiveFor)
+                _senders.Remove(address);
+        }
+
+        foreach (var sender in _senders.Values)
+            AdmitWaiting(sender);
+    }
+
+    private void AdmitWaiting(Sender sender)
+    {
+        while (sender.Waiting.Count > 0 && sender.Parts < MaxParts)
+        {
+            var (client, batch) = sender.Waiting.Next();
+            var parts = batch.IsOver ? 0 : PartsOf(batch.Segment);
+            // Only the ratios of the charges matter.
+            sender.Waiting.Charge(client, TimeSpan.FromMilliseconds(parts));
+            if (batch.IsOver)
+                continue;
+            sender.Parts += parts;
+            batch.AdmittedParts = parts;
+            admit(batch);
+        }
+    }
+
+    private int PartsOf(CommandSegment segment) => (int)Math.Ceiling(
+        PartsOfBlock * Math.Max((double)segment.Count / Limits.MaxBlockCommands, (double)segment.Encoded.Length / Limits.MaxBlockBytes));
+
+    private sealed class Sender
+    {
+        public FairTurns<ClientId, GatewayBatch> Waiting { get; } = new();
+
+        public long Parts { get; set; }
+
+        public long ActiveAt { get; set; }
+    }
+}

@@ -1,0 +1,67 @@
+namespace HotStuff.Cluster.Clients;
+
+/// <summary>
+/// Serves the client with the least cost so far (start-time fair queueing). A new client starts at the virtual time, so it has neither debt
+/// nor credit. Each client's items stay in order.
+/// </summary>
+internal sealed class FairTurns<TClient, TItem>
+    where TClient : notnull
+{
+    // An idle client is remembered until the others reach its cost.
+    private readonly Dictionary<TClient, Queue<TItem>> _items = [];
+    private readonly PriorityQueue<TClient, (double Cost, long Number)> _clients = new();
+    private double _virtualTime;
+    private double _servedAt;
+    private int _backlogged;
+    private long _number;
+
+    public int Count { get; private set; }
+
+    public bool HasItemsOf(TClient client) => _items.TryGetValue(client, out var items) && items.Count > 0;
+
+    public void Add(TClient client, TItem item)
+    {
+        if (!_items.TryGetValue(client, out var items))
+        {
+            _items.Add(client, items = new Queue<TItem>());
+            Enqueue(client, _virtualTime);
+        }
+
+        if (items.Count == 0)
+            _backlogged++;
+        items.Enqueue(item);
+        Count++;
+    }
+
+    /// <summary>Takes the next item; there must be one. To be followed by <see cref="Charge"/>.</summary>
+    public (TClient Client, TItem Item) Next()
+    {
+        while (true)
+        {
+            _clients.TryDequeue(out var client, out var rank);
+            _servedAt = rank.Cost;
+            _virtualTime = Math.Max(_virtualTime, rank.Cost);
+            var items = _items[client!];
+            if (items.TryDequeue(out var item))
+            {
+                if (items.Count == 0)
+                    _backlogged--;
+                Count--;
+                return (client!, item);
+            }
+
+            _items.Remove(client!);
+        }
+    }
+
+    /// <summary>Charges the cost of the item taken last.</summary>
+    public void Charge(TClient client, TimeSpan cost)
+    {
+        Enqueue(client, _servedAt + cost.TotalSeconds);
+        // Serving a new client must advance the time too. Otherwise a stream of new clients would starve all others.
+        _virtualTime += cost.TotalSeconds / (_backlogged + 1);
+    }
+
+    // Ties go to the client that has waited longest.
+    private void Enqueue(TClient client, double cost) => _clients.Enqueue(client, (cost, _number++));
+}

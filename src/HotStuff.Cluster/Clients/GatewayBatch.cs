@@ -1,0 +1,39 @@
+using System.Net;
+using HotStuff.Consensus;
+
+namespace HotStuff.Cluster.Clients;
+
+/// <summary>A batch that a gateway has accepted and not yet answered. Times are TimeProvider timestamps.</summary>
+internal sealed class GatewayBatch(CommandSegment segment, IPAddress address, ExecutionTurns.Client costs, long arrivedAt)
+{
+    /// <summary>The copy that is valid the longest. All copies have the same size.</summary>
+    public CommandSegment Segment { get; set; } = segment;
+
+    /// <summary>The address whose shares the batch uses.</summary>
+    public IPAddress Address => address;
+
+    public ExecutionTurns.Client Costs => costs;
+
+    /// <summary>Arrival of the first copy. Later copies do not change it.</summary>
+    public long ArrivedAt { get; } = arrivedAt;
+
+    /// <summary>The connection whose reading credit the batch holds; null after a disconnect.</summary>
+    public ClientConnection? Connection { get; set; }
+
+    /// <summary>Whether every copy so far was marked as a retry.</summary>
+    public bool IsRetry { get; set; }
+
+    /// <summary>Arrival of the last copy that was not ignored.</summary>
+    public long RepeatedAt { get; set; } = arrivedAt;
+
+    /// <summary>Whether it has entered <see cref="AddressTurns"/>.</summary>
+    public bool IsScheduled { get; set; }
+
+    /// <summary>Its size in <see cref="AddressTurns"/>; 0 until it is admitted there.</summary>
+    public int AdmittedParts { get; set; }
+
+    /// <summary>Null until it is admitted.</summary>
+    public ExecutionTurns.Turn? Turn { get; set; }
+
+    public bool IsOver { get; set; }
+}

@@ -1,0 +1,66 @@
+namespace HotStuff.Cluster.Clients;
+
+/// <summary>
+/// A token bucket for one connection's requests that cost CPU time but are neither a new batch nor a query: rejected and repeated batches,
+/// status requests, new sessions. The reader pauses while the bucket is empty. Thread-safe.
+/// </summary>
+/// <remarks>Reading credit does not limit these requests, because they are answered at once. Paused connections share one rate.</remarks>
+internal sealed class OverheadThrottle(OverheadThrottle.Shared shared, TimeProvider time)
+{
+    // More than an honest client needs at once, even when it retries its whole window.
+    private const double Burst = 256;
+
+    // Hashing this many bytes takes about as long as a signature.
+    private const double BytesPerToken = 64 * 1024;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+
+    private readonly Lock _lock = new();
+    private double _tokens = Burst;
+    private long _refilledAt = time.GetTimestamp();
+
+    public bool IsExhausted => Volatile.Read(ref _tokens) < 0;
+
+    /// <summary>Charges one request, with the bytes of the request and its reply.</summary>
+    public void Charge(long bytes) => Update(cost: 1 + (bytes / BytesPerToken));
+
+    public async Task WaitAsync(CancellationToken cancellation)
+    {
+        if (!IsExhausted)
+            return;
+        shared.CountPaused(1);
+        try
+        {
+            while (IsExhausted)
+            {
+                await Task.Delay(Pause, time, cancellation);
+                Update(cost: 0);
+            }
+        }
+        finally
+        {
+            shared.CountPaused(-1);
+        }
+    }
+
+    private void Update(double cost)
+    {
+        lock (_lock)
+        {
+            var now = time.GetTimestamp();
+            var refill = time.GetElapsedTime(_refilledAt, now).TotalSeconds * shared.RatePerConnection;
+            _refilledAt = now;
+            Volatile.Write(ref _tokens, Math.Min(Burst, _tokens + refill) - cost);
+        }
+    }
+
+    /// <summary>The rate of a listener, in tokens a second.</summary>
+    public sealed class Shared(double rate)
+    {
+        private int _paused;
+
+        public double RatePerConnection => rate / Math.Max(1, Volatile.Read(ref _paused));
+
+        public void CountPaused(int change) => Interlocked.Add(ref _paused, change);
+    }
+}

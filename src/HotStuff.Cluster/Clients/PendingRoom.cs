@@ -1,0 +1,61 @@
+using System.Net;
+using HotStuff.Consensus;
+
+namespace HotStuff.Cluster.Clients;
+
+/// <summary>Limits the unanswered commands of a gateway. Above the limit is an equally large reserve for light senders.</summary>
+/// <remarks>
+/// The first half of the reserve is for sessions within an equal share of the limit. Sessions are free, so the second half is only for
+/// addresses within an equal share.
+/// </remarks>
+internal sealed class PendingRoom(int maxCommands, long maxBytes)
+{
+    private readonly Dictionary<ClientId, Usage> _sessions = [];
+    private readonly Dictionary<IPAddress, Usage> _addresses = [];
+    private Usage _total;
+
+    public bool TryTake(IPAddress address, CommandSegment segment)
+    {
+        var hasRoom = Fits(_total, segment, 1)
+            || (Fits(_total, segment, 1.5) && FitsShare(_sessions, segment.Client, segment))
+            || (Fits(_total, segment, 2) && FitsShare(_addresses, address, segment));
+        if (hasRoom)
+            Count(address, segment, 1);
+        return hasRoom;
+    }
+
+    public void Release(IPAddress address, CommandSegment segment) => Count(address, segment, -1);
+
+    private static void Count<TKey>(Dictionary<TKey, Usage> usages, TKey key, CommandSegment segment, int sign)
+        where TKey : notnull
+    {
+        var usage = usages.GetValueOrDefault(key).Plus(segment, sign);
+        if (usage == default)
+            usages.Remove(key);
+        else
+            usages[key] = usage;
+    }
+
+    private void Count(IPAddress address, CommandSegment segment, int sign)
+    {
+        _total = _total.Plus(segment, sign);
+        Count(_sessions, segment.Client, segment, sign);
+        Count(_addresses, address, segment, sign);
+    }
+
+    private bool FitsShare<TKey>(Dictionary<TKey, Usage> usages, TKey key, CommandSegment segment)
+        where TKey : notnull
+    {
+        var sharers = usages.Count + (usages.TryGetValue(key, out var usage) ? 0 : 1);
+        return Fits(usage, segment, 1.0 / sharers);
+    }
+
+    private bool Fits(Usage usage, CommandSegment segment, double limits) =>
+        usage.Commands + segment.Count <= limits * maxCommands && usage.Bytes + segment.Encoded.Length <= limits * maxBytes;
+
+    private readonly record struct Usage(long Commands, long Bytes)
+    {
+        public Usage Plus(CommandSegment segment, int sign) =>
+            new(Commands + (sign * segment.Count), Bytes + (sign * segment.Encoded.Length));
+    }
+}

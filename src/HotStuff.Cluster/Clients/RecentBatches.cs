@@ -1,0 +1,22 @@
+using HotStuff.Consensus;
+
+namespace HotStuff.Cluster.Clients;
+
+/// <summary>The keys of the latest committed batches: as many as the mempool refuses to order again.</summary>
+internal sealed class RecentBatches
+{
+    private const int MaxCount = 8_192;
+
+    private readonly HashSet<SegmentKey> _keys = [];
+    private readonly Queue<SegmentKey> _order = new();
+
+    public bool Contains(SegmentKey key) => _keys.Contains(key);
+
+    public void Add(SegmentKey key)
+    {
+        if (_keys.Add(key))
+            _order.Enqueue(key);
+        if (_order.Count > MaxCount)
+            _keys.Remove(_order.Dequeue());
+    }
+}

@@ -1,0 +1,85 @@
+using System.Net;
+using HotStuff.Cluster.Clients;
+using HotStuff.Consensus;
+
+namespace HotStuff.Cluster.Tests;
+
+/// <summary>A hostile client has as many sessions as it likes, so a gateway's shares are per address.</summary>
+public sealed class AddressShareTests
+{
+    private const int BlockCommands = 8;
+
+    private static readonly IPAddress Hostile = IPAddress.Parse("10.0.0.1");
+    private static readonly IPAddress Honest = IPAddress.Parse("10.0.0.2");
+
+    private readonly ManualTime _time = new();
+    private readonly List<ReplicaEvent.CommandsArrived> _ordered = [];
+    private readonly BatchScheduler _scheduler;
+    private ulong _sessions;
+
+    public AddressShareTests()
+    {
+        _scheduler = new BatchScheduler(replicas: 1, _time, _ordered.Add);
+        _scheduler.Addresses.Limits = new ProtocolLimits { MaxBlockCommands = BlockCommands };
+    }
+
+    [Fact]
+    public void Many_sessions_of_one_address_leave_room_for_another_address()
+    {
+        var room = new PendingRoom(maxCommands: 100, maxBytes: long.MaxValue / 4);
+        while (room.TryTake(Hostile, NewSegment()))
+            Assert.InRange(_sessions, 1ul, 200ul);
+
+        Assert.All(Enumerable.Range(0, 50), _ => Assert.True(room.TryTake(Honest, NewSegment())));
+    }
+
+    [Fact]
+    public void A_flood_has_one_block_in_consensus_while_another_address_is_active_and_no_limit_afterwards()
+    {
+        var honest = Submit(Honest);
+        var flood = Enumerable.Range(0, 100).Select(_ => Submit(Hostile)).ToList();
+        Assert.Equal(1 + BlockCommands, _ordered.Count);
+
+        _scheduler.End(flood[0]);
+        _scheduler.End(Submit(Honest));
+        Assert.Equal(3 + BlockCommands, _ordered.Count);
+
+        _scheduler.End(honest);
+        _time.Advance(TimeSpan.FromSeconds(5));
+        _scheduler.Addresses.Sweep();
+        Assert.Equal(102, _ordered.Count);
+    }
+
+    [Fact]
+    public void The_only_gateway_in_use_may_fill_the_whole_pipeline()
+    {
+        _scheduler.Addresses.Executed(here: 1_000, inAll: 1_000);
+        Submit(Honest);
+        for (var i = 0; i < 100; i++)
+            Submit(Hostile);
+
+        Assert.Equal(1 + (6 * BlockCommands), _ordered.Count);
+    }
+
+    [Fact]
+    public void Retries_that_consensus_holds_back_block_no_first_copy()
+    {
+        var expensive = new ExecutionTurns.Client();
+        expensive.Measure(1, TimeSpan.FromSeconds(1));
+        Submit(Hostile, expensive, isRetry: true);
+        Submit(Hostile, expensive, isRetry: true);
+        Submit(Honest, expensive);
+
+        Assert.Equal([true, false], _ordered.Select(arrived => arrived.IsRetry));
+    }
+
+    private CommandSegment NewSegment() => TestValidators.Segment(++_sessions, 1, new byte[1]);
+
+    private GatewayBatch Submit(IPAddress address, ExecutionTurns.Client? costs = null, bool isRetry = false)
+    {
+        var batch = new GatewayBatch(NewSegment(), address, costs ?? new(), _time.GetTimestamp()) { IsRetry = isRetry };
+        _scheduler.Order(batch);
+        _scheduler.GoOn();
+        return batch;
+    }
+}
