@@ -44,7 +44,7 @@ app.Use(async (context, next) =>
     }
     catch (HotStuffClientException problem)
     {
-        var status = problem.Reason == ClientFailure.CommandTooLarge ? 413 : 503;
+        var status = problem is { Reason: ClientFailure.CommandTooLarge, MayHaveRun: false } ? 413 : 503;
         await Results.Problem($"{problem.Reason}: {problem.Message}", statusCode: status).ExecuteAsync(context);
     }
 });
