@@ -11,8 +11,11 @@ internal sealed class Posted(object message, ReplicaId? sender = null)
     private ReplicaEvent? _event;
     private Refusal _refusal;
 
-    /// <summary>A <see cref="ConsensusMessage"/> or an <see cref="Effect.PassOn"/>.</summary>
+    /// <summary>See <see cref="Envelope.Message"/>.</summary>
     public object Message => message;
+
+    /// <summary>The request or response, if this is a catch-up message.</summary>
+    public SyncPacket? Sync { get; init; }
 
     public ReplicaEvent? Open(MessageVerifier verifier, out Refusal refusal)
     {

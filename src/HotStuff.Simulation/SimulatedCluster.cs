@@ -12,7 +12,11 @@ namespace HotStuff.Simulation;
 /// </param>
 /// <param name="FromNode">The sender's index in <see cref="SimulatedCluster.Replicas"/>.</param>
 /// <param name="ToNode">The receiver's index in <see cref="SimulatedCluster.Replicas"/>.</param>
-public readonly record struct Envelope(ReplicaId From, ReplicaId To, object Message, int FromNode, int ToNode);
+public readonly record struct Envelope(ReplicaId From, ReplicaId To, object Message, int FromNode, int ToNode)
+{
+    /// <summary>The actual request or response behind an <see cref="Effect.FetchBlocks"/>.</summary>
+    internal Sync.SyncMessage? Sync { get; init; }
+}
 
 /// <summary>
 /// A deterministic, single-threaded cluster in virtual time. Replicas, verifiers and state machines are real; network, timers and disks are
@@ -57,6 +61,7 @@ public sealed class SimulatedCluster
         leaders = OneOfEachView(leaders ?? (committee => new RoundRobin(committee)));
         var first = new SimulatedEpoch(Keys.Committee, Rules, leaders(Keys.Committee), Keys.CreateVerifier()) { Limits = Options.Limits };
         Epochs = new SimulatedEpochs(first, leaders, name => rules ?? ProtocolRules.Create(name) ?? Rules, Keys);
+        Checkpoints = new SimulatedCheckpoints(this);
         Inquires = twins is not { Count: > 0 };
         _replicas = [.. Keys.Committee.Members.Concat(twins ?? []).Select((id, node) => new SimulatedReplica(this, id, node))];
     }
@@ -76,8 +81,7 @@ public sealed class SimulatedCluster
     /// <summary>Snapshot interval in blocks. Older blocks are pruned; null keeps all.</summary>
     internal int? KeptBlocks { get; init; }
 
-    /// <summary>The height of the latest certified snapshot.</summary>
-    internal int Certified { get; set; }
+    internal SimulatedCheckpoints Checkpoints { get; }
 
     /// <summary>Whether replicas use signer processes.</summary>
     internal bool HasSigners { get; init; }
@@ -200,7 +204,7 @@ public sealed class SimulatedCluster
             var receiver = Replicas[node];
             if (receiver.Id != to || node == from)
                 continue;
-            var envelope = new Envelope(Replicas[from].Id, to, posted.Message, from, node);
+            var envelope = new Envelope(Replicas[from].Id, to, posted.Message, from, node) { Sync = posted.Sync?.Message };
             Watch(envelope);
             if (!Deliver(envelope))
                 continue;
@@ -222,7 +226,10 @@ public sealed class SimulatedCluster
             if (!receiver.IsUp)
                 return;
             Arrived?.Invoke(envelope, sent);
-            receiver.Receive(posted, envelope.From);
+            if (posted.Sync is { } packet)
+                receiver.Sync.Receive(packet, envelope.From);
+            else
+                receiver.Receive(posted, envelope.From);
         });
     }
 

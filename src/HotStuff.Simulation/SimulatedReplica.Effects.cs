@@ -1,13 +1,10 @@
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 
 /// <content>The effect interpreter.</content>
 public sealed partial class SimulatedReplica
 {
-    private const int LongestAnswer = 256;
-
     private void Interpret(Effect effect)
     {
         switch (effect)
@@ -51,13 +48,9 @@ public sealed partial class SimulatedReplica
                     _cluster.Executed(this, block, results);
                 }
 
-                CertifySnapshot();
-
                 break;
             case Effect.Restart restart:
-                Disk.Restart(
-                    _cluster.Replicas.First(replica => replica.HasSnapshotOf(restart.Root))
-                        .Committed.Take((int)restart.Root.Height.Number));
+                Sync.Restart(restart.Root);
                 Execute(Disk.Committed);
                 _cluster.Executed(this, restart.Root, []);
                 break;
@@ -68,7 +61,7 @@ public sealed partial class SimulatedReplica
                 _timers[(int)stop.Kind] = 0;
                 break;
             case Effect.FetchBlocks fetch:
-                Fetch(fetch);
+                Sync.Fetch(fetch);
                 break;
             case Effect.Refused refused:
                 Count(refused.Reason);
@@ -117,108 +110,5 @@ public sealed partial class SimulatedReplica
             _timers[kind] = 0;
             Advance(new ReplicaEvent.TimerFired(start.Timer));
         });
-    }
-
-    /// <summary>
-    /// Fetches blocks in one round trip: from disk, then from the first peer with a valid response. Peers rotate, since one may be
-    /// Byzantine.
-    /// </summary>
-    private void Fetch(Effect.FetchBlocks fetch)
-    {
-        var peers = new List<SimulatedReplica>();
-        var delay = TimeSpan.FromMilliseconds(1);
-        var first = _fetches++;
-        for (var i = 0; i < _cluster.Replicas.Count; i++)
-        {
-            var peer = _cluster.Replicas[(Node + first + i) % _cluster.Replicas.Count];
-            var question = new Envelope(Id, peer.Id, fetch, Node, peer.Node);
-            var answer = new Envelope(peer.Id, Id, fetch, peer.Node, Node);
-            if (peer == this || !peer.IsUp || !_cluster.Deliver(question) || !_cluster.Deliver(answer))
-                continue;
-            if (peers.Count == 0)
-                delay = _cluster.Latency(question) + _cluster.Latency(answer);
-            peers.Add(peer);
-        }
-
-        Schedule(delay, () =>
-        {
-            if (Find(fetch, peers) is not { } found || MessageVerifier.VerifyChain(fetch.Head, found) is not { } verified)
-            {
-                if (FindSnapshot(peers) is { } root)
-                    Advance(new ReplicaEvent.CheckpointFetched(MessageVerifier.VerifyChain(root.Id, [root])!.Value[0]));
-                return;
-            }
-
-            foreach (var block in found)
-                Disk.Keep(block);
-            Advance(new ReplicaEvent.BlocksFetched(verified));
-        });
-    }
-
-    /// <summary>The requested blocks, newest first; null if any is unavailable.</summary>
-    private List<Block>? Find(Effect.FetchBlocks fetch, List<SimulatedReplica> peers)
-    {
-        var found = new List<Block>();
-        var missing = fetch.Head;
-        while (true)
-        {
-            for (var own = Disk.Find(missing); own is not null && own.Height > fetch.Above; own = Disk.Find(missing))
-            {
-                found.Add(own);
-                missing = own.Parent;
-            }
-
-            if (found.Count > 0 && found[^1].Height == fetch.Above.Next)
-                return found;
-            var run = peers.Select(peer => peer.Answer(missing, fetch.Above))
-                .FirstOrDefault(run => MessageVerifier.VerifyChain(missing, run) is not null);
-            if (run is null)
-                return null;
-            found.AddRange(run);
-            missing = run[^1].Parent;
-        }
-    }
-
-    /// <summary>The last block of the peers' latest certified snapshot in this epoch; null unless it is ahead.</summary>
-    private Block? FindSnapshot(List<SimulatedReplica> peers)
-    {
-        var (epoch, own) = (Epoch.Committee.Epoch, Disk.Committed.Count);
-        return peers.Where(peer => peer.Behaviour is null)
-            .Select(peer => peer.Committed.Take(_cluster.Certified).Skip(own).LastOrDefault(block => block.Epoch == epoch))
-            .OfType<Block>()
-            .MaxBy(block => block.Height);
-    }
-
-    private bool HasSnapshotOf(Block block) =>
-        Disk.Committed.Count >= block.Height.Number && Disk.Committed[(int)block.Height.Number - 1].Id == block.Id;
-
-    private bool HasPruned(Height height) => height.Number < Math.Min(_cluster.Certified, Disk.Committed.Count);
-
-    /// <summary>A snapshot is certified when a quorum has executed its last block.</summary>
-    private void CertifySnapshot()
-    {
-        if (_cluster.KeptBlocks is { } kept && Disk.Committed.Count / kept * kept is var height && height > _cluster.Certified
-            && _cluster.Replicas.Count(replica => IsIn(Epoch, replica) && replica.Committed.Count >= height) >= Epoch.Committee.Quorum)
-        {
-            _cluster.Certified = height;
-        }
-
-        static bool IsIn(SimulatedEpoch epoch, SimulatedReplica replica) => epoch.Committee.Contains(replica.Id);
-    }
-
-    private List<Block> Answer(BlockId head, Height above)
-    {
-        var answer = new List<Block>();
-        for (var id = head; answer.Count < LongestAnswer;)
-        {
-            var kept = Disk.Find(id);
-            if ((Behaviour is { } behaviour ? behaviour.Answer(id, kept) : kept) is not { } block
-                || block.Height <= above || HasPruned(block.Height))
-                break;
-            answer.Add(block);
-            id = block.Parent;
-        }
-
-        return answer;
     }
 }

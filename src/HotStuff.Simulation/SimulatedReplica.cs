@@ -25,7 +25,6 @@ public sealed partial class SimulatedReplica
     private ReplicaDriver? _driver;
     private ByzantineContext _context = null!;
     private long _timer;
-    private int _fetches;
     private int? _effectsToCrash;
     private bool _crashesUnflushed;
 
@@ -37,6 +36,7 @@ public sealed partial class SimulatedReplica
         Disk = new SimulatedDisk(cluster.Keys.Committee.Chain);
         Epoch = cluster.Epochs.At(Consensus.Epoch.Genesis);
         _succession = new Succession(id);
+        Sync = new SimulatedSync(cluster, this);
     }
 
     /// <summary>The replica's id.</summary>
@@ -84,6 +84,8 @@ public sealed partial class SimulatedReplica
 
     /// <summary>Its persistent state.</summary>
     public SimulatedDisk Disk { get; private set; }
+
+    internal SimulatedSync Sync { get; }
 
     /// <summary>Its signer process, if any. Byzantine behaviours bypass it.</summary>
     internal RecordedSigner? Signer { get; private set; }
@@ -146,6 +148,7 @@ public sealed partial class SimulatedReplica
         if (_driver is null)
             return;
         DropQueues();
+        Sync.Crash();
         _driver = null;
         _effectsToCrash = null;
         Array.Clear(_timers);
@@ -305,7 +308,7 @@ public sealed partial class SimulatedReplica
         });
     }
 
-    private void Count(Refusal reason) => _refusals[reason] = _refusals.GetValueOrDefault(reason) + 1;
+    internal void Count(Refusal reason) => _refusals[reason] = _refusals.GetValueOrDefault(reason) + 1;
 }
 
 /// <summary>A simulated signer process. Its signing record survives replica crashes.</summary>

@@ -13,14 +13,14 @@ public class GoldenTraceTests
     private const int Seeds = 20;
 
     [Theory]
-    [InlineData("chained", 4, "093bc3618814c8f8")]
-    [InlineData("chained", 7, "1a35fb3203563599")]
-    [InlineData("hotstuff2", 4, "fa5bbe931207309a")]
-    [InlineData("hotstuff2", 7, "4929f4edcfdffd69")]
-    [InlineData("basic", 4, "8d794b97e0d2587a")]
-    [InlineData("basic", 7, "b4b08b35a7b63b48")]
-    [InlineData("fast", 4, "e06c60736a39ebf5")]
-    [InlineData("fast", 7, "3f11389d481c3ac9")]
+    [InlineData("chained", 4, "f5a8810acabd3643")]
+    [InlineData("chained", 7, "b3ff7a5987b7a05e")]
+    [InlineData("hotstuff2", 4, "4a6113fbfbf6d23e")]
+    [InlineData("hotstuff2", 7, "45313c358c4785ec")]
+    [InlineData("basic", 4, "9a0669100336fc06")]
+    [InlineData("basic", 7, "d9da9e1628bbd513")]
+    [InlineData("fast", 4, "554e95e5afd54d1f")]
+    [InlineData("fast", 7, "3bdeaff399c5029a")]
     public void The_traces_of_a_range_of_seeds_are_the_same_byte_for_byte_in_every_process_and_on_every_machine(string protocol, int replicas, string digest)
     {
         using var all = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

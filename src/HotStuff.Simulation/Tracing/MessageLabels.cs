@@ -1,4 +1,5 @@
 using HotStuff.Consensus;
+using HotStuff.Sync;
 
 namespace HotStuff.Simulation;
 
@@ -25,12 +26,30 @@ public sealed class MessageLabels(IProtocolRules rules)
         EpochEnd end => $"EPOCH-END {end.Epoch} {Of(end.Handover.End.Statement.Closing)}",
         Recollection recollection => $"RECOLLECTION {(Latest(recollection.Held) is { } view ? $"of {view}" : "of nothing")}",
         Effect.FetchBlocks fetch => $"FETCH {Of(fetch.Head)}",
+        SyncMessage sync => Of(sync),
         LaneBatch batch => $"LANE {Of(batch.Segment)}",
         LaneMarks => "MARKS",
         ShortProposal proposal => $"SHORT PROPOSAL of {proposal.Order.Length} batches",
         PartsRequest request => $"GET PARTS {Of(request.Block)}",
         Parts parts => $"PARTS {Of(parts.Block)}",
         _ => message.GetType().Name,
+    };
+
+    internal string Of(Envelope envelope) => Of(envelope.Sync ?? envelope.Message);
+
+    private static string Of(SyncMessage message) => message switch
+    {
+        SyncRequest.Blocks blocks when blocks.Head == default => "GET CHECKPOINT",
+        SyncRequest.Blocks blocks => $"FETCH {Of(blocks.Head)}",
+        SyncRequest.Range range => $"FETCH {range.Count} from {range.First}",
+        SyncRequest.Manifest { Piece: int.MaxValue } => "KEEP SNAPSHOT",
+        SyncRequest.Manifest manifest => $"GET MANIFEST {manifest.Piece}",
+        SyncRequest.Chunk chunk => $"GET CHUNK {chunk.Index}",
+        SyncResponse.Blocks { Checkpoint.Value: { } checkpoint } => $"CHECKPOINT {checkpoint.Height}",
+        SyncResponse.Blocks { NewestFirst: [var newest, ..] all } => $"{all.Length} BLOCKS up to {newest.Value.Height}",
+        SyncResponse.Range { OldestFirst: [.., var newest] all } => $"{all.Length} BLOCKS up to {newest.Value.Height}",
+        SyncResponse.Piece { Bytes.IsEmpty: false } => "PIECE",
+        _ => "NOT HERE",
     };
 
     /// <summary>The class by which faults select a message.</summary>

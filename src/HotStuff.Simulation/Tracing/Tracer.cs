@@ -20,10 +20,10 @@ public sealed class Tracer
         {
             var arrives = deliver(envelope);
             if (!arrives)
-                Add(TraceKind.Lost, envelope.FromNode, envelope.ToNode, _labels.Of(envelope.Message));
+                Add(TraceKind.Lost, envelope.FromNode, envelope.ToNode, _labels.Of(envelope));
             return arrives;
         };
-        cluster.Arrived += (envelope, _) => Add(TraceKind.Message, envelope.FromNode, envelope.ToNode, _labels.Of(envelope.Message));
+        cluster.Arrived += (envelope, _) => Add(TraceKind.Message, envelope.FromNode, envelope.ToNode, _labels.Of(envelope));
         cluster.Observe += Observe;
         cluster.Doing += Do;
     }

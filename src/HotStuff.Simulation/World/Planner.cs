@@ -39,6 +39,7 @@ public static class Planner
 
         KeepAnHonestQuorum(faults, Committee.Of(spec.Protocol, spec.Replicas).MaxFaulty);
         KeepCommittees(faults, spec);
+        gst = faults.Select(fault => fault.Until).Append(gst).Max();
         // A network so slow that no view fits into the eighth of a timeout that a failed leader gets (FailedLeaders).
         if (faults.OfType<Fault.ShortViews>().FirstOrDefault() is { } views && views.Chance % 2 == 0)
             delay = views.Longest / DelaysInShortView(spec);
@@ -161,6 +162,10 @@ public static class Planner
                 break;
             case FaultKinds.Snapshots when dice.Chance(300):
                 faults.Add(new Fault.Pruning(dice.Next(), dice.Between(2, 12)));
+                // One replica stays cut off after the other faults have ended, so that it falls several checkpoints behind.
+                var away = 1UL << dice.Below(spec.Replicas);
+                if (dice.Chance(300) && spec.Faults.Contains(FaultKinds.Partition))
+                    faults.Add(new Fault.Partition(Start() / 2, gst + (Second / 2), dice.Next(), spec.Replicas, away, false, Proves: true));
                 break;
             case FaultKinds.Salvage when dice.Chance(150):
                 faults.Add(new Fault.Salvage(Start(), dice.Next()));

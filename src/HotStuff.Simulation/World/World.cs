@@ -39,6 +39,7 @@ public sealed class World
         watch?.Invoke(Cluster);
         Invariants = new Invariants(Cluster);
         Liveness = new Liveness(Cluster);
+        WorldSync.Attach(Cluster, plan);
         History = new History(Invariants.IsCommitted);
         Cluster.Doing += CountViewChanges;
         Cluster.Executed += Reply;

@@ -27,6 +27,8 @@ internal static class Worlds
                 fault => fault is Fault.Crash { Stays: true }, fault => fault is Fault.ShortViews)))
             .Append((Name: "worlds of full mailboxes", Plans: FastWith(
                 fault => fault is Fault.Reconfigure, fault => fault is Fault.Stall)))
+            .Append((Name: "worlds of lying peers", Plans: Plans(new WorldSpec()).Take(10_000)
+                .Where(plan => plan.Faults.OfType<Fault.Byzantine>().Any() && plan.Faults.OfType<Fault.Pruning>().Any())))
             .ToDictionary(hunt => hunt.Name, hunt => (Action)(() => Hunt(hunt.Plans)), StringComparer.Ordinal);
 
     private static IEnumerable<WorldPlan> Plans(WorldSpec spec) =>
