@@ -65,12 +65,13 @@ public sealed class MayHaveRunTests
         cluster.Replicas.ForEach(replica => replica.Replies = false);
         var client = await cluster.ConnectToAllAsync(options => options with { MaxOutstanding = 1 });
         var commands = new ReadOnlyMemory<byte>[] { Command, Command };
-        var (partlySent, unsent) = (client.SubmitManyAsync(commands, new Sink()), client.SubmitManyAsync(commands, new Sink()));
+        var partlySent = client.SubmitManyAsync(commands, new Sink()).AsTask();
+        var unsent = client.SubmitManyAsync(commands, new Sink()).AsTask();
 
         await client.DisposeAsync();
 
-        Assert.True((await FailureOf(partlySent.AsTask())).MayHaveRun);
-        Assert.False((await FailureOf(unsent.AsTask())).MayHaveRun);
+        Assert.True((await FailureOf(partlySent)).MayHaveRun);
+        Assert.False((await FailureOf(unsent)).MayHaveRun);
     }
 
     [Fact]

@@ -51,7 +51,12 @@ public sealed partial class ClientConnection
         Remote = remote;
         Address = (remote as IPEndPoint)?.Address ?? IPAddress.None;
         _credit = new ReadingCredit(
-            () => options.PresentLimits.ClientWindow, () => options.MaxQueryBytes, options.MaxHeldBytes, () => QueuedBytes, shared, Address);
+            () => options.PresentLimits.ClientWindow,
+            () => options.MaxQueryBytes,
+            options.MaxHeldBytes,
+            () => QueuedBytes,
+            shared,
+            Address);
         _throttle = new OverheadThrottle(overhead, options.TimeProvider);
         _sender = new FrameSender(options.MaxQueuedBytes, traffic, _credit.Update);
     }
