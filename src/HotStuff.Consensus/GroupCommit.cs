@@ -8,7 +8,7 @@ namespace HotStuff.Consensus;
 /// </summary>
 internal sealed class GroupCommit
 {
-    /// <summary>Queue length at which peer and client messages are dropped.</summary>
+    /// <summary>Queue length at which the messages of peers and clients that have used their share are dropped.</summary>
     public const int MaxWaiting = 4_096;
 
     private readonly Queue<Effect> _waiting = [];

@@ -23,6 +23,14 @@ public sealed partial class ConsensusActor
         DrainFollowUps();
     }
 
+    private void EnterFromDeferredCheckpoint()
+    {
+        if (_checkpointAfterWrite is not { } checkpoint)
+            return;
+        _checkpointAfterWrite = null;
+        OnLocalEvent(checkpoint, sender: null);
+    }
+
     /// <summary>Switches to the next epoch's replica if this epoch has ended.</summary>
     private void BeginNextEpoch()
     {

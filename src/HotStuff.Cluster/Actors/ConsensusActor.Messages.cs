@@ -61,18 +61,46 @@ public sealed partial class ConsensusActor
 /// <summary>Tells the crypto actor that a step is certified, so its votes need no more verification.</summary>
 internal sealed record StepCertified(Step Step);
 
+/// <summary>Asks the crypto actor to verify a short proposal with its batches, at the expense of its sender's share.</summary>
+internal sealed record VerifyAssembled(AssembledProposal Proposal) : IOwnedTraffic
+{
+    public TrafficOwner? Owner => new TrafficOwner(Proposal.From);
+
+    public int Bytes { get; } = Proposal.Segments.Sum(segment => segment.Encoded.Length);
+}
+
 /// <summary>An event caused by a peer. The consensus mailbox bounds these.</summary>
 /// <param name="Event">The event.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerEvent(ReplicaEvent Event) : IPeerTraffic
+public sealed record PeerEvent(ReplicaEvent Event) : IPeerTraffic, IOwnedTraffic
 {
-    int IPeerTraffic.Size => Event is ReplicaEvent.SpreadReceived received ? received.Message.Size : 0;
+    internal TrafficOwner Owner { get; init; }
+
+    /// <summary>The size of the message that the event came in.</summary>
+    internal int Bytes { get; init; }
+
+    int IPeerTraffic.Size => Bytes;
+
+    TrafficOwner? IOwnedTraffic.Owner => Owner;
+
+    int IOwnedTraffic.Bytes => Bytes;
 }
 
-/// <summary>Arrived commands. The consensus mailbox bounds them and serves them after protocol messages.</summary>
+/// <summary>
+/// Arrived commands. The consensus mailbox bounds them and serves them after protocol messages. Forwarded commands use their forwarder's
+/// share instead, and keep their place among its messages.
+/// </summary>
 /// <param name="Event">The event.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientEvent(ReplicaEvent.CommandsArrived Event) : IClientTraffic;
+public sealed record ClientEvent(ReplicaEvent.CommandsArrived Event) : IClientTraffic, IOwnedTraffic
+{
+    /// <summary>Null for commands of this replica's own clients.</summary>
+    internal TrafficOwner? Owner { get; init; }
+
+    TrafficOwner? IOwnedTraffic.Owner => Owner;
+
+    int IOwnedTraffic.Bytes => Event.Segments.Sum(segment => segment.Encoded.Length);
+}
 
 /// <summary>Introduces the consensus actor to an earlier actor, which drops its input until then, as a network may.</summary>
 /// <param name="Consensus">The consensus actor.</param>

@@ -27,6 +27,7 @@ public sealed partial class ConsensusActor : UntypedActor
     private Setup _setup;
     private EffectInterpreter _interpreter;
     private readonly GroupCommit? _group;
+    private readonly EffectShares? _shares;
     private readonly OperatedReplica _operated;
     private bool _isInStep;
 
@@ -38,6 +39,7 @@ public sealed partial class ConsensusActor : UntypedActor
         _driver = new ReplicaDriver(setup.Replica, setup.Driver, Now) { Intercept = _operated.Intercept };
         _interpreter = new EffectInterpreter(setup, _driver, Context.GetLogger());
         _group = setup.Writer is null ? null : new GroupCommit();
+        _shares = _group is null ? null : new EffectShares(_group);
     }
 
     private static ClockReading Now => new(TimeProvider.System.GetElapsedTime(Started), TimeProvider.System.GetUtcNow());
@@ -87,7 +89,7 @@ public sealed partial class ConsensusActor : UntypedActor
         {
             case var _ when _operated.Withholds(message, Sender):
                 break;
-            case PeerEvent or ClientEvent when _group is { IsFull: true }:
+            case var _ when _shares?.Admit(message, _setup.Replica) is false:
                 // The disk is falling behind. The protocol tolerates message loss.
                 _setup.Counters.Refused(Refusal.OverBound);
                 break;
@@ -196,6 +198,8 @@ public sealed partial class ConsensusActor : UntypedActor
                 _setup.Stored?.ReadAhead(voted);
             if (_group is null || _group.MayDo(effect))
                 _interpreter.Run(effect);
+            else
+                _shares!.OnQueued();
         }
 
         BeginNextEpoch();
@@ -205,14 +209,12 @@ public sealed partial class ConsensusActor : UntypedActor
     private void OnWritten()
     {
         _setup.Counters.Flushed();
+        _shares!.OnWritten();
         foreach (var effect in _group!.Written(_interpreter.Record))
             _interpreter.Run(effect);
         BeginNextEpoch();
         DrainFollowUps();
-        if (_checkpointAfterWrite is not { } checkpoint)
-            return;
-        _checkpointAfterWrite = null;
-        OnLocalEvent(checkpoint, sender: null);
+        EnterFromDeferredCheckpoint();
     }
 
     private void OnPeersChanged(PeersChanged changed)

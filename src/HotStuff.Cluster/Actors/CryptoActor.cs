@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
+using System.Diagnostics;
 using Akka.Actor;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -15,13 +16,20 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 {
     private const int ParallelFrom = 4;
 
+    // Frames that arrive meanwhile wait for a whole batch, whoever sent it. The bytes of a frame bound its number of signatures.
+    private const int MaxBatchFrames = 16;
+    private const int MaxBatchBytesPerPeer = 64 * 1024;
+
     private Setup _setup = setup;
     private readonly List<InboundFrame> _waiting = [];
     private PeersSnapshot _peers = PeersSnapshot.Empty;
     private Step _certified;
+    private bool _isCheckScheduled;
+    private readonly ConsensusMailbox.Queue? _mailbox = ConsensusMailbox.Queue.Of(Context);
 
     // The first leader of an epoch may propose before this replica has entered it. Without that block, the view would time out.
-    private Proposal? _early;
+    // One is kept per sender, because they cannot be verified yet.
+    private readonly Dictionary<TrafficOwner, OtherEpoch> _early = [];
     private IActorRef _consensus = ActorRefs.Nobody;
 
     /// <summary>The actor's dependencies.</summary>
@@ -50,11 +58,10 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
         switch (message)
         {
             case InboundFrame frame:
-                if (_waiting.Count == 0)
-                    Self.Tell(CheckWaiting.Instance);
-                _waiting.Add(frame);
+                Collect(frame);
                 break;
             case CheckWaiting:
+                _isCheckScheduled = false;
                 Check();
                 break;
             case Effect.CombineVotes or Effect.CombineComplaints or Effect.CombineEnds:
@@ -63,8 +70,8 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
                     NoteCertified(formed.Certificate.Value.Step);
                 Sender.Tell(combined);
                 break;
-            case AssembledProposal assembled:
-                Deliver(_setup.Decoder.Decode(assembled) is { } proposal ? Checked(proposal) : Outcome.Refused(Refusal.BadPayload));
+            case VerifyAssembled assembled:
+                Check(assembled);
                 break;
             case StepCertified certified:
                 NoteCertified(certified.Step);
@@ -72,9 +79,9 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
             case PresentEpoch present:
                 _setup = _setup with { Verifier = present.Verifier, Epoch = present.Configuration.Epoch };
                 _certified = default;
-                if (_early is { } early && early.Epoch == _setup.Epoch)
-                    Deliver(Checked(early));
-                _early = null;
+                foreach (var early in _early.Values.Where(early => early.Message.Epoch == _setup.Epoch))
+                    Deliver(Checked(early.Message, early));
+                _early.Clear();
                 break;
             case PeersChanged changed:
                 _peers = changed.Peers;
@@ -90,22 +97,53 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 
     private void NoteCertified(Step step) => _certified = step > _certified ? step : _certified;
 
+    private void Collect(InboundFrame frame)
+    {
+        var peer = frame.Source?.Peer;
+        var bytesOfPeer = 0;
+        foreach (var waiting in _waiting)
+            bytesOfPeer += waiting.Source?.Peer == peer ? waiting.Size : 0;
+        if (_waiting.Count == MaxBatchFrames || bytesOfPeer >= MaxBatchBytesPerPeer)
+            Check();
+        _waiting.Add(frame);
+        if (_isCheckScheduled)
+            return;
+        _isCheckScheduled = true;
+        Self.Tell(CheckWaiting.Instance);
+    }
+
+    private void Check(VerifyAssembled assembled)
+    {
+        var start = Stopwatch.GetTimestamp();
+        var proposal = _setup.Decoder.Decode(assembled.Proposal);
+        Deliver(proposal is null ? Outcome.Refused(Refusal.BadPayload) : Checked(proposal, assembled));
+        _mailbox?.Charge(assembled.Owner!.Value, Stopwatch.GetElapsedTime(start));
+    }
+
     private void Check()
     {
         if (_waiting.Count < ParallelFrom || Environment.ProcessorCount == 1)
         {
             foreach (var frame in _waiting)
-                Deliver(Checked(frame));
+                Deliver(Charged(frame));
         }
         else
         {
             var outcomes = new Outcome[_waiting.Count];
-            Parallel.For(0, outcomes.Length, i => outcomes[i] = Checked(_waiting[i]));
+            Parallel.For(0, outcomes.Length, i => outcomes[i] = Charged(_waiting[i]));
             foreach (var outcome in outcomes)
                 Deliver(outcome);
         }
 
         _waiting.Clear();
+    }
+
+    private Outcome Charged(InboundFrame frame)
+    {
+        var start = Stopwatch.GetTimestamp();
+        var outcome = Checked(frame);
+        _mailbox?.Charge(TrafficOwner.Of(frame.Source), Stopwatch.GetElapsedTime(start));
+        return outcome;
     }
 
     /// <summary>Decodes and verifies one frame. Calls run in parallel and must not change the actor's state.</summary>
@@ -128,36 +166,38 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
         }
 
         if (message.LinkToken is not null)
-            frame.Source?.Prove();
-        var outcome = Checked(message);
+            frame.Source?.Prove(message.From);
+        var outcome = Checked(message, frame);
         if (outcome.Refusal is Refusal.BadSignature)
             frame.Source?.Refuse(TransportRefusal.Forged);
         return outcome;
     }
 
-    private Outcome Checked(PeerMessage message) => message switch
+    private Outcome Checked(PeerMessage message, IOwnedTraffic frame) => message switch
     {
-        ProtocolMessage protocol => Checked(protocol.Message),
+        ProtocolMessage protocol => Checked(protocol.Message, frame),
         InboundCheckpointShare share => ForSnapshots(_setup.Verifier.Verify(share.Message)),
         CheckpointNotice notice => ForSnapshots(_setup.Verifier.Verify(notice.Certificate)),
         PassOn passOn => new Outcome(_consensus, new ClientEvent(
-            new ReplicaEvent.CommandsArrived(Authentic(passOn.Segments), PassedOn: true) { ForwardedBy = passOn.From })),
+            new ReplicaEvent.CommandsArrived(Authentic(passOn.Segments), PassedOn: true) { ForwardedBy = passOn.From })
+        { Owner = frame.Owner }),
         SpreadFrame { Message: LaneBatch batch } when Authentic([batch.Segment]).IsEmpty => default,
-        SpreadFrame spread => new Outcome(_consensus, new PeerEvent(new ReplicaEvent.SpreadReceived(spread.From, spread.Message))),
+        SpreadFrame spread => ForConsensus(new ReplicaEvent.SpreadReceived(spread.From, spread.Message), frame),
         _ => new Outcome(_setup.Sync, message),
     };
 
-    private Outcome Checked(ConsensusMessage message)
+    private Outcome Checked(ConsensusMessage message, IOwnedTraffic cause)
     {
         if (message.Epoch != _setup.Epoch)
-            return new Outcome(_consensus, new OtherEpoch(message.From, message));
+            return new Outcome(_consensus, new OtherEpoch(message.From, message, cause.Owner, cause.Bytes));
         // n-f votes form the certificate; verifying later ones would be wasted work.
         if (message is Vote late && late.Statement.Step <= _certified)
             return default;
-        return _setup.Verifier.Open(message, out var refusal) is { } happened
-            ? new Outcome(_consensus, new PeerEvent(happened))
-            : Outcome.Refused(refusal);
+        return _setup.Verifier.Open(message, out var refusal) is { } happened ? ForConsensus(happened, cause) : Outcome.Refused(refusal);
     }
+
+    private Outcome ForConsensus(ReplicaEvent happened, IOwnedTraffic cause) =>
+        new(_consensus, new PeerEvent(happened) { Owner = cause.Owner ?? default, Bytes = cause.Bytes });
 
     /// <summary>Drops forwarded batches that fail verification, which their forwarder must have skipped.</summary>
     private ImmutableArray<CommandSegment> Authentic(ImmutableArray<CommandSegment> segments) => segments.RemoveAll(segment =>
@@ -176,8 +216,8 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 
     private void Deliver(Outcome outcome)
     {
-        if (outcome.Message is OtherEpoch { Message: Proposal proposal } && proposal.Epoch == _setup.Epoch.Next)
-            _early = proposal;
+        if (outcome.Message is OtherEpoch { Message: Proposal proposal } other && proposal.Epoch == _setup.Epoch.Next)
+            _early[new TrafficOwner(other.Owner?.Peer)] = other;
         if (outcome.Refusal is { } refusal)
             _setup.Counters.Refused(refusal);
         else if (outcome.Message is not null)

@@ -66,7 +66,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ReplicaDrive
                 Send(spread);
                 break;
             case Effect.Verify verify:
-                setup.Crypto.Tell(verify.Proposal);
+                setup.Crypto.Tell(new VerifyAssembled(verify.Proposal));
                 break;
             case Effect.Echo echo:
                 FollowUps.Enqueue(new ReplicaEvent.Echoed(echo.Message));

@@ -8,7 +8,7 @@ namespace HotStuff.Cluster;
 internal sealed record PresentEpoch(EpochConfiguration Configuration, MessageVerifier Verifier, IReplicaSigner Signer);
 
 /// <summary>An unverified protocol message from another epoch.</summary>
-internal sealed record OtherEpoch(ReplicaId From, ConsensusMessage Message) : IPeerTraffic;
+internal sealed record OtherEpoch(ReplicaId From, ConsensusMessage Message, TrafficOwner? Owner, int Bytes) : IOwnedTraffic;
 
 /// <summary>Admits the new validators of a proposed epoch as peers.</summary>
 /// <param name="Next">An epoch with at least one approval. Null only refreshes the addresses and keys of the links.</param>

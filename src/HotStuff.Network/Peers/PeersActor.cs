@@ -185,7 +185,7 @@ public sealed partial class PeersActor : UntypedActor, IWithTimers
             return;
         }
 
-        proof.Source?.Prove();
+        proof.Source?.Prove(proof.From);
 
         var isNew = !link!.Proven || link.Instance != proof.Instance;
         if (isNew)

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.ComponentModel;
 using Akka.Actor;
 using Akka.Configuration;
@@ -8,8 +7,9 @@ using Akka.Dispatch.MessageQueues;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Non-blocking mailbox of two FIFO queues, with <see cref="IClientTraffic"/> served last. Peer and client traffic have separate bounds;
-/// excess messages are dropped (<see cref="MailboxDrops"/>).
+/// Mailbox in which every peer has a fair share of the capacity and of the actor's time, and <see cref="IClientTraffic"/> has low priority.
+/// Each sender's messages keep their order. Peer and client traffic have separate bounds; excess messages are dropped
+/// (<see cref="MailboxDrops"/>).
 /// </summary>
 /// <remarks>Local messages (timers, replies) are unbounded: losing one would stall the protocol, and they arrive only on request.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -27,52 +27,63 @@ public sealed class ConsensusMailbox(Settings settings, Config config)
     /// <summary>Multi-producer, single-consumer queue, bounded by message counts and <see cref="IPeerTraffic.Size"/>.</summary>
     public sealed class Queue(int maxPeer, long maxPeerBytes, int maxClient, MailboxDrops drops) : IMessageQueue
     {
-        private readonly ConcurrentQueue<Envelope> _first = new();
-        private readonly ConcurrentQueue<Envelope> _second = new();
-        private int _peer;
-        private long _peerBytes;
-        private int _client;
+        /// <summary>The most peer messages that a local message waits for, and that clients wait for between two of theirs.</summary>
+        internal const int MaxPeerRun = 16;
+
+        private readonly Lock _lock = new();
+        private readonly PeerShares _peers = new(maxPeer, maxPeerBytes);
+        private readonly Queue<(Envelope Envelope, long Arrival, long Due)> _local = new();
+        private readonly Queue<Envelope> _clients = new();
+        private long _arrivals;
+        private long _peersServed;
+        private long _clientsDue;
+        private volatile int _count;
 
         /// <inheritdoc/>
-        public bool HasMessages => !_first.IsEmpty || !_second.IsEmpty;
+        public bool HasMessages => _count > 0;
 
         /// <inheritdoc/>
-        public int Count => _first.Count + _second.Count;
+        public int Count => _count;
 
         /// <inheritdoc/>
         public void Enqueue(IActorRef receiver, Envelope envelope)
         {
-            switch (envelope.Message)
+            lock (_lock)
             {
-                case IClientTraffic when !TryEnter(ref _client, maxClient):
-                    drops.CountClient();
-                    break;
-                case IClientTraffic:
-                    _second.Enqueue(envelope);
-                    break;
-                case IPeerTraffic peer when !TryEnter(peer):
-                    drops.CountPeer();
-                    break;
-                default:
-                    _first.Enqueue(envelope);
-                    break;
+                switch (envelope.Message)
+                {
+                    case IOwnedTraffic { Owner: { } owner } owned:
+                        AddPeer(owner, envelope, owned.Bytes);
+                        break;
+                    case IClientTraffic:
+                        AddClient(envelope);
+                        break;
+                    case IPeerTraffic peer:
+                        AddPeer(owner: default, envelope, peer.Size);
+                        break;
+                    default:
+                        _local.Enqueue((envelope, ++_arrivals, _peersServed + MaxPeerRun));
+                        break;
+                }
+
+                _count = _peers.Count + _local.Count + _clients.Count;
             }
         }
 
         /// <inheritdoc/>
         public bool TryDequeue(out Envelope envelope)
         {
-            if (_first.TryDequeue(out envelope))
-            {
-                if (envelope.Message is IPeerTraffic peer)
-                    Leave(peer);
-                return true;
-            }
-
-            if (!_second.TryDequeue(out envelope))
+            envelope = default;
+            if (_count == 0)
                 return false;
-            Interlocked.Decrement(ref _client);
-            return true;
+            lock (_lock)
+            {
+                var found = (_peersServed >= _clientsDue && TryTakeClient(out envelope))
+                    || TryTakeProtocol(out envelope)
+                    || TryTakeClient(out envelope);
+                _count = _peers.Count + _local.Count + _clients.Count;
+                return found;
+            }
         }
 
         /// <inheritdoc/>
@@ -82,26 +93,50 @@ public sealed class ConsensusMailbox(Settings settings, Config config)
                 deadletters.Enqueue(owner, envelope);
         }
 
-        private bool TryEnter(IPeerTraffic message)
+        /// <summary>The queue of the actor that is running; null if it has another kind of mailbox.</summary>
+        internal static Queue? Of(IActorContext context) => (context as ActorCell)?.Mailbox?.MessageQueue as Queue;
+
+        /// <summary>Counts time that the actor has spent on a message against its sender's share.</summary>
+        internal void Charge(TrafficOwner owner, TimeSpan time)
         {
-            if (Interlocked.Increment(ref _peer) <= maxPeer & Interlocked.Add(ref _peerBytes, message.Size) <= maxPeerBytes)
-                return true;
-            Leave(message);
-            return false;
+            lock (_lock)
+                _peers.Charge(owner, time);
         }
 
-        private void Leave(IPeerTraffic message)
+        private void AddPeer(TrafficOwner owner, Envelope envelope, int size)
         {
-            Interlocked.Decrement(ref _peer);
-            Interlocked.Add(ref _peerBytes, -message.Size);
+            if (_peers.Add(owner, new PeerShares.Entry(envelope, size, ++_arrivals)) is > 0 and var dropped)
+                drops.CountPeer(dropped);
         }
 
-        private static bool TryEnter(ref int count, int max)
+        private void AddClient(Envelope envelope)
         {
-            if (Interlocked.Increment(ref count) <= max)
+            if (_clients.Count == 0)
+                _clientsDue = _peersServed + MaxPeerRun;
+            if (_clients.Count < maxClient)
+                _clients.Enqueue(envelope);
+            else
+                drops.CountClient();
+        }
+
+        private bool TryTakeClient(out Envelope envelope)
+        {
+            _clientsDue = _peersServed + MaxPeerRun;
+            return _clients.TryDequeue(out envelope);
+        }
+
+        // No peer message overtakes a local one, which may announce the link or the epoch that the peer message needs.
+        private bool TryTakeProtocol(out Envelope envelope)
+        {
+            var hasLocal = _local.TryPeek(out var local);
+            if ((!hasLocal || _peersServed < local.Due) && _peers.TryTake(hasLocal ? local.Arrival : long.MaxValue, out envelope))
+            {
+                _peersServed++;
                 return true;
-            Interlocked.Decrement(ref count);
-            return false;
+            }
+
+            envelope = hasLocal ? _local.Dequeue().Envelope : default;
+            return hasLocal;
         }
     }
 }
@@ -122,7 +157,7 @@ public sealed class MailboxDrops : IExtension
     /// <summary>The counts of a system.</summary>
     public static MailboxDrops Of(ActorSystem system) => system.WithExtension<MailboxDrops, Provider>();
 
-    internal void CountPeer() => Interlocked.Increment(ref _peer);
+    internal void CountPeer(int messages) => Interlocked.Add(ref _peer, messages);
 
     internal void CountClient() => Interlocked.Increment(ref _client);
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Akka.Actor;
 using Akka.Remote.Transport;
+using HotStuff.Consensus;
 
 namespace HotStuff.Network;
 
@@ -25,6 +26,7 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
     private long _heard = TimeProvider.System.GetTimestamp();
     private int _strikes;
     private int _unproven;
+    private ReplicaId _peer;
     private volatile bool _isProven;
     private volatile bool _isOver;
 
@@ -32,6 +34,8 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
     public Address? Origin { get; private set; }
 
     public bool IsProven => _isProven;
+
+    public ReplicaId? Peer => _isProven ? _peer : null;
 
     public long Since { get; } = TimeProvider.System.GetTimestamp();
 
@@ -70,10 +74,11 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
         Volatile.Write(ref _unproven, 0);
     }
 
-    public void Prove()
+    public void Prove(ReplicaId peer)
     {
         if (_isProven)
             return;
+        _peer = peer;
         _isProven = true;
         (connection as SocketConnection)?.Trust();
     }
@@ -116,7 +121,7 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
         if (!gate.IsPeer(origin) || (peer is { } replica && gate.Setup.ReplicaAt(origin) != replica))
             return TransportRefusal.NotAPeer;
         if (peer is not null)
-            Prove();
+            Prove(peer.Value);
         Origin = origin;
         Volatile.Write(ref _originPath, Encoding.UTF8.GetBytes(PeerGate.PathOf(origin) + "/"));
         gate.MakeRoom(origin);
@@ -176,9 +181,12 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
 /// <summary>A frame's connection, for feedback after verification. Thread-safe.</summary>
 internal interface IFrameSource
 {
+    /// <summary>The replica that first authenticated over this connection; null until then.</summary>
+    ReplicaId? Peer { get; }
+
     /// <summary>Counts a violation. Repeated violations close the connection.</summary>
     void Refuse(TransportRefusal reason);
 
     /// <summary>Marks the connection as authenticated.</summary>
-    void Prove();
+    void Prove(ReplicaId peer);
 }

@@ -51,7 +51,7 @@ public sealed class OutboundFrame(string manifest, byte[] bytes) : IWireMessage
 
 /// <summary>A raw received message. <see cref="WireDecoder"/> decodes it later, outside the transport.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class InboundFrame(string manifest, ReadOnlyMemory<byte> bytes) : IPeerTraffic
+public sealed class InboundFrame(string manifest, ReadOnlyMemory<byte> bytes) : IPeerTraffic, IOwnedTraffic
 {
     /// <summary>The claimed message kind.</summary>
     public string Manifest { get; } = manifest;
@@ -64,6 +64,10 @@ public sealed class InboundFrame(string manifest, ReadOnlyMemory<byte> bytes) : 
 
     /// <inheritdoc/>
     public int Size => Bytes.Length;
+
+    TrafficOwner? IOwnedTraffic.Owner => TrafficOwner.Of(Source);
+
+    int IOwnedTraffic.Bytes => Size;
 }
 
 /// <summary>Derives all wire size limits from an epoch's limits.</summary>

@@ -8,13 +8,30 @@ namespace HotStuff.Cluster;
 /// A well-formed peer message, with lengths, counts and indexes in bounds. Signatures, certificates and tokens are unverified.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record PeerMessage : IPeerTraffic
+public abstract record PeerMessage : IPeerTraffic, IOwnedTraffic
 {
     /// <summary>The claimed sender; always a known replica.</summary>
     public abstract ReplicaId From { get; }
 
     /// <summary>The token that must match the sender's link; null for a message that proves itself.</summary>
     internal virtual UInt128? LinkToken => null;
+
+    // Handshake messages are queued before their sender is verified.
+    TrafficOwner? IOwnedTraffic.Owner => this switch
+    {
+        Hello hello => TrafficOwner.Of(hello.Source),
+        LinkProof proof => TrafficOwner.Of(proof.Source),
+        _ => new TrafficOwner(From),
+    };
+
+    int IOwnedTraffic.Bytes => this switch
+    {
+        BlockResponse response => response.Blocks.Sum(block => block.Value.Size),
+        RangeResponse response => response.Blocks.Sum(block => block.Value.Size),
+        SnapshotResponse response => response.Piece.Length,
+        SnapshotRequest request => request.Pages.Length,
+        _ => 0,
+    };
 }
 
 /// <summary>An unverified proposal.</summary>

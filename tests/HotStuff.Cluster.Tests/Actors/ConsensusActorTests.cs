@@ -98,6 +98,31 @@ public sealed class ConsensusActorTests : ActorTests
     }
 
     [Fact]
+    public void A_peer_that_fills_the_queue_behind_a_write_loses_only_its_own_messages()
+    {
+        var (validators, disk) = (TestValidators.Four, CreateTestProbe());
+        var verifier = new MessageVerifier(validators.Genesis);
+        var actor = ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(1, Store()) with { Writer = disk }));
+        actor.Tell(Changed([.. new[] { 0, 2, 3 }.Select(Peer)]));
+        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Segment], PassedOn: false)));
+        disk.ExpectMsg<WriterActor.Write>();
+        for (var i = 0; i < 2 * GroupCommit.MaxWaiting; i++)
+            actor.Tell(InquiryOf(3));
+        var dropped = _counters.RefusedFor(Refusal.OverBound);
+        Assert.True(dropped >= GroupCommit.MaxWaiting);
+
+        actor.Tell(InquiryOf(2));
+        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([TestValidators.Segment(8, 1, [1])], PassedOn: false)));
+        actor.Tell(WriterActor.Written.Instance);
+
+        Assert.Equal(dropped, _counters.RefusedFor(Refusal.OverBound));
+        Assert.Contains("A1 to 2", Frames());
+
+        PeerEvent InquiryOf(int peer) =>
+            new(verifier.Open(new Inquiry(new ReplicaId(peer), 1), out _)!) { Owner = new TrafficOwner(new ReplicaId(peer)) };
+    }
+
+    [Fact]
     public void A_checkpoint_of_a_later_epoch_waits_for_the_write_of_the_present_one()
     {
         var (genesis, signers) = (TestValidators.Four.Genesis, TestValidators.Four.Signers);

@@ -181,6 +181,46 @@ public sealed class CryptoActorTests : ActorTests
     }
 
     [Fact]
+    public void A_replayed_message_uses_the_share_of_its_connection_and_not_that_of_its_signer()
+    {
+        var (source, replayed) = (new RecordedSource { Peer = new ReplicaId(2) }, WireEncoder.Encode(Validators.FirstProposal()));
+        var forward = WireEncoder.Encode(new PassOn(TokenOf(2), new ReplicaId(2), [Samples.Segment]), Samples.Limits).Single();
+        _actor.Tell(new InboundFrame(replayed.Manifest, replayed.Bytes) { Source = source });
+        _actor.Tell(new InboundFrame(forward.Manifest, forward.Bytes) { Source = source });
+
+        var proposal = _consensus.ExpectMsg<PeerEvent>();
+        Assert.Equal((source.Peer, replayed.Bytes.Length), (proposal.Owner.Peer, proposal.Bytes));
+        Assert.Equal(source.Peer, _consensus.ExpectMsg<ClientEvent>().Owner?.Peer);
+    }
+
+    [Theory]
+    [InlineData(1, 16)]
+    [InlineData(100_000, 1)]
+    public void A_vote_waits_for_few_of_the_expensive_frames_that_another_peer_sent_before_it(int bytes, int batch)
+    {
+        using var system = ActorSystem.Create("flooded", """
+            fair {
+              mailbox-type = "HotStuff.Cluster.ConsensusMailbox, HotStuff.Network"
+              max-peer-messages = 1000
+              max-peer-bytes = 100000000
+              max-client-messages = 1
+            }
+            """);
+        var actor = system.ActorOf(Props().WithMailbox("fair"));
+        Introduce(actor);
+        using var flooder = new SlowSource();
+        actor.Tell(new ConsensusReady(Recorder(_ => TestActor.Tell(flooder.Checked))));
+        var junk = new InboundFrame("X9", new byte[bytes]) { Source = flooder };
+        for (var i = 0; i < 200; i++)
+            actor.Tell(junk);
+        actor.Tell(new InboundFrame(Manifests.Vote, Encoded(Validators.Vote(1, _block)).Bytes) { Source = new RecordedSource { Peer = new(1) } });
+        flooder.Start.Set();
+
+        // The batch in progress, the next one, and that of the vote.
+        Assert.InRange(ExpectMsg<int>(TimeSpan.FromSeconds(30)), 1, 3 * batch);
+    }
+
+    [Fact]
     public void Good_shares_are_combined_and_bad_ones_named()
     {
         var votes = new[] { 0, 1, 2 }.Select(signer => Validators.Vote(signer, _block)).ToList();
@@ -220,6 +260,10 @@ public sealed class CryptoActorTests : ActorTests
         var block = Block.Create(chain, new Epoch(1), new View(1), new Height(1), leader, Block.GenesisCertificate(chain), []);
         Tell(WireEncoder.Encode(new Proposal(block, null, Validators.FirstProposal().Signature)));
         _consensus.ExpectMsg<OtherEpoch>();
+        // Another peer's junk does not displace it.
+        var junk = WireEncoder.Encode(new Proposal(block, null, Validators.Signers[2].Sign([1])));
+        _actor.Tell(new InboundFrame(junk.Manifest, junk.Bytes) { Source = new RecordedSource { Peer = new ReplicaId(2) } });
+        _consensus.ExpectMsg<OtherEpoch>();
         Assert.Empty(_counters.Refusals);
 
         var next = NextEpoch.Draft(EpochConfiguration.Of(Validators.Genesis)).Configuration;
@@ -227,7 +271,7 @@ public sealed class CryptoActorTests : ActorTests
 
         // Its signature is that of another block.
         Nothing();
-        Assert.Single(_counters.Refusals);
+        Assert.Equal(2, _counters.Refusals.Sum(refusal => refusal.Value));
     }
 
     private Props Props() => CryptoActor.Props(new CryptoActor.Setup(
@@ -253,5 +297,31 @@ public sealed class CryptoActorTests : ActorTests
         _consensus.ExpectNoMsg(TimeSpan.Zero);
         _sync.ExpectNoMsg(TimeSpan.Zero);
         _peers.ExpectNoMsg(TimeSpan.Zero);
+    }
+
+    /// <summary>A connection of peer 2 whose undecodable frames take long to check, and are not checked before <see cref="Start"/>.</summary>
+    private sealed class SlowSource : IFrameSource, IDisposable
+    {
+        private int _checked;
+
+        public ManualResetEventSlim Start { get; } = new();
+
+        public int Checked => Volatile.Read(ref _checked);
+
+        public ReplicaId? Peer => new ReplicaId(2);
+
+        public void Refuse(TransportRefusal reason)
+        {
+            if (!Start.IsSet)
+                Start.Wait();
+            Interlocked.Increment(ref _checked);
+            Thread.Sleep(PeerShares.Slack * 2);
+        }
+
+        public void Prove(ReplicaId peer)
+        {
+        }
+
+        public void Dispose() => Start.Dispose();
     }
 }

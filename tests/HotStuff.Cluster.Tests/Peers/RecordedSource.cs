@@ -1,3 +1,5 @@
+using HotStuff.Consensus;
+
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>A connection that notes what is said of it.</summary>
@@ -5,9 +7,11 @@ internal sealed class RecordedSource : IFrameSource
 {
     public List<TransportRefusal> Refusals { get; } = [];
 
-    public bool IsProven { get; private set; }
+    public ReplicaId? Peer { get; set; }
+
+    public bool IsProven => Peer is not null;
 
     public void Refuse(TransportRefusal reason) => Refusals.Add(reason);
 
-    public void Prove() => IsProven = true;
+    public void Prove(ReplicaId peer) => Peer ??= peer;
 }

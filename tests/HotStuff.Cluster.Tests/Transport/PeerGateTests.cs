@@ -111,7 +111,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
         using var attacker = await MeetAsync();
         await attacker.SendAsync(AkkaBytes.Message(Victim));
         var source = (await ReceiveAsync()).Source!;
-        source.Prove();
+        source.Prove(new Consensus.ReplicaId(1));
         for (var i = 0; i < InboundConnection.MaxStrikes; i++)
             source.Refuse(TransportRefusal.Undecodable);
         await attacker.EndedAsync();
@@ -141,7 +141,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
     {
         using var proven = await MeetAsync();
         await proven.SendAsync(AkkaBytes.Message(Victim));
-        (await ReceiveAsync()).Source!.Prove();
+        (await ReceiveAsync()).Source!.Prove(new Consensus.ReplicaId(1));
         var others = new List<RawPeer>();
         for (var i = 0; i < PeerGate.MaxUnproven + 3; i++)
             others.Add(await MeetAsync());

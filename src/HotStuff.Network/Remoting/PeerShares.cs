@@ -1,0 +1,226 @@
+using System.Runtime.InteropServices;
+using Akka.Actor;
+using HotStuff.Consensus;
+
+namespace HotStuff.Network;
+
+/// <summary>
+/// The peer messages of one mailbox: a FIFO queue per peer, with max-min fair shares of the capacity and of the actor's time. All
+/// unauthenticated connections together count as one peer, and take turns within that share. Not thread-safe.
+/// </summary>
+/// <remarks>
+/// When full, it drops from the longest queue, so a peer may use capacity that others leave free. Messages leave in order of arrival,
+/// except that a peer is skipped while it has used <see cref="Slack"/> more time than another peer that waits.
+/// </remarks>
+internal sealed class PeerShares(int maxMessages, long maxBytes)
+{
+    /// <summary>Limit of unauthenticated connections with waiting messages. Closed ones count, so the gate's limit is not enough.</summary>
+    public const int MaxStrangers = 256;
+
+    /// <summary>Longer than the usual backlog, so that honest load keeps its order across peers.</summary>
+    public static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>The most time that a quiet peer saves up. It exceeds the slack, so such a peer overtakes a flooder at once.</summary>
+    private static readonly TimeSpan MaxCredit = 4 * Slack;
+
+    private readonly Dictionary<ReplicaId, Share> _peers = [];
+    private readonly Share _strangers = new();
+    private readonly List<Share> _waiting = [];
+    private long _bytes;
+
+    // A share that begins to wait counts as having used at least _floor. _mostUsed is the maximum over all shares.
+    private TimeSpan _floor;
+    private TimeSpan _mostUsed;
+
+    public int Count { get; private set; }
+
+    /// <summary>Queues a message. Returns the number of messages dropped: this one, or those of longer queues.</summary>
+    public int Add(TrafficOwner owner, Entry entry)
+    {
+        // Without a backlog nobody has waited for anybody, so earlier use is forgotten.
+        if (Count == 0)
+            _floor = _mostUsed;
+        var share = ShareOf(owner.Peer);
+        if (share != _strangers && owner.Connection is not null && _strangers.Find(owner.Connection) is { } early)
+        {
+            while (early.Entries.Count > 0)
+                Put(share, connection: null, Remove(_strangers, early));
+        }
+
+        var connection = share == _strangers ? owner.Connection : null;
+        var dropped = 0;
+        for (; Count >= maxMessages || _bytes + entry.Size > maxBytes; dropped++)
+        {
+            if (!TryEvict(share, connection, entry.Size))
+                return dropped + 1;
+        }
+
+        Put(share, connection, entry);
+        for (; _strangers.Queues.Count > MaxStrangers; dropped++)
+            Remove(_strangers, _strangers.Queues[0]);
+        return dropped;
+    }
+
+    /// <summary>Takes the message whose turn it is, unless it arrived after <paramref name="arrivedBefore"/>.</summary>
+    public bool TryTake(long arrivedBefore, out Envelope envelope)
+    {
+        envelope = default;
+        var least = TimeSpan.MaxValue;
+        foreach (var share in _waiting)
+            least = share.Used < least ? share.Used : least;
+        Share? next = null;
+        foreach (var share in _waiting)
+        {
+            if (share.Used <= least + Slack && share.NextArrival < (next?.NextArrival ?? arrivedBefore))
+                next = share;
+        }
+
+        if (next is null)
+            return false;
+        _floor = Max(_floor, least - MaxCredit);
+        var queue = next.Queues[0];
+        var entry = Remove(next, queue);
+        if (next.Queues.Count > 1 && next.Queues.Remove(queue))
+            next.Queues.Add(queue);
+        Charge(next, EstimatedCost(entry.Size));
+        envelope = entry.Envelope;
+        return true;
+    }
+
+    /// <summary>Adds measured work to the estimate by size that every message is charged.</summary>
+    public void Charge(TrafficOwner owner, TimeSpan time) => Charge(ShareOf(owner.Peer), time);
+
+    private static TimeSpan EstimatedCost(int bytes) => TimeSpan.FromMicroseconds(20 + (bytes / 1024));
+
+    private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
+
+    private void Charge(Share share, TimeSpan time)
+    {
+        share.Used += time;
+        _mostUsed = Max(_mostUsed, share.Used);
+    }
+
+    private Share ShareOf(ReplicaId? peer) =>
+        peer is { } id ? CollectionsMarshal.GetValueRefOrAddDefault(_peers, id, out _) ??= new Share() : _strangers;
+
+    /// <summary>Drops the oldest message of the longest queue; false if the new message would make its own queue the longest.</summary>
+    private bool TryEvict(Share own, IFrameSource? connection, int size)
+    {
+        var byCount = Count >= maxMessages;
+        var added = byCount ? 1 : size;
+        var share = own;
+        var most = own.Length(byCount) + added;
+        foreach (var other in _waiting)
+        {
+            if (other.Length(byCount) <= most)
+                continue;
+            share = other;
+            most = other.Length(byCount);
+        }
+
+        Backlog? longest = null;
+        most = share == own ? (own.Find(connection)?.Length(byCount) ?? 0) + added : 0;
+        foreach (var queue in share.Queues)
+        {
+            if (queue.Length(byCount) <= most)
+                continue;
+            longest = queue;
+            most = queue.Length(byCount);
+        }
+
+        if (longest is not null)
+            Remove(share, longest);
+        return longest is not null;
+    }
+
+    private void Put(Share share, IFrameSource? connection, Entry entry)
+    {
+        if (share.Count++ == 0)
+        {
+            share.Used = Max(share.Used, _floor);
+            _waiting.Add(share);
+        }
+
+        if (share.Find(connection) is not { } queue)
+            share.Queues.Add(queue = new Backlog(connection));
+        queue.Entries.Enqueue(entry);
+        queue.Bytes += entry.Size;
+        share.Bytes += entry.Size;
+        _bytes += entry.Size;
+        Count++;
+    }
+
+    private Entry Remove(Share share, Backlog queue)
+    {
+        var entry = queue.Entries.Dequeue();
+        queue.Bytes -= entry.Size;
+        share.Bytes -= entry.Size;
+        _bytes -= entry.Size;
+        Count--;
+        if (--share.Count == 0)
+            _waiting.Remove(share);
+        // A peer keeps its one queue, to save allocations.
+        if (share == _strangers && queue.Entries.Count == 0)
+            share.Queues.Remove(queue);
+        return entry;
+    }
+
+    /// <summary>A waiting message. <paramref name="Arrival"/> numbers the messages of a mailbox.</summary>
+    public readonly record struct Entry(Envelope Envelope, int Size, long Arrival);
+
+    private sealed class Share
+    {
+        /// <summary>One queue for a peer. For strangers, one per connection, in the order of their turns.</summary>
+        public List<Backlog> Queues { get; } = [];
+
+        public TimeSpan Used { get; set; }
+
+        public int Count { get; set; }
+
+        public long Bytes { get; set; }
+
+        public long NextArrival => Queues[0].Entries.Peek().Arrival;
+
+        public long Length(bool byCount) => byCount ? Count : Bytes;
+
+        public Backlog? Find(IFrameSource? connection)
+        {
+            foreach (var queue in Queues)
+            {
+                if (queue.Connection == connection)
+                    return queue;
+            }
+
+            return null;
+        }
+    }
+
+    private sealed class Backlog(IFrameSource? connection)
+    {
+        public IFrameSource? Connection => connection;
+
+        public Queue<Entry> Entries { get; } = [];
+
+        public long Bytes { get; set; }
+
+        public long Length(bool byCount) => byCount ? Entries.Count : Bytes;
+    }
+}
+
+/// <summary>The peer whose share of a mailbox a message uses.</summary>
+/// <param name="Peer">The authenticated sender, which need not be the signer of a replayed message; null for a stranger.</param>
+/// <param name="Connection">Keeps the order of a connection's messages while it becomes authenticated.</param>
+internal readonly record struct TrafficOwner(ReplicaId? Peer, IFrameSource? Connection = null)
+{
+    public static TrafficOwner Of(IFrameSource? connection) => new(connection?.Peer, connection);
+}
+
+/// <summary>A message that may use a peer's share of a mailbox.</summary>
+internal interface IOwnedTraffic
+{
+    /// <summary>Null if no peer caused the message.</summary>
+    TrafficOwner? Owner { get; }
+
+    /// <summary>Bytes retained in memory; 0 if negligible.</summary>
+    int Bytes { get; }
+}
