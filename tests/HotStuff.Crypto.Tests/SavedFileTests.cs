@@ -118,6 +118,18 @@ public sealed class SavedFileTests : IDisposable
         Assert.Equal(("old", "new"), (File.ReadAllText(file), File.ReadAllText(next)));
     }
 
+    [FailingFsyncFact]
+    public void A_file_is_not_replaced_by_one_whose_fsync_failed()
+    {
+        var file = _directory.File("epoch.json");
+        ConfigurationFile.Replace(file, "old"u8.ToArray());
+
+        Assert.Throws<ConfigurationProblemException>(() => FailingFsync.Run(() => ConfigurationFile.Replace(file, "new"u8.ToArray())));
+
+        Assert.Equal("old", File.ReadAllText(file));
+        Assert.Equal([file], Directory.GetFiles(Path.GetDirectoryName(file)!));
+    }
+
     private static void SaveAgain(string file, Encoding encoding, bool isMarked)
     {
         var text = File.ReadAllText(file);

@@ -33,7 +33,7 @@ internal static class ConfigurationFile
     /// <summary>Detects pipes and devices, such as <c>&lt;(COMMAND)</c>, which cannot have sibling files.</summary>
     public static bool IsPipe(string path) => File.Exists(path) && FileStatus.IsPipeOrDevice(path);
 
-    /// <summary>Replaces a file atomically, following links. Pipes, devices and bind-mounted files are written in place.</summary>
+    /// <summary>Replaces a file atomically and durably, following links. Pipes, devices and bind mounts are written in place.</summary>
     public static void Replace(string path, ReadOnlyMemory<byte> content) => Try(path, "write", () =>
     {
         if (IsPipe(path) || !TryReplace(TargetOf(path), content))
@@ -118,7 +118,7 @@ internal static class ConfigurationFile
         var next = $"{path}.{Environment.ProcessId}.tmp";
         try
         {
-            File.WriteAllBytes(next, content.Span);
+            DurableFile.Write(next, content.Span, FileMode.Create);
         }
         catch (UnauthorizedAccessException) when (File.Exists(path))
         {
@@ -128,7 +128,6 @@ internal static class ConfigurationFile
         try
         {
             File.Move(next, path, overwrite: true);
-            return true;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -137,17 +136,23 @@ internal static class ConfigurationFile
                 throw;
             return false;
         }
+
+        FlushName(path);
+        return true;
     }
 
     private static void WriteInto(string path, ReadOnlyMemory<byte> content)
     {
         using var file = new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
         file.Write(content.Span);
-        if (!FileStatus.IsPipeOrDevice(path))
-            file.SetLength(content.Length);
+        if (FileStatus.IsPipeOrDevice(path))
+            return;
+        file.SetLength(content.Length);
+        file.Flush();
+        DurableFile.Flush(file.SafeFileHandle);
     }
 
-    // A key known to others must survive a power failure.
+    // A key or an epoch that others know of must survive a power failure.
     private static void FlushName(string path) => DurableFile.FlushDirectory(FolderOf(path));
 
     private static string FolderOf(string path) => Path.GetDirectoryName(Path.GetFullPath(path))!;
