@@ -34,8 +34,11 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
         }
     }
 
-    /// <summary>The highest executed height that a validator reports.</summary>
-    public Height Height => Replicas.Max(replica => replica?.Executed ?? Height.Genesis);
+    /// <summary>
+    /// The highest height that f+1 validators report as executed, so faulty ones cannot inflate it. If fewer answered, the lowest report.
+    /// </summary>
+    public Height Height => Replicas.OfType<NodeStatus>().Select(replica => replica.Executed).OrderDescending()
+        .Take(Configuration.Committee.OneHonest).LastOrDefault(Height.Genesis);
 
     /// <summary>Why <see cref="Configuration"/> must not be taken for the current epoch, in one line; otherwise null.</summary>
     internal string? WhyOutdated { get; init; }
@@ -73,7 +76,7 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
 /// <param name="Status">Its status; null if it did not answer in time.</param>
 public sealed record Follower(Validator Replica, NodeStatus? Status)
 {
-    /// <summary>Whether it is at most 1,000 blocks below <paramref name="height"/>, the validators' highest executed height.</summary>
+    /// <summary>Whether it is at most 1,000 blocks below <paramref name="height"/>, the validators' executed height.</summary>
     public bool HasCaughtUpWith(Height height) => Status is { } status && status.Executed.Number + MostUnderWay >= height.Number;
 
     // Blocks that a busy chain executes during a status request.

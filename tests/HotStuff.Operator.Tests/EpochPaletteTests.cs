@@ -199,6 +199,23 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     }
 
     [Fact]
+    public async Task A_replica_that_lies_about_its_height_neither_holds_an_epoch_back_nor_hides_that_a_new_replica_is_behind()
+    {
+        var next = Approve(Replace(new ReplicaId(3)), 0, 1, 2);
+        Save(next);
+        Follower[] followers = [new(next.Configuration.Find(new ReplicaId(4))!, At(13))];
+
+        Node.Others = new ChainStatus(Present, [At(5000), At(5000), At(5000), At(0)]) { Followers = followers };
+        Assert.Equal("r4 has executed height 13 of 5000: submit again when it has caught up", await ProblemAsync("epoch submit epoch-1.json"));
+
+        Node.Others = new ChainStatus(Present, [At(13), At(13), At(13), At(1_000_000)]) { Followers = followers };
+        await LinesAsync("epoch submit epoch-1.json");
+        Assert.Equal(["announce 1", "propose 1"], Node.Done);
+
+        NodeStatus At(long height) => Node.Status with { Executed = new Height(height) };
+    }
+
+    [Fact]
     public async Task A_draft_has_new_replicas_with_keys_beside_it()
     {
         var lines = await LinesAsync("epoch draft --replace 3 --hosts e.example --protocol hotstuff2");
