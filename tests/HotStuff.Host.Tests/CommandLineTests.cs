@@ -25,6 +25,7 @@ public sealed class CommandLineTests
     [InlineData("--outstanding is '2'; allowed is no less than --clients, which is 4", "bench", "--outstanding", "2", "--clients", "4")]
     [InlineData("--kill-leader-at is '9'; allowed is less than --duration, which is 5", "bench", "--duration", "5", "--kill-leader-at", "9")]
     [InlineData("--batch is only for a cluster that bench starts itself; it cannot be combined with --genesis", "bench", "--genesis", "x", "--batch", "1")]
+    [InlineData("--hostile-client is only for a cluster that bench starts itself; it cannot be combined with --genesis", "bench", "--genesis", "x", "--hostile-client", "flood")]
     [InlineData("--payload is for empty commands; it cannot be combined with --check", "bench", "--check", "--payload", "8")]
     [InlineData("--rate is '0'; allowed is a number of commands per second from 0.01 to 100000000", "bench", "--rate", "0")]
     [InlineData(

@@ -49,6 +49,8 @@ internal sealed class BenchCommand : HostCommand
     private readonly Option<bool> _signers = NewOption.Flag("--signers", "Each replica has its keys in a signer process (hotstuff signer)");
 
     private readonly Option<string?> _misbehave = ClusterOptions.Misbehave();
+    private readonly Option<string?> _hostileClient = NewOption.OptionalChoice(
+        "--hostile-client", "Runs one Byzantine client beside the measured ones", "KIND", [.. Attack.Kinds]);
 
     private readonly Option<bool> _check = NewOption.Flag(
         "--check",
@@ -65,7 +67,7 @@ internal sealed class BenchCommand : HostCommand
     {
         Add([_genesis, .. _credentials.All, _outstanding, _rate, _arrivals, _maxOutstanding, _clients, _clientProcesses, _payload]);
         Add(_duration, _warmup, _killLeaderAt, _crashed, _delay, _places, _tls, _inProcess, _operators, _signers, _misbehave, _check);
-        Add([.. _cluster.All, .. Files]);
+        Add([_hostileClient, .. _cluster.All, .. Files]);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -78,6 +80,7 @@ internal sealed class BenchCommand : HostCommand
         "hotstuff bench --payload 512 --bandwidth 10000000 --delay 5",
         "hotstuff bench --duration 20 --kill-leader-at 10",
         "hotstuff bench --duration 20 --kill-leader-at 10 --outstanding 500 --check",
+        "hotstuff bench --hostile-client flood --payload 128",
         "hotstuff bench --genesis ./local/genesis.json --duration 30",
         "hotstuff bench --genesis keys/genesis.json --client-key alice.key --grant alice.grant",
     ];
@@ -118,6 +121,7 @@ internal sealed class BenchCommand : HostCommand
             Crashed = arguments.GetValue(_crashed),
             InProcess = arguments.GetValue(_inProcess),
             Misbehaviour = arguments.GetValue(_misbehave),
+            HostileClient = arguments.GetValue(_hostileClient),
         };
     }
 
@@ -215,7 +219,7 @@ internal sealed class BenchCommand : HostCommand
             throw ProblemException.Usage(
                 $"{credential.Name} is for a chain with authorities, which bench does not start; it needs --genesis");
         if (arguments.GetValue(_genesis) is not null
-            && Given([.. _cluster.All, _killLeaderAt, _crashed, _delay, _places, _tls, _inProcess, _signers]) is { } unfit)
+            && Given([.. _cluster.All, _killLeaderAt, _crashed, _delay, _places, _tls, _inProcess, _signers, _hostileClient]) is { } unfit)
             throw ProblemException.Usage(
                 $"{unfit.Name} is only for a cluster that bench starts itself; it cannot be combined with --genesis");
 

@@ -96,6 +96,12 @@ internal record BenchReport
     /// <summary>Whether replicas and clients shared one process.</summary>
     public bool InProcess { get; init; }
 
+    /// <summary>The kind of the Byzantine client; null without one. Commands of this client are in no count of the clients.</summary>
+    public string? HostileClient { get; init; }
+
+    /// <summary>Batches that the Byzantine client sent in the whole run.</summary>
+    public long? HostileBatches { get; init; }
+
     /// <summary>Client sessions.</summary>
     public int? Clients { get; init; }
 

@@ -52,29 +52,33 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         var observer = new ClusterObserver(genesis, spec.Traitor) { HasOthers = cluster is null };
         await using var watcher = await HotStuffClient.ConnectAsync(
             new ClientOptions { Genesis = genesis, ConnectTimeout = SettleBound }, cancellation);
-        var before = await observer.SettleAsync(SettleBound, cancellation, cluster is null ? [] : members);
+        // A Byzantine replica may keep the chain busy from the start.
+        var before = await observer.SettleAsync(
+            spec.Traitor is null ? SettleBound : StatusBound, cancellation, cluster is null ? [] : members);
 
         var start = Stopwatch.GetTimestamp();
         var window = LoadWindow.Begin(LoadWindow.After(start, load.Notice), spec.Warmup, spec.Duration);
         var running = load.RunAsync(window, cancellation);
+        var attacking = spec.HostileClient is null ? null : HostileClient.RunAsync(spec, genesis, members, until: running, cancellation);
         var atFrom = StatusAtAsync(watcher, window.From, cancellation);
         var atTo = StatusAtAsync(watcher, window.To, cancellation);
         var killing = spec.KillLeaderAt is { } at
             ? KillLeaderAsync((LocalCluster)cluster!, observer, window, at, cancellation)
             : Task.CompletedTask;
-        var all = Task.WhenAll(running, atFrom, atTo, killing);
+        var all = Task.WhenAll(running, atFrom, atTo, killing, attacking ?? Task.CompletedTask);
         await show(all, spec.Warmup + spec.Duration, new RateMeter(() => load.Committed).Describe);
         await all;
 
         var (result, loaded) = (await running, Stopwatch.GetElapsedTime(start));
         var survivors = members.Where(id => cluster?.IsRunning(id) ?? false).ToArray();
-        var after = await observer.SettleAsync(SettleBound, cancellation, survivors);
+        var after = await SettleAfterLoadAsync(cluster, observer, survivors, cancellation);
         var statuses = new RunStatuses(before, await atFrom, await atTo, after) { Measured = spec.Duration, Loaded = loaded };
         string[] uncounted = statuses.Executed is null && history is null
             ? ["no replica ran throughout, so only --check could tell whether commands are lost"]
             : [];
         var report = Report(genesis, result, statuses, observer.IsConsistent(after)) with
         {
+            HostileBatches = attacking is null ? null : await attacking,
             Verdict = history is null ? null : HistoryVerdict.Of(history.Operations),
             Problems =
             [
@@ -84,6 +88,20 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
             ],
         };
         return new BenchOutcome(report, result);
+    }
+
+    /// <summary>States can be compared only on an idle chain, so a Byzantine replica that keeps it busy is killed.</summary>
+    private async Task<IReadOnlyList<NodeStatus?>> SettleAfterLoadAsync(
+        IReplicaCluster? cluster, ClusterObserver observer, ReplicaId[] survivors, CancellationToken cancellation)
+    {
+        if (spec.Traitor is not { } traitor || !survivors.Contains(traitor))
+            return await observer.SettleAsync(SettleBound, cancellation, survivors);
+        var last = await observer.SettleAsync(StatusBound, cancellation, survivors);
+        if (observer.IsSettled(last, survivors))
+            return last;
+        await ((LocalCluster)cluster!).KillAsync(traitor);
+        var after = await observer.SettleAsync(SettleBound, cancellation, [.. survivors.Where(id => id != traitor)]);
+        return [.. after.Select((status, index) => index == traitor.Index ? last[index] : status)];
     }
 
     private Genesis LoadGenesis(string file)
@@ -143,7 +161,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
 
     private BenchReport Report(Genesis genesis, LoadResult result, RunStatuses statuses, bool consistent)
     {
-        var hasOthers = spec.GenesisFile is not null || spec.Traitor is not null;
+        var hasOthers = spec.GenesisFile is not null || spec.Traitor is not null || spec.HostileClient is not null;
         var (load, isOpen) = (spec.Load, spec.Load.Rate is not null);
         var throughput = Math.Round(result.Measured / spec.Duration.TotalSeconds, 1);
         return BenchReport.Of(genesis, statuses, result.Submitted, result.Committed, hasOthers) with
@@ -165,6 +183,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
             Crashed = spec.Crashed,
             KilledAtS = _killedAt,
             InProcess = spec.InProcess,
+            HostileClient = spec.HostileClient,
             Clients = load.Clients,
             ClientProcesses = spec.ClientProcesses,
             Arrivals = isOpen ? load.Arrivals.ToString().ToLowerInvariant() : null,
@@ -213,6 +232,9 @@ internal sealed record BenchSpec
     public string? Misbehaviour { get; init; }
 
     public ReplicaId? Traitor => Misbehaviour is null ? null : new ReplicaId(Cluster.Replicas - 1);
+
+    /// <summary>One of <see cref="Attack.Kinds"/>; null if all clients are honest.</summary>
+    public string? HostileClient { get; init; }
 
     public bool InProcess { get; init; }
 }

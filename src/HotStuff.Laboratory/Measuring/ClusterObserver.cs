@@ -57,8 +57,7 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null
         while (true)
         {
             var answers = (await AskChainAsync(includeDigest: true, cancellationToken)).Replicas;
-            if ((IsSettled(answers) && (members ?? []).All(id => answers.Any(answer => answer?.Replica == id)))
-                || TimeProvider.System.GetElapsedTime(start) > bound)
+            if (IsSettled(answers, members ?? []) || TimeProvider.System.GetElapsedTime(start) > bound)
                 return answers;
             await Task.Delay(Interval, cancellationToken);
         }
@@ -99,10 +98,11 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null
             _ => false,
         };
 
-    private bool IsSettled(IReadOnlyList<NodeStatus?> answers)
+    public bool IsSettled(IReadOnlyList<NodeStatus?> answers, IReadOnlyCollection<ReplicaId> members)
     {
         var reachable = Reachable(answers);
         return AreSame(reachable)
+            && members.All(id => answers.Any(answer => answer?.Replica == id))
             && (HasOthers || reachable.All(status => status.PendingCommands == 0))
             && reachable.Max(status => status.Executed.Number) - reachable.Min(status => status.Executed.Number) <= IdleSpread;
     }

@@ -22,6 +22,8 @@ internal static class ReportTable
                 "offered",
                 $"{offered:N0} commands/s, {report.Arrivals}; "
                 + $"{report.ClientLimitRejected:N0} refused by the clients' own limit of {report.MaxOutstanding:N0} under way each");
+        if (report.HostileClient is { } kind)
+            figures.AddRow("hostile client", $"{kind}, {report.HostileBatches:N0} batches sent; the figures count honest clients only");
         figures.AddRow("throughput", $"[bold]{report.ThroughputRps:N0}[/] commands/s over {report.DurationS:0.0} s");
         if (report.LinkUse is { } use)
             figures.AddRow("link use", $"{use:0.00} of {report.Bandwidth:N0} bytes/s; whole blocks allow 1/{report.Replicas - 1}");

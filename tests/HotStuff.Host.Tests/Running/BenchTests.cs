@@ -29,6 +29,29 @@ public sealed class BenchTests : IDisposable
         Assert.Equal(4, json.GetProperty("nodes").GetArrayLength());
     }
 
+    [Theory]
+    [InlineData("--hostile-client", "sign-again")]
+    [InlineData("--hostile-client", "conflict")]
+    [InlineData("--hostile-client", "expire")]
+    [InlineData("--hostile-client", "flood")]
+    [InlineData("--misbehave", "flood")]
+    public async Task Honest_commands_are_answered_throughout_an_attack_and_only_they_are_counted(string option, string kind)
+    {
+        var result = await HotStuffProcess.RunAsync(
+            RunningCluster.Bound, "bench", option, kind, "--rate", "100", "--duration", "8", "--warmup", "2", "--durability", "memory",
+            "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
+
+        result.Succeeded();
+        var json = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("bench.json"))).RootElement;
+        Assert.Equal(1000, json.GetProperty("committed").GetInt64());
+        // A busy machine may stall for a second or two, so each half of the time counts.
+        var seconds = json.GetProperty("timeline").EnumerateArray().Select(row => row.GetProperty("committed").GetInt64()).ToList();
+        Assert.All(seconds.Chunk(4), half => Assert.InRange(half.Sum(), 1, 1000));
+        Assert.Equal(seconds.Sum() / 8.0, json.GetProperty("throughput_rps").GetDouble(), tolerance: 0.1);
+        if (option == "--hostile-client")
+            Assert.True(json.GetProperty("hostile_batches").GetInt64() >= 100);
+    }
+
     [Fact]
     public async Task On_a_busy_machine_each_replica_has_a_session_of_its_own()
     {
