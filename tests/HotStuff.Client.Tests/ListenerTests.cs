@@ -43,7 +43,8 @@ public sealed class ListenerTests
         await Eventually.Holds(() => listener.Disconnects(reason) == 1, "the counted reason");
         await good.SendAsync(good.Segment(1, Command));
         Assert.Equal(FrameType.Replies, (await good.ReceiveAsync())?.Type);
-        Assert.Equal(1, listener.Connections);
+        // The listener counts the reason before it removes the connection.
+        await Eventually.Holds(() => listener.Connections == 1, "only the good connection");
         Assert.False(listener.Failed.IsCompleted);
     }
 
