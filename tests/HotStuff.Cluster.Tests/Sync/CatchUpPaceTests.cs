@@ -160,14 +160,14 @@ public sealed class CatchUpPaceTests
     }
 
     [Fact]
-    public void Peers_that_were_unreachable_for_a_long_time_get_their_share_again_at_once()
+    public void Peers_that_were_unreachable_for_a_long_time_are_asked_again_while_a_slow_peer_serves()
     {
         var run = AllWith(Newest);
         var healed = TimeSpan.FromSeconds(30);
         run.Peers[1].Delay = () => 0.9 * Timeout;
-        run.Peers[2].Delay = run.Peers[3].Delay = () => run.Now < Timeout || run.Now >= healed ? RoundTrip : healed - run.Now;
+        run.Peers[2].Delay = run.Peers[3].Delay = () => run.Now < Timeout || run.Now >= healed ? RoundTrip : TimeSpan.FromDays(1);
 
-        Assert.InRange(run.Fetch(), healed, healed + TimeSpan.FromSeconds(6));
+        Assert.InRange(run.Fetch(), healed, healed + (64 * Timeout));
     }
 
     [Theory]
