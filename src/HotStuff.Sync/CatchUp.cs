@@ -146,7 +146,7 @@ internal sealed class CatchUp : IDisposable
         return new ManifestDownload(attempt);
     }
 
-    private Download? Continue(SnapshotDownload download)
+    private SnapshotDownload? Continue(SnapshotDownload download)
     {
         var attempt = download.Attempt;
         var progress = download.Advance();

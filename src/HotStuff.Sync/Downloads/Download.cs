@@ -24,6 +24,11 @@ internal abstract class Download : IDisposable
     public virtual void Dispose()
     {
     }
+
+    /// <summary>The release of a part that several peers may have at once.</summary>
+    protected static void NoReservation()
+    {
+    }
 }
 
 internal enum Progress

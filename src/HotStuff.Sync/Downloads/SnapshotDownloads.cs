@@ -27,7 +27,7 @@ internal sealed class ManifestDownload(SnapshotAttempt attempt) : SnapshotDownlo
 
     public override Progress Advance() => Manifest is null ? Progress.Waiting : Progress.Complete;
 
-    public override (Part Part, Action Release)? Next(ReplicaId peer) => (PieceAfter(new ArrayBufferWriter<byte>()), () => { });
+    public override (Part Part, Action Release)? Next(ReplicaId peer) => (PieceAfter(new ArrayBufferWriter<byte>()), NoReservation);
 
     private Part PieceAfter(ArrayBufferWriter<byte> copy) =>
         PartOf(new SyncRequest.Manifest(Snapshot, copy.WrittenCount / Attempt.Limits.SnapshotChunkBytes), piece => Accept(copy, piece));

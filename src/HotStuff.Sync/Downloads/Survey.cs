@@ -16,10 +16,15 @@ internal sealed class Survey(Offers offers, Height above) : Download
 
     public override Progress Advance() => Progress.Waiting;
 
-    // No block has this id, so the response holds only the checkpoint.
-    public override (Part Part, Action Release)? Next(ReplicaId peer) => _asked.Add(peer)
-        ? (new Part(new SyncRequest.Blocks(Head: default, above, MaxBytes: 1), response => Accept(peer, response)), () => { })
-        : null;
+    public override (Part Part, Action Release)? Next(ReplicaId peer)
+    {
+        if (!_asked.Add(peer))
+            return null;
+
+        // No block has this id, so the response holds only the checkpoint.
+        var request = new SyncRequest.Blocks(Head: default, above, MaxBytes: 1);
+        return (new Part(request, response => Accept(peer, response)), NoReservation);
+    }
 
     private Outcome Accept(ReplicaId peer, SyncResponse untrusted) =>
         untrusted is SyncResponse.Blocks response && (response.Checkpoint is not { } offered || offers.TryAdd(peer, offered))
