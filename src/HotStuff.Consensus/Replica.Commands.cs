@@ -65,8 +65,10 @@ public sealed partial class Replica
         return EpochChange.IsChange(segment) ? TakeChange(segment, arrived.PassedOn) : AddToMempool(segment, arrived);
     }
 
-    private bool AddToMempool(CommandSegment segment, ReplicaEvent.CommandsArrived arrived) =>
-        arrived.ForwardedBy is { } peer ? _mempool.Add(segment, peer) : _mempool.Add(segment, own: !arrived.PassedOn);
+    // A removed member has no share of the mempool or of blocks.
+    private bool AddToMempool(CommandSegment segment, ReplicaEvent.CommandsArrived arrived) => arrived.ForwardedBy is { } peer
+        ? _committee.Contains(peer) && _mempool.Add(segment, peer)
+        : _mempool.Add(segment, own: !arrived.PassedOn);
 
     // An unproposable batch would prevent idling.
     private bool FitsBlock(CommandSegment segment) =>

@@ -211,7 +211,7 @@ public sealed class Invariants
                 break;
             case Effect.Broadcast { Message: Proposal proposal }:
                 CheckProposal(replica, witness, proposal);
-                CheckSize(replica, proposal.Block);
+                CheckPayload(replica, proposal.Block);
                 break;
             case Effect.CombineVotes combine when IncludesOwn(replica, combine.Shares):
                 RequireVote(replica, witness, combine.Statement, combine);
@@ -260,14 +260,16 @@ public sealed class Invariants
         witness.LastProposal = block;
     }
 
-    /// <summary>Simulated blocks skip the decoder, which would reject oversized ones.</summary>
-    private static void CheckSize(SimulatedReplica replica, Block block)
+    /// <summary>An honest leader's block must be valid. Simulated blocks skip the decoder, which would reject oversized ones.</summary>
+    private static void CheckPayload(SimulatedReplica replica, Block block)
     {
         var (commands, bytes) = (0, 0);
         foreach (var segment in block.Segments)
         {
             commands += segment.Count;
             bytes += segment.Encoded.Length;
+            if (segment.ValidUntil < block.Height)
+                throw new InvariantBrokenException("OnlyWhatWasGiven", $"{replica.Id} proposes {block} with {segment}, which has expired");
         }
 
         var limits = replica.Epoch.Limits;

@@ -10,9 +10,35 @@ public sealed class LaneMutations(ITestOutputHelper output) : MutationTests(outp
     private const string Router = "src/HotStuff.Consensus/Dissemination/BatchRouter.cs";
     private const string Marks = "src/HotStuff.Consensus/Dissemination/Watermarks.cs";
     private const string OfQuorum = ".ElementAt(committee.Quorum - 1)";
+    private const string Disseminator = "src/HotStuff.Consensus/Dissemination/Disseminator.cs";
+
+    // Both ways to stop the chain need these two faults, too.
+    private static readonly Change[] RestartedWaitBlocksQueue =
+    [
+        new(Router, "IsMoving(entry.Lane, entry.Number, waiting.Batch.Arrived)", "IsMoving(entry.Lane, entry.Number, entry.Arrived)"),
+        new("src/HotStuff.Consensus/Commands/BlockSelection.cs", "next.SkippedClients > MaxSkippedClients", "next.SkippedClients > 0"),
+    ];
 
     internal static readonly Mutant[] Mutants =
     [
+        new(
+            "each signature of a waiting batch is a new batch in the lane",
+            [
+                .. RestartedWaitBlocksQueue,
+                new(Router, "long.MaxValue, waiting.Batch.Arrived", "long.MaxValue, context.Now"),
+                new("src/HotStuff.Consensus/Replica.Commands.cs", "!arrived.PassedOn && !_mempool.IsOwn(segment.Key)", "!arrived.PassedOn"),
+                new(
+                    Disseminator,
+                    "_lanes.Find(waiting.Segment).ToList()",
+                    "_lanes.Find(waiting.Segment).Where(entry => entry.ValidUntil == waiting.Segment.ValidUntil).ToList()"),
+            ],
+            ["worlds of clients that sign again"],
+            ["EventualCommit"]),
+        new(
+            "any lane holds a batch back",
+            [.. RestartedWaitBlocksQueue, new(Router, "waiting.Delivery != Delivery.Retry && entry.Lane.Position != origin", "origin < 0")],
+            ["worlds of improvisers"],
+            ["EventualCommit"]),
         new(
             "nobody asks for parts",
             Assembler,

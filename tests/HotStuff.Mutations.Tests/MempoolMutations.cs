@@ -63,6 +63,13 @@ public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(o
             ["command as large as a block"],
             ["FairShare"]),
         new(
+            "a copy expires only with the first one under its key",
+            Mempool,
+            "queue.Add(copy); _byExpiry.Add(copy);",
+            "queue.Add(copy); if (batch.Copies.Count == 1) _byExpiry.Add(copy);",
+            ["worlds of conflicting batches"],
+            ["OnlyWhatWasGiven"]),
+        new(
             "who alone knows of a command tells nobody",
             "src/HotStuff.Consensus/Commands/Forwarding.cs",
             "else if (nextProposer != self && !pacemaker.Complaining)",

@@ -13,14 +13,14 @@ public class GoldenTraceTests
     private const int Seeds = 20;
 
     [Theory]
-    [InlineData("chained", 4, "f5a8810acabd3643")]
-    [InlineData("chained", 7, "b3ff7a5987b7a05e")]
-    [InlineData("hotstuff2", 4, "4a6113fbfbf6d23e")]
-    [InlineData("hotstuff2", 7, "45313c358c4785ec")]
-    [InlineData("basic", 4, "9a0669100336fc06")]
-    [InlineData("basic", 7, "d9da9e1628bbd513")]
-    [InlineData("fast", 4, "554e95e5afd54d1f")]
-    [InlineData("fast", 7, "3bdeaff399c5029a")]
+    [InlineData("chained", 4, "577d3bc653351baa")]
+    [InlineData("chained", 7, "02759f6545516b61")]
+    [InlineData("hotstuff2", 4, "33b61766264dcdac")]
+    [InlineData("hotstuff2", 7, "d7d845b2e64f05c2")]
+    [InlineData("basic", 4, "6b30dbffca7f2543")]
+    [InlineData("basic", 7, "dc3362716ff43ecd")]
+    [InlineData("fast", 4, "8a5d47011fb81e21")]
+    [InlineData("fast", 7, "00ba53fe8af72644")]
     public void The_traces_of_a_range_of_seeds_are_the_same_byte_for_byte_in_every_process_and_on_every_machine(string protocol, int replicas, string digest)
     {
         using var all = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

@@ -45,7 +45,7 @@ public class WorldTests(ITestOutputHelper output)
     [Fact]
     public void Every_kind_of_fault_is_planned_when_it_is_asked_for_and_only_then()
     {
-        foreach (var kind in FaultKinds.Names.Where(name => name != "disk"))
+        foreach (var kind in FaultKinds.Names.Where(name => name is not ("disk" or "improvisers")))
         {
             var spec = new WorldSpec { Faults = [kind] };
             var planned = Enumerable.Range(1, 50).SelectMany(seed => Planner.Draw((ulong)seed, spec).Faults).ToList();

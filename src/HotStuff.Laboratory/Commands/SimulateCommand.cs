@@ -21,7 +21,7 @@ internal sealed class SimulateCommand : HostCommand
     private readonly Option<string[]> _faults = FaultsOption();
     private readonly Option<int?> _seed = NewOption.OptionalInteger("--seed", "Runs one seed only", 0, int.MaxValue);
 
-    private readonly Option<bool> _lanes = NewOption.Flag("--lanes", "Gateways send every batch to all replicas, as over wide networks");
+    private readonly Option<bool> _lanes = NewOption.Flag("--lanes", "Disseminates every batch, whatever threshold a seed draws");
 
     private readonly Option<bool> _trace = NewOption.Flag(
         "--trace",

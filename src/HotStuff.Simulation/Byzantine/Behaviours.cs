@@ -27,16 +27,18 @@ public static class Behaviours
     };
 
     /// <summary>All behaviour names.</summary>
-    public static IReadOnlyList<string> Names { get; } = [.. Single.Keys, MixedName];
+    public static IReadOnlyList<string> Names { get; } = [.. Single.Keys, MixedName, Improviser.Name];
 
     /// <summary>Behaviours for real nodes, which do not support <see cref="Later"/>.</summary>
-    public static IReadOnlyList<string> WithoutDelays { get; } = [.. Single.Keys.Where(name => name != SlowName)];
+    public static IReadOnlyList<string> WithoutDelays { get; } = [.. Single.Keys.Where(name => name != SlowName), Improviser.Name];
 
     /// <summary>Creates one of <see cref="Names"/>.</summary>
     public static IBehaviour Create(string name, int seed)
     {
         var notes = new Notebook();
         var random = new Random(seed);
+        if (name == Improviser.Name)
+            return new Improviser(notes, random);
         if (name == MixedName)
             return new Mixed(notes, random, [.. Single.Values.Select(create => create(notes, random))]);
         return Single.TryGetValue(name, out var single)

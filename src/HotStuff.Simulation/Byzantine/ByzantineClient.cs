@@ -14,10 +14,15 @@ internal sealed class ByzantineClient(long key)
     {
         var first = Given + 1;
         Given += commands.Count;
-        return self.Options.Limits.SignedCommands
-            ? CommandSegment.Create(self.Committee.Chain, SignerOf(self), first, new Height(long.MaxValue), commands)
-            : CommandSegment.Create(new ClientId((UInt128)key), first, commands);
+        return Sign(self, first, new Height(long.MaxValue), commands);
     }
+
+    public long NextSequence() => ++Given;
+
+    public CommandSegment Sign(ByzantineContext self, long first, Height validUntil, IReadOnlyList<ReadOnlyMemory<byte>> commands) =>
+        self.Options.Limits.SignedCommands
+            ? CommandSegment.Create(self.Committee.Chain, SignerOf(self), first, validUntil, commands)
+            : CommandSegment.Create(new ClientId((UInt128)key), first, commands);
 
     /// <summary>Impersonates the batch's client, signing with this session's key.</summary>
     public CommandSegment InNameOf(ByzantineContext self, CommandSegment segment, ReadOnlyMemory<byte> command) =>

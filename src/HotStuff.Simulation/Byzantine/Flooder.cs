@@ -19,9 +19,12 @@ public sealed class Flooder(Notebook notes, Random random) : Misbehaviour(notes,
     public static bool IsMadeUp(CommandSegment segment)
     {
         foreach (var command in segment)
-            return command.Span.SequenceEqual(Junk);
+            return command.Span.StartsWith(Junk);
         return false;
     }
+
+    /// <summary>A junk command with further bytes.</summary>
+    internal static ReadOnlyMemory<byte> MadeUp(int padding) => (byte[])[.. Junk, .. new byte[padding]];
 
     /// <inheritdoc/>
     protected override IEnumerable<Effect> Besides(ByzantineContext self, ReplicaEvent happened)

@@ -223,6 +223,33 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public override string ToString() => $"after GST: each client gives {Commands} more commands";
     }
 
+    /// <summary>Each client has up to <paramref name="Batches"/> in flight. Those of its first round after GST are padded.</summary>
+    internal sealed record Pipelining(ulong Chance, int Batches, int Padding) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
+    {
+        public override string Kind => FaultKinds.Pipelining;
+
+        public override string ToString() => $"always: each client has up to {Batches} batches in flight, of up to {Padding} more bytes";
+    }
+
+    /// <summary>A Byzantine client attacks from this time until the honest clients have all their answers.</summary>
+    internal sealed record HostileClient(TimeSpan From, ulong Chance, IReadOnlyList<ClientTactic> Tactics) : Fault(From, From, Chance)
+    {
+        public override string Kind => FaultKinds.Clients;
+
+        public override string ToString() => $"from {Ms(From)} ms on: a client is Byzantine: {string.Join(", ", Tactics)}";
+    }
+
+    /// <summary>The replicas run with a node's settings, apart from dissemination at <paramref name="WithoutLanes"/>.</summary>
+    internal sealed record Settings(ulong Chance, DriverSettings Driver, int? WithoutLanes, bool BatchDigests, int BatchCommands)
+        : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
+    {
+        public override string Kind => FaultKinds.Settings;
+
+        public override string ToString() =>
+            $"always: spread-above = {Driver.SpreadAbove}{(WithoutLanes is { } replica ? $" (0 at r{replica})" : "")}, "
+            + $"view-timeout.views = {Driver.ViewsInTimeout}, blocks of version {(BatchDigests ? 3 : 2)} with {BatchCommands} commands";
+    }
+
     /// <summary>Permanently caps the view timeout at a few fault-free view durations.</summary>
     internal sealed record ShortViews(ulong Chance, TimeSpan Longest) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
@@ -289,12 +316,18 @@ public static class FaultKinds
     internal const string Salvage = "salvage";
     internal const string Stall = "stall";
     internal const string Load = "load";
+    internal const string Settings = "settings";
+    internal const string Pipelining = "pipelining";
+    internal const string Clients = "clients";
+    internal const string Improvisers = "improvisers";
 
-    /// <summary>All names. <c>disk</c> only makes crashes lose unflushed writes.</summary>
+    /// <summary>
+    /// All names. <c>disk</c> only makes crashes lose unflushed writes, and <c>improvisers</c> only changes what Byzantine replicas do.
+    /// </summary>
     public static IReadOnlyList<string> Names { get; } =
     [
         Loss, Duplication, Reordering, Partition, Filter, Crash, Blackout, Disk, Clock, Byzantine, Restore, Reconfigure,
-        Time, Timeouts, Snapshots, Salvage, Stall, Load,
+        Time, Timeouts, Snapshots, Salvage, Stall, Load, Settings, Pipelining, Clients, Improvisers,
     ];
 }
 

@@ -15,8 +15,7 @@ public sealed class Liveness
     private const int MostViews = 1000;
 
     private readonly SimulatedCluster _cluster;
-    private readonly Dictionary<ClientId, (long UpTo, long Since)> _given = [];
-    private readonly List<ClientId> _clients = [];
+    private readonly List<Submission> _submissions = [];
     private readonly List<long> _viewsBefore = [0];
     private (View First, long Before)? _salvaged;
     private bool _hasNoticedCuts;
@@ -27,7 +26,7 @@ public sealed class Liveness
     {
         _cluster = cluster;
         cluster.Doing += Watch;
-        cluster.Executed += (_, _, _) => HasChanged = true;
+        cluster.Executed += (_, block, _) => NoteExecuted(block);
     }
 
     /// <summary>The highest honest view, accumulated over epochs.</summary>
@@ -48,35 +47,29 @@ public sealed class Liveness
     /// <summary>Execution deadline in views after GST or submission: several leader rotations.</summary>
     public static long ExecuteWithin(int replicas) => 40 + (10L * replicas);
 
-    /// <summary>Records a submission.</summary>
-    public void Given(ClientId client, long sequence)
-    {
-        if (!_given.ContainsKey(client))
-            _clients.Add(client);
-        _given[client] = (sequence, HighestView);
-    }
+    /// <summary>The time that a command may take even if more views pass than <see cref="ExecuteWithin"/> allows.</summary>
+    internal TimeSpan Grace { get; init; }
+
+    /// <summary>Records the submission of a command. Each has its own deadline.</summary>
+    public void Given(ClientId client, long sequence) =>
+        _submissions.Add(new Submission(client, sequence) { SinceView = HighestView, Since = _cluster.Now });
 
     /// <summary>Marks GST.</summary>
     public void BecomesSynchronous()
     {
         _gst = _cluster.Now;
-        foreach (var client in _clients)
-            _given[client] = _given[client] with { Since = HighestView };
+        foreach (var submission in _submissions)
+        {
+            submission.SinceView = HighestView;
+            submission.Since = _cluster.Now;
+        }
+
         _cluster.Schedule(SyncWithin, RequireSynchronized);
         CheckSynchronized();
     }
 
     /// <summary>Whether all running honest replicas have executed all submitted commands.</summary>
-    public bool HaveExecutedAll()
-    {
-        foreach (var client in _clients)
-        {
-            if (!HaveExecuted(client, _given[client].UpTo))
-                return false;
-        }
-
-        return true;
-    }
+    public bool HaveExecutedAll() => !NotExecuted().Any();
 
     /// <summary>Checks that an idle cluster's views and states agree.</summary>
     /// <exception cref="InvariantBrokenException">They differ.</exception>
@@ -99,19 +92,24 @@ public sealed class Liveness
     /// <summary>Describes each replica's execution backlog.</summary>
     public string Unexecuted() => string.Join(
         "; ",
-        _clients.Where(client => !HaveExecuted(client, _given[client].UpTo)).Select(client =>
-            $"client {client.Value} has given {_given[client].UpTo} commands, executed are up to "
-            + string.Join(' ', Honest().Select(replica => $"{replica.Id}:{replica.State.HighestExecuted(client)}"))));
+        NotExecuted().Take(3).Select(submission => $"command {submission.Sequence} of client {submission.Client.Value} is "
+            + $"{(submission.Height is { } height ? $"at {height}" : "in no committed block")}, executed are up to "
+            + string.Join(' ', Honest().Select(replica => $"{replica.Id}:{replica.State.Height}"))));
 
-    private bool HaveExecuted(ClientId client, long upTo)
+    private IEnumerable<Submission> NotExecuted()
     {
-        foreach (var replica in _cluster.Replicas)
-        {
-            if (IsHonest(replica) && replica.State.HighestExecuted(client) < upTo)
-                return false;
-        }
+        var executed = Honest().Min(replica => (long?)replica.State.Height.Number) ?? long.MaxValue;
+        return _submissions.Where(submission => !(submission.Height?.Number <= executed));
+    }
 
-        return true;
+    private void NoteExecuted(Block block)
+    {
+        HasChanged = true;
+        foreach (var submission in block.IsEmpty ? [] : _submissions.Where(submission => submission.Height is null))
+        {
+            if (block.Segments.Any(submission.IsIn))
+                submission.Height = block.Height;
+        }
     }
 
     private void Watch(SimulatedReplica replica, Effect effect)
@@ -126,14 +124,12 @@ public sealed class Liveness
             return;
         if (!IsSynchronized)
             _cluster.Schedule(TimeSpan.Zero, CheckSynchronized);
-        foreach (var client in _clients)
+        foreach (var submission in NotExecuted())
         {
-            var (upTo, since) = _given[client];
-            if (HaveExecuted(client, upTo))
-                continue;
-            MostViewsToExecute = Math.Max(MostViewsToExecute, HighestView - since);
-            if (HighestView > since + ExecuteWithin(_cluster.Replicas.Count))
-                throw new InvariantBrokenException("EventualCommit", $"{HighestView - since} views after GST or later {Unexecuted()}");
+            var views = HighestView - submission.SinceView;
+            MostViewsToExecute = Math.Max(MostViewsToExecute, views);
+            if (views > ExecuteWithin(_cluster.Replicas.Count) && _cluster.Now - submission.Since >= Grace)
+                throw new InvariantBrokenException("EventualCommit", $"{views} views after GST or later {Unexecuted()}");
         }
     }
 
@@ -207,4 +203,18 @@ public sealed class Liveness
         replica is { IsUp: true, Behaviour: null } && _cluster.Latest.Committee.Contains(replica.Id);
 
     private IEnumerable<SimulatedReplica> Honest() => _cluster.Replicas.Where(IsHonest);
+
+    private sealed record Submission(ClientId Client, long Sequence)
+    {
+        /// <summary>The view and time from which its deadline counts.</summary>
+        public long SinceView { get; set; }
+
+        public TimeSpan Since { get; set; }
+
+        /// <summary>The first block that orders it; null while none is committed.</summary>
+        public Height? Height { get; set; }
+
+        public bool IsIn(CommandSegment segment) =>
+            segment.Client == Client && Sequence >= segment.FirstSequence && Sequence < segment.FirstSequence + segment.Count;
+    }
 }

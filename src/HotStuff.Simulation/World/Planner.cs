@@ -9,8 +9,9 @@ public static class Planner
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly string[] LeaderNames = [.. LeaderElections.Names];
-    // WrongClock is drawn separately, so that regression seeds keep their worlds.
-    private static readonly string[] MostBehaviours = [.. Behaviours.Names.Where(name => name != WrongClock.Name)];
+    // The other two are drawn separately, so that regression seeds keep their worlds.
+    private static readonly string[] MostBehaviours =
+        [.. Behaviours.Names.Where(name => name is not (WrongClock.Name or Improviser.Name))];
     private static readonly MessageKind[] MessageKinds = [.. Enum.GetValues<MessageKind>().Where(kind => kind != MessageKind.End)];
     // Only worlds that begin with the one-round protocol change to it, for the same reason.
     private static readonly string[] Protocols =
@@ -56,6 +57,14 @@ public static class Planner
             commands.Add(dice.Between(TimeSpan.Zero, gst * 2 / (3 * count)));
         return new ClientPlan(client, commands.ToImmutable());
     }
+
+    /// <summary>Prefers a node's defaults. A threshold of one byte disseminates every batch, as a node does under load.</summary>
+    private static Fault.Settings DrawSettings(Dice dice, WorldSpec spec) => new(
+        dice.Next(),
+        new DriverSettings(dice.Pick<long>([0, 1, 1, 1, 1024, 1024 * 1024, 1024 * 1024, 1024 * 1024]), dice.Pick([0, 2, 4, 4, 4])),
+        dice.Chance(200) ? dice.Below(spec.Replicas) : null,
+        BatchDigests: dice.Chance(800),
+        dice.Pick([4, 64, 64, 64]));
 
     private static void Draw(string kind, Dice dice, WorldSpec spec, TimeSpan gst, ImmutableArray<Fault>.Builder faults)
     {
@@ -180,6 +189,21 @@ public static class Planner
                 break;
             case FaultKinds.Load when dice.Chance(100):
                 faults.Add(new Fault.Load(dice.Next(), dice.Between(4, 16)));
+                break;
+            case FaultKinds.Settings:
+                faults.Add(DrawSettings(dice, spec));
+                break;
+            case FaultKinds.Pipelining when dice.Chance(250):
+                faults.Add(new Fault.Pipelining(dice.Next(), dice.Between(2, 12), dice.Pick([0, 0, 1_000, 60_000])));
+                break;
+            // It keeps the chain busy, so it starts late to keep a run short.
+            case FaultKinds.Clients when dice.Chance(200):
+                var tactics = dice.Some(dice.Pick([1, 1, 1, 2, 4]), Enum.GetValues<ClientTactic>().Length).Select(i => (ClientTactic)i);
+                faults.Add(new Fault.HostileClient(gst - dice.Between(TimeSpan.Zero, Millisecond * 40), dice.Next(), [.. tactics]));
+                break;
+            case FaultKinds.Improvisers when dice.Chance(350):
+                for (var i = 0; i < faults.Count; i++)
+                    faults[i] = faults[i] is Fault.Byzantine byzantine ? byzantine with { Behaviour = Improviser.Name } : faults[i];
                 break;
             default:
                 break;

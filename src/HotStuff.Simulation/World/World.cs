@@ -9,6 +9,9 @@ public sealed class World
     private static readonly TimeSpan GiveUpAfter = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(2);
 
+    // A batch may wait for a lane for a number of view timeouts, however many views pass meanwhile.
+    private static readonly TimeSpan LaneWait = 2 * LaneContext.MaxWaitTimeouts * WorldPlan.Pacemaker.BaseTimeout;
+
     private readonly WorldFaults _faults;
     private readonly WorldOperators _operators;
     private readonly Dice _dice;
@@ -30,15 +33,16 @@ public sealed class World
             KeptBlocks = plan.Faults.OfType<Fault.Pruning>().FirstOrDefault()?.Blocks,
         };
         Cluster.AddReplicas(plan.Joining);
-        foreach (var replica in plan.Spec.Lanes ? Cluster.Replicas : [])
-            replica.Settings = new DriverSettings(SpreadAbove: plan.Seed % 4 != 0 || replica.Node != 1 ? 1 : 0, ViewsInTimeout: 0);
+        foreach (var replica in Cluster.Replicas)
+            replica.Settings = plan.SettingsOf(replica.Node);
         _dice = new Dice(plan.Seed ^ 0x776F726C64);
         _lastSent = new TimeSpan[Cluster.Replicas.Count * Cluster.Replicas.Count];
         Network = new WorldNetwork(Cluster, plan, Counters);
         Tracer = traced ? new Tracer(Cluster) : null;
         watch?.Invoke(Cluster);
         Invariants = new Invariants(Cluster);
-        Liveness = new Liveness(Cluster);
+        var hasLanes = Cluster.Replicas.Any(replica => replica.Settings.SpreadAbove > 0);
+        Liveness = new Liveness(Cluster) { Grace = hasLanes ? LaneWait : TimeSpan.Zero };
         WorldSync.Attach(Cluster, plan);
         History = new History(Invariants.IsCommitted);
         Cluster.Doing += CountViewChanges;
@@ -90,8 +94,17 @@ public sealed class World
         return result;
     }
 
+    /// <summary>Gives a client's batch to a gateway, which answers it from its client table or orders it.</summary>
+    internal void Submit(SimulatedReplica gateway, CommandSegment segment, bool isRetry)
+    {
+        if (gateway.IsUp && gateway.State.FindResults(segment) is { } known)
+            Answer(gateway, known);
+        else
+            gateway.Advance(new ReplicaEvent.CommandsArrived([segment], PassedOn: false) { IsRetry = isRetry });
+    }
+
     /// <summary>Replies to a client; Byzantine replicas may lie.</summary>
-    internal void Answer(SimulatedReplica replica, SegmentResults results)
+    private void Answer(SimulatedReplica replica, SegmentResults results)
     {
         WorldClient? client = null;
         foreach (var candidate in Clients)
@@ -153,6 +166,7 @@ public sealed class World
         Tracer?.Note("GST: from here on everything arrives in time");
         if (Plan.IsBeyondBound)
         {
+            _faults.RetireAttackers();
             Cluster.RunUntil(() => IsOver, Rest);
             return;
         }
@@ -166,6 +180,7 @@ public sealed class World
                 + $"{(_operators.AreDone ? "" : ", operators for a change of the epoch")}; {Liveness.Unexecuted()}");
         }
 
+        _faults.RetireAttackers();
         Cluster.Run(Rest);
         Liveness.RequireRest();
         Invariants.CheckExecuted();

@@ -3,106 +3,116 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation;
 
-/// <summary>A sequential client that retries at other gateways and accepts f+1 matching replies.</summary>
+/// <summary>An honest client. It retries at other gateways and accepts f+1 matching replies.</summary>
 internal sealed class WorldClient
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(30);
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(30);
 
     private readonly World _world;
     private readonly ClientPlan _plan;
     private readonly Dice _dice;
     private readonly ModelClientSigner _signer;
-    private readonly (Epoch Epoch, ReadOnlyMemory<byte> Result)?[] _answers;
-    private readonly int _commands;
-    private CommandSegment? _waiting;
-    private long _highestAtGiving;
-    private int _gateway;
-    private int _given;
+    private readonly Fault.Pipelining? _pipelining;
+    private readonly Dictionary<long, Request> _inFlight = [];
+    private readonly int _rounds;
+    private int _round;
+    private long _sequence;
 
     public WorldClient(World world, ClientPlan plan, Dice dice)
     {
         _world = world;
         _plan = plan;
         _dice = dice;
-        _commands = plan.Commands.Length + 1 + world.Plan.Faults.OfType<Fault.Load>().Sum(load => load.Commands);
-        _answers = new (Epoch, ReadOnlyMemory<byte>)?[world.Cluster.Replicas.Count];
+        _rounds = plan.Commands.Length + 1 + world.Plan.Faults.Sum(RoundsAfterGst);
+        _pipelining = world.Plan.Faults.OfType<Fault.Pipelining>().FirstOrDefault();
         _signer = new ModelClientSigner(world.Cluster.Keys.Committee.Chain, plan.Client);
     }
 
     public ClientId Id => _signer.Client;
 
-    /// <summary>Includes the extra command after GST.</summary>
-    public bool IsDone => _waiting is null && _given == _commands;
+    /// <summary>Includes the extra round after GST.</summary>
+    public bool IsDone => _inFlight.Count == 0 && _round == _rounds;
 
-    public void Start() => ThinkThenGive();
-
-    private void ThinkThenGive()
-    {
-        var after = _given < _plan.Commands.Length ? _plan.Commands[_given]
-            : _world.Plan.Gst > _world.Cluster.Now ? _world.Plan.Gst - _world.Cluster.Now
-            : TimeSpan.Zero;
-        _world.Cluster.Schedule(after, Give);
-    }
-
-    private void Give()
-    {
-        _given++;
-        _waiting = CommandSegment.Create(
-            _world.Cluster.Keys.Committee.Chain, _signer, _given, new Height(long.MaxValue), [KeyValueCommand.Increment("count"u8, 1)]);
-        _world.Invariants.Gives(_waiting);
-        _highestAtGiving = _world.History.Given();
-        _gateway = _dice.Below(_answers.Length);
-        _world.Liveness.Given(Id, _given);
-        Array.Clear(_answers);
-        _world.Tracer?.Client(_plan.Client, $"gives {MessageLabels.Of(_waiting)}");
-        Ask(_waiting);
-    }
-
-    private void Ask(CommandSegment segment)
-    {
-        if (_waiting != segment)
-            return;
-        var gateway = _world.Cluster.Replicas[_gateway++ % _answers.Length];
-        if (!_world.Network.Loses())
-            _world.Cluster.Schedule(_world.Network.Latency(), () => Arrive(gateway, segment));
-        _world.Cluster.Schedule(Patience, () =>
-        {
-            if (_waiting == segment)
-                _world.Counters.Resends++;
-            Ask(segment);
-        });
-    }
-
-    private void Arrive(SimulatedReplica gateway, CommandSegment segment)
-    {
-        if (!gateway.IsUp)
-            return;
-        if (gateway.State.FindResults(segment) is { } known)
-            _world.Answer(gateway, known);
-        else
-            gateway.Advance(new ReplicaEvent.CommandsArrived([segment], PassedOn: false));
-    }
+    public void Start() => ThinkThenSubmit();
 
     /// <summary>The f+1 replies must come from validators of one epoch.</summary>
     public void Hear(SimulatedReplica replica, SimulatedEpoch epoch, long sequence, ReadOnlyMemory<byte> result)
     {
-        if (_waiting is null || sequence != _waiting.FirstSequence || !epoch.Committee.Contains(replica.Id))
+        if (!_inFlight.TryGetValue(sequence, out var request) || !epoch.Committee.Contains(replica.Id))
             return;
-        _answers[replica.Node] = (epoch.Committee.Epoch, result);
-        var alike = 0;
-        foreach (var answer in _answers)
+        request.Replies[replica.Node] = (epoch.Committee.Epoch, result);
+        if (request.Replies.Values.Count(other => other.Epoch == epoch.Committee.Epoch && other.Result.Span.SequenceEqual(result.Span))
+            < epoch.Committee.OneHonest)
         {
-            if (answer is { } other && other.Epoch == epoch.Committee.Epoch && other.Result.Span.SequenceEqual(result.Span))
-                alike++;
+            return;
         }
 
-        if (alike < epoch.Committee.OneHonest)
-            return;
-        _waiting = null;
+        _inFlight.Remove(sequence);
         _world.Tracer?.Client(_plan.Client, $"has its answer to {sequence}");
-        _world.History.Answered(Id, sequence, result, _highestAtGiving);
+        _world.History.Answered(Id, sequence, result, request.HighestAtSubmission);
         _world.Liveness.HasChanged = true;
-        if (!IsDone)
-            ThinkThenGive();
+        if (_inFlight.Count == 0 && !IsDone)
+            ThinkThenSubmit();
+    }
+
+    /// <summary>An attack takes some views to build up, and must then meet honest commands.</summary>
+    private static int RoundsAfterGst(Fault fault) => fault switch
+    {
+        Fault.Load load => load.Commands,
+        Fault.HostileClient or Fault.Byzantine { Behaviour: Improviser.Name } => 3,
+        _ => 0,
+    };
+
+    private void ThinkThenSubmit()
+    {
+        var after = _round < _plan.Commands.Length ? _plan.Commands[_round]
+            : _world.Plan.Gst > _world.Cluster.Now ? _world.Plan.Gst - _world.Cluster.Now
+            : TimeSpan.Zero;
+        _world.Cluster.Schedule(after, SubmitRound);
+    }
+
+    private void SubmitRound()
+    {
+        _round++;
+        var batches = _pipelining is null ? 1 : _dice.Between(1, _pipelining.Batches);
+        // The large batches come once, after GST, to keep a run short. One gateway gets them all, and so uses its lane.
+        var padding = _round == _plan.Commands.Length + 1 ? _pipelining?.Padding ?? 0 : 0;
+        var gateway = _dice.Below(_world.Cluster.Replicas.Count);
+        for (var i = 0; i < batches; i++)
+            Submit(padding, padding > 0 ? gateway : gateway + i);
+    }
+
+    /// <summary>A batch ends with an increment, whose result <see cref="History"/> checks.</summary>
+    private void Submit(int padding, int gateway)
+    {
+        ReadOnlyMemory<byte> increment = KeyValueCommand.Increment("count"u8, 1);
+        var segment = CommandSegment.Create(
+            _world.Cluster.Keys.Committee.Chain, _signer, _sequence + 1, new Height(long.MaxValue),
+            padding > 0 ? [new byte[padding], increment] : [increment]);
+        _sequence += segment.Count;
+        _inFlight.Add(segment.FirstSequence, new Request(_world.History.Given()));
+        _world.Invariants.Gives(segment);
+        _world.Liveness.Given(Id, _sequence);
+        _world.Tracer?.Client(_plan.Client, $"gives {MessageLabels.Of(segment)}");
+        Send(segment, gateway, isRetry: false);
+    }
+
+    private void Send(CommandSegment segment, int gateway, bool isRetry)
+    {
+        var replica = _world.Cluster.Replicas[gateway % _world.Cluster.Replicas.Count];
+        if (!_world.Network.Loses())
+            _world.Cluster.Schedule(_world.Network.Latency(), () => _world.Submit(replica, segment, isRetry));
+        _world.Cluster.Schedule(RetryAfter, () =>
+        {
+            if (!_inFlight.ContainsKey(segment.FirstSequence))
+                return;
+            _world.Counters.Resends++;
+            Send(segment, gateway + 1, isRetry: true);
+        });
+    }
+
+    private sealed record Request(long HighestAtSubmission)
+    {
+        public Dictionary<int, (Epoch Epoch, ReadOnlyMemory<byte> Result)> Replies { get; } = [];
     }
 }

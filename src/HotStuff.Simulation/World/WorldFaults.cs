@@ -11,6 +11,7 @@ internal sealed class WorldFaults
     private readonly bool[] _isDead;
     private readonly TimeSpan[] _return;
     private readonly List<(SimulatedReplica One, SimulatedReplica Other)> _lost = [];
+    private readonly List<HostileClient> _hostileClients = [];
     // Drawn separately, so that regression seeds keep their other draws.
     private readonly bool _connectionsEnd;
     private bool _crashesNow;
@@ -41,7 +42,12 @@ internal sealed class WorldFaults
                     Cluster.Schedule(set.From, () => Cluster.Replicas[set.Replica].ClockSet += set.By);
                     break;
                 case Fault.Byzantine byzantine:
-                    Cluster.Replicas[byzantine.Replica].Behaviour = Behaviours.Create(byzantine.Behaviour, (int)(byzantine.Chance >> 33));
+                    var behaviour = Behaviours.Create(byzantine.Behaviour, (int)(byzantine.Chance >> 33));
+                    (behaviour as Improviser)?.MaxDelay = WorldPlan.Pacemaker.BaseTimeout;
+                    Cluster.Replicas[byzantine.Replica].Behaviour = behaviour;
+                    break;
+                case Fault.HostileClient client:
+                    _hostileClients.Add(new HostileClient(_world, client));
                     break;
                 case Fault.Crash crash:
                     Cluster.Schedule(crash.From, () => Begin(crash));
@@ -88,6 +94,14 @@ internal sealed class WorldFaults
             if (other.IsUp)
                 one.Advance(new ReplicaEvent.PeerProven(other.Id));
         }
+    }
+
+    /// <summary>Stops the attackers that would keep the cluster busy for ever.</summary>
+    public void RetireAttackers()
+    {
+        _hostileClients.ForEach(client => client.HasRetired = true);
+        foreach (var improviser in Cluster.Replicas.Select(replica => replica.Behaviour).OfType<Improviser>())
+            improviser.HasRetired = true;
     }
 
     private void Begin(Fault.Crash crash)

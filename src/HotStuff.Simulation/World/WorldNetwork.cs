@@ -1,3 +1,5 @@
+using HotStuff.Consensus;
+
 namespace HotStuff.Simulation;
 
 /// <summary>A network that is faulty until GST, then synchronous.</summary>
@@ -13,6 +15,7 @@ internal sealed class WorldNetwork
     private readonly List<Fault.Partition> _partitions = [];
     private readonly List<Fault.Filter> _filters = [];
     private readonly List<Fault.Restore> _restores = [];
+    private readonly Dictionary<(int From, int To), TimeSpan> _lastLaneArrival = [];
 
     public WorldNetwork(SimulatedCluster cluster, WorldPlan plan, WorldCounters counters)
     {
@@ -49,7 +52,7 @@ internal sealed class WorldNetwork
 
         cluster.Deliver = Delivers;
         cluster.Duplicate = _ => Duplicates();
-        cluster.Latency = envelope => Latency(LatenessOf(envelope));
+        cluster.Latency = envelope => InOrder(envelope, Latency(LatenessOf(envelope)));
         cluster.Connects = Connects;
     }
 
@@ -85,6 +88,18 @@ internal sealed class WorldNetwork
         // Messages in flight at GST arrive within the bound.
         var latest = _plan.Gst + (2 * _plan.Delay) - _cluster.Now;
         return latency < latest ? latency : latest;
+    }
+
+    /// <summary>After GST a lane keeps its order, as on a connection. A falling number would mean a restart.</summary>
+    private TimeSpan InOrder(Envelope envelope, TimeSpan latency)
+    {
+        if (envelope.Message is not LaneBatch || !IsSynchronous)
+            return latency;
+        var link = (envelope.FromNode, envelope.ToNode);
+        var earliest = _lastLaneArrival.GetValueOrDefault(link) - _cluster.Now;
+        latency = latency > earliest ? latency : earliest;
+        _lastLaneArrival[link] = _cluster.Now + latency;
+        return latency;
     }
 
     private TimeSpan LatenessOf(Envelope envelope)

@@ -21,7 +21,7 @@ public sealed record WorldSpec
     /// <summary>Whether replicas use signer processes, which refuse conflicting statements.</summary>
     internal bool Signers { get; init; }
 
-    /// <summary>Whether replicas disseminate every batch. In every fourth world one of them knows no lanes.</summary>
+    /// <summary>Whether replicas disseminate every batch, whatever threshold the seed draws.</summary>
     internal bool Lanes { get; init; }
 
     /// <summary>Custom protocol rules, to test which bugs the simulator finds.</summary>
@@ -65,9 +65,23 @@ public sealed record WorldPlan(
         MempoolCommands = 64,
     };
 
-    internal ReplicaOptions OwnOptions => Faults.OfType<Fault.ShortViews>().FirstOrDefault() is { Longest: var longest }
-        ? Options with { Pacemaker = Pacemaker with { BaseTimeout = longest / 2, MaxTimeout = longest } }
-        : Options;
+    internal ReplicaOptions OwnOptions
+    {
+        get
+        {
+            var options = Options;
+            if (Faults.OfType<Fault.ShortViews>().FirstOrDefault() is { Longest: var longest })
+                options = options with { Pacemaker = Pacemaker with { BaseTimeout = longest / 2, MaxTimeout = longest } };
+            if (Faults.OfType<Fault.Settings>().FirstOrDefault() is { } drawn)
+            {
+                var limits = options.Limits with { BatchDigests = drawn.BatchDigests };
+                options = options with { BatchCommands = drawn.BatchCommands, Limits = limits };
+            }
+
+            // Leaves room for the honest clients beside a flooding one's share.
+            return Faults.Any(fault => fault is Fault.HostileClient or Fault.Pipelining) ? options with { MempoolCommands = 256 } : options;
+        }
+    }
 
     /// <summary>
     /// Whether a disk rollback accompanies f Byzantine replicas. Only the safety guarantees of <see cref="Forgetting"/> then hold.
@@ -79,6 +93,15 @@ public sealed record WorldPlan(
 
     /// <summary>Number of joining replicas.</summary>
     public int Joining => Faults.OfType<Fault.Reconfigure>().Count(change => change.Joins is not null);
+
+    internal DriverSettings SettingsOf(int replica)
+    {
+        var drawn = Faults.OfType<Fault.Settings>().FirstOrDefault();
+        var settings = drawn?.Driver ?? default;
+        if (drawn?.WithoutLanes == replica)
+            return settings with { SpreadAbove = 0 };
+        return Spec.Lanes ? settings with { SpreadAbove = 1 } : settings;
+    }
 
     /// <inheritdoc/>
     public override string ToString() =>

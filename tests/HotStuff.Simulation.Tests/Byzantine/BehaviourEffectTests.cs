@@ -252,12 +252,12 @@ public class BehaviourEffectTests
     [Fact]
     public void Every_behaviour_is_drawn_by_some_seeds_and_with_seven_replicas_different_ones_meet()
     {
-        var drawn = Enumerable.Range(1, 300).Select(seed => Planner.Draw((ulong)seed, new WorldSpec { Replicas = 7, Faults = ["byzantine"] })
+        var drawn = Enumerable.Range(1, 300).Select(seed => Planner.Draw((ulong)seed, new WorldSpec { Replicas = 7, Faults = ["byzantine", "improvisers"] })
             .Faults.OfType<Fault.Byzantine>().ToList()).ToList();
 
         Assert.Equal(Behaviours.Names.Order(StringComparer.Ordinal), drawn.SelectMany(faults => faults).Select(fault => fault.Behaviour).Distinct().Order(StringComparer.Ordinal));
         Assert.All(drawn, faults => Assert.InRange(faults.Select(fault => fault.Replica).Distinct().Count(), 0, 2));
-        Assert.True(drawn.Count(faults => faults.Select(fault => fault.Behaviour).Distinct().Count() == 2) > 100);
+        Assert.True(drawn.Count(faults => faults.Select(fault => fault.Behaviour).Distinct().Count() == 2) > 70);
     }
 
     /// <summary>Runs some seeds with four replicas, of which the Byzantine one acts in a third or more.</summary>

@@ -1,0 +1,103 @@
+using HotStuff.Consensus;
+
+namespace HotStuff.Simulation;
+
+/// <summary>Which batch an adversary puts into a message.</summary>
+internal enum BatchChoice
+{
+    /// <summary>A new batch of its own.</summary>
+    Fresh,
+
+    /// <summary>One batch of its own, until that is committed.</summary>
+    Repeated,
+    SignedAgain,
+
+    /// <summary>Other commands, with another expiry, under the number of its repeated batch.</summary>
+    Conflicting,
+    Expiring,
+
+    /// <summary>The oldest batch of a client that is not committed.</summary>
+    OldestPending,
+    NewestPending,
+    AnySeen,
+}
+
+/// <summary>The batches that a Byzantine replica has seen, and those that it signs as a client.</summary>
+internal sealed class BatchStock(Random random)
+{
+    private const int Kept = 64;
+    private const long FirstClient = 0xF200_0000_0000;
+    private const long FarAhead = 1_000_000;
+
+    private readonly List<CommandSegment> _pending = [];
+    private readonly List<CommandSegment> _committed = [];
+    private ByzantineClient? _client;
+    private CommandSegment? _repeated;
+    private long _sessions;
+    private long _signatures;
+
+    /// <summary>Notes batches, and returns whether one is a client's.</summary>
+    public bool Note(IEnumerable<CommandSegment> segments)
+    {
+        var hasReal = false;
+        foreach (var segment in segments.Where(segment => !Flooder.IsMadeUp(segment) && !EpochChange.IsChange(segment)))
+        {
+            if (_committed.Exists(known => known.Key == segment.Key))
+                continue;
+            hasReal = true;
+            if (!_pending.Exists(known => known.Key == segment.Key))
+                Keep(_pending, segment);
+        }
+
+        return hasReal;
+    }
+
+    public void Forget(IEnumerable<Block> committed)
+    {
+        foreach (var segment in committed.SelectMany(block => block.Segments))
+        {
+            if (segment.Key == _repeated?.Key)
+                _repeated = null;
+            if (_pending.RemoveAll(known => known.Key == segment.Key) > 0)
+                Keep(_committed, segment);
+        }
+    }
+
+    /// <summary>Null if it has seen no such batch.</summary>
+    public CommandSegment? Choose(ByzantineContext self, BatchChoice choice)
+    {
+        var height = self.Replica.Status.Committed.Number;
+        return choice switch
+        {
+            BatchChoice.Fresh => Next(self, height + FarAhead),
+            BatchChoice.Expiring => Next(self, height + random.Next(6)),
+            BatchChoice.Repeated => Repeated(),
+            BatchChoice.SignedAgain => Sign(self, Repeated().FirstSequence, height + FarAhead + ++_signatures, padding: 0),
+            BatchChoice.Conflicting =>
+                Sign(self, Repeated().FirstSequence, height + (random.Next(2) == 0 ? FarAhead : random.Next(4)), random.Next(4)),
+            BatchChoice.OldestPending => _pending.FirstOrDefault(),
+            BatchChoice.NewestPending => _pending.LastOrDefault(),
+            _ => _committed.Count > 0 ? random.Pick(_committed) : null,
+        };
+
+        CommandSegment Repeated() => _repeated ??= Next(self, height + FarAhead);
+    }
+
+    private static void Keep(List<CommandSegment> list, CommandSegment segment)
+    {
+        if (list.Count == Kept)
+            list.RemoveAt(0);
+        list.Add(segment);
+    }
+
+    /// <summary>Stays within the client window, so that the commands execute although earlier ones are lost.</summary>
+    private CommandSegment Next(ByzantineContext self, long validUntil)
+    {
+        if (_client is null || _client.Given >= self.Options.Limits.ClientWindow)
+            _client = new ByzantineClient(FirstClient + ((long)self.Id().Index << 32) + ++_sessions);
+        return Sign(self, _client.NextSequence(), validUntil, padding: 0);
+    }
+
+    private CommandSegment Sign(ByzantineContext self, long sequence, long validUntil, int padding) =>
+        _client!.Sign(self, sequence, new Height(validUntil), [Flooder.MadeUp(padding)]);
+}

@@ -1,0 +1,196 @@
+using HotStuff.Consensus;
+
+namespace HotStuff.Simulation;
+
+/// <summary>What an event and its effects have shown an <see cref="Improviser"/>.</summary>
+[Flags]
+internal enum News
+{
+    None = 0,
+    Proposal = 1,
+    View = 2,
+    Batch = 4,
+
+    /// <summary>A client's batch, at the own gateway or in a block. Forwards may be another adversary's repeats.</summary>
+    ClientCommand = 8,
+}
+
+internal enum MoveKind
+{
+    LaneBatch,
+    Forward,
+    Marks,
+    ShortProposal,
+    PartsRequest,
+    Parts,
+    Vote,
+    Complaint,
+    Certificates,
+    Proposal,
+    Replay,
+}
+
+/// <summary>How a number that the sender is free to choose is chosen.</summary>
+internal enum Numbering
+{
+    Rising,
+    Same,
+    Falling,
+    Extreme,
+}
+
+/// <summary>A kind of message, and how its fields are chosen.</summary>
+internal sealed record Move(MoveKind Kind, BatchChoice Batch, Numbering Numbering);
+
+/// <summary>Builds well-formed, validly signed messages of every type from those that a replica has seen.</summary>
+internal sealed class Repertoire(Notebook notes, Random random)
+{
+    private const int KeptMessages = 32;
+
+    // Messages with batches reach the most code.
+    private static readonly MoveKind[] Kinds =
+        [.. Enum.GetValues<MoveKind>(), MoveKind.LaneBatch, MoveKind.LaneBatch, MoveKind.LaneBatch, MoveKind.Forward];
+
+    // An attack on liveness is aimed at the command that has waited longest.
+    private static readonly BatchChoice[] Batches =
+        [.. Enum.GetValues<BatchChoice>(), BatchChoice.OldestPending, BatchChoice.OldestPending, BatchChoice.OldestPending];
+
+    private static readonly long[] Extremes = [1, Lane.MaxNumber, Lane.MaxNumber + 1, long.MaxValue];
+
+    private readonly BatchStock _batches = new(random);
+    private readonly List<ConsensusMessage> _messages = [];
+    private long _number = long.MaxValue / 4;
+    private News _news;
+
+    /// <summary>The block of the latest proposal of this epoch, own or received.</summary>
+    public Block? LatestBlock { get; private set; }
+
+    public Move DrawMove() =>
+        new(random.Pick(Kinds), random.Pick(Batches), random.Next(2) == 0 ? Numbering.Rising : random.Pick<Numbering>());
+
+    public void Note(Effect effect)
+    {
+        switch (effect)
+        {
+            case Effect.EnteredView:
+                _news |= News.View;
+                break;
+            case Effect.Commit commit:
+                _batches.Forget(commit.Blocks);
+                break;
+            case Effect.Broadcast broadcast:
+                Note(broadcast.Message);
+                break;
+            case Effect.Send send:
+                Note(send.Message);
+                break;
+        }
+    }
+
+    /// <summary>Notes an event after its effects, and returns the news of both.</summary>
+    public News Note(ReplicaEvent happened)
+    {
+        switch (happened)
+        {
+            case ReplicaEvent.Started:
+                LatestBlock = null;
+                break;
+            case ReplicaEvent.ProposalReceived received:
+                Note(received.Proposal.Value);
+                break;
+            case ReplicaEvent.CommandsArrived arrived:
+                _news |= News.Batch | (_batches.Note(arrived.Segments) && !arrived.PassedOn ? News.ClientCommand : News.None);
+                break;
+            case ReplicaEvent.SpreadReceived { Message: LaneBatch batch }:
+                _batches.Note([batch.Segment]);
+                _news |= News.Batch;
+                break;
+            case ReplicaEvent.StatusReceived received:
+                Note(received.Status.Value);
+                break;
+            case ReplicaEvent.EndShareReceived received:
+                Note(received.Share.Value);
+                break;
+        }
+
+        var news = _news;
+        _news = News.None;
+        return news;
+    }
+
+    /// <summary>Builds a message, and returns its effect for each recipient; null if it has seen too little for it.</summary>
+    public Func<ReplicaId, Effect>? Build(ByzantineContext self, Move move)
+    {
+        if (move.Kind == MoveKind.Forward)
+            return _batches.Choose(self, move.Batch) is { } batch ? to => new Effect.PassOn(to, [batch]) : null;
+        if (LaneMessage(self, move) is { } spread)
+            return to => new Effect.Spread(to, spread);
+        return ProtocolMessage(self, move) is { } message ? to => new Effect.Send(to, message) : null;
+    }
+
+    private SpreadMessage? LaneMessage(ByzantineContext self, Move move) => (move.Kind, LatestBlock) switch
+    {
+        (MoveKind.LaneBatch, _) when _batches.Choose(self, move.Batch) is { } batch => new LaneBatch(Number(move.Numbering), batch),
+        (MoveKind.Marks, _) =>
+            new LaneMarks([.. self.Committee.Members.Select(_ => move.Numbering == Numbering.Same ? 0 : Number(move.Numbering))]),
+        (MoveKind.ShortProposal, { } block) => new ShortProposal(
+            block.Head,
+            [new LaneUse(random.Next(self.Committee.Size), Number(move.Numbering), Tag: 0)],
+            [.. Enumerable.Range(0, random.Next(4)).Select(offset => new BatchPlace(0, offset))],
+            []),
+        (MoveKind.PartsRequest, { } block) => new PartsRequest(block.Id, [.. Enumerable.Range(-1, block.Segments.Count + 2)]),
+        (MoveKind.Parts, { } block) when _batches.Choose(self, move.Batch) is { } batch =>
+            new Parts(block.Id, [random.Next(-1, 3)], [batch]),
+        _ => null,
+    };
+
+    private ConsensusMessage? ProtocolMessage(ByzantineContext self, Move move)
+    {
+        var view = self.Replica.Status.View;
+        return (move.Kind, LatestBlock) switch
+        {
+            (MoveKind.Vote, { } block) =>
+                self.Vote(new VoteStatement(block.Epoch, Near(block.View, move.Numbering), block.Id, random.Pick([.. self.Rules.Phases]))),
+            (MoveKind.Complaint, _) => self.Complain(Near(view, move.Numbering), self.Replica.Record.LastVote),
+            (MoveKind.Certificates, _) when notes.Certificates.Count > 0 => new NextView(
+                self.Id(),
+                random.Pick(notes.Certificates),
+                notes.TimeoutCertificates.Count > 0 ? random.Pick(notes.TimeoutCertificates) : null),
+            (MoveKind.Proposal, { } block) => self.Propose(
+                Block.Create(
+                    self.Committee.Chain, block.Epoch, Near(block.View, move.Numbering), block.Height, block.Time, self.Id(), block.Justify,
+                    _batches.Choose(self, move.Batch) is { } batch ? [batch] : [], block.Suspensions),
+                self.Replica.Record.HighTc),
+            (MoveKind.Replay, _) when _messages.Count > 0 => random.Pick(_messages),
+            _ => null,
+        };
+    }
+
+    private void Note(ConsensusMessage message)
+    {
+        if (_messages.Count < KeptMessages)
+            _messages.Add(message);
+        else
+            _messages[random.Next(KeptMessages)] = message;
+        if (message is not Proposal { Block: var block } || block.View <= LatestBlock?.View)
+            return;
+        LatestBlock = block;
+        _news |= News.Proposal | (_batches.Note(block.Segments) ? News.ClientCommand : News.None);
+    }
+
+    private long Number(Numbering numbering) => numbering switch
+    {
+        Numbering.Rising => ++_number,
+        Numbering.Same => _number,
+        Numbering.Falling => --_number,
+        _ => random.Pick(Extremes),
+    };
+
+    private View Near(View view, Numbering numbering) => numbering switch
+    {
+        Numbering.Rising => view.Plus(random.Next(1, 4)),
+        Numbering.Same => view,
+        Numbering.Falling => new View(Math.Max(1, view.Number - random.Next(1, 4))),
+        _ => view.Plus(1_000_000),
+    };
+}
