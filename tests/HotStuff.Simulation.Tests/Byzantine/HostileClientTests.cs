@@ -41,7 +41,7 @@ public class HostileClientTests
         }
 
         // When blocks are full, a command may wait until its gateway leads: four views with a round trip per phase.
-        Assert.InRange(run.WorstHonestLatency(), TimeSpan.Zero, usual + (4 * run.Cluster.Rules.Phases.Count() * Ms(40)));
+        Assert.InRange(run.WorstHonestLatency(), TimeSpan.Zero, usual + (4 * run.Cluster.Rules.Phases.Count * Ms(40)));
     }
 
     [Fact]
