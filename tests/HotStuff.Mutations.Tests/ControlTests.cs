@@ -2,7 +2,7 @@ namespace HotStuff.Mutations.Tests;
 
 /// <summary>
 /// Of the sources as they are, compiled and run as the mutants are, no hunt finds anything broken. <see cref="RedundantRuleTests"/> runs the
-/// others, and with a rule less they find nothing either. The searches of 10,000 seeds would take minutes: <c>hotstuff simulate</c>
+/// others, and with a rule less they find nothing either. The long searches would take minutes: <c>hotstuff simulate</c>
 /// is their control.
 /// </summary>
 [Trait("Run", "long")]

@@ -22,7 +22,7 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
             Certificates,
             "if (_tree.IsClosed(newest))",
             "if (newest.View == View.Genesis)",
-            ["worlds chained"],
+            ["worlds of epochs"],
             ["NothingAboveClosingBlock", "NeverThrows"]),
         new(
             "leaders order commands above the closing block",

@@ -45,7 +45,7 @@ public sealed class LaneMutations(ITestOutputHelper output) : MutationTests(outp
             "context.Send(proposal.From, new PartsRequest(proposal.Id, wanted));",
             "_ = wanted;",
             ["a lane that leaves one out"],
-            ["ShortViews"]),
+            ["LinksOnce"]),
         new(
             "a batch that no quorum has is never proposed",
             Router,

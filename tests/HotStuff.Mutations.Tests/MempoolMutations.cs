@@ -6,7 +6,6 @@ namespace HotStuff.Mutations.Tests;
 [Trait("Run", "long")]
 public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {
-    private const string Queue = "src/HotStuff.Consensus/Commands/OriginQueue.cs";
     private const string Mempool = "src/HotStuff.Consensus/Commands/Mempool.cs";
     private const string Selection = "src/HotStuff.Consensus/Commands/BlockSelection.cs";
     private const string Commands = "src/HotStuff.Consensus/Replica.Commands.cs";
@@ -15,9 +14,9 @@ public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(o
     [
         new(
             "any number of commands may wait",
-            Queue,
-            "Commands + segment.Count <= maxCommands && Bytes + segment.Encoded.Length <= maxBytes;",
-            "true;",
+            Mempool,
+            "if (!queue.HasRoomFor(segment) || (queue == _own && !queue.IsWithinShare(segment)))",
+            "if (false)",
             ["flood"],
             ["BoundedState"]),
         new(

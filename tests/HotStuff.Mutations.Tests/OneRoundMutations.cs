@@ -32,7 +32,7 @@ public sealed class OneRoundMutations(ITestOutputHelper output) : MutationTests(
             Certificate,
             "status.Signer != equivocator) < committee.Quorum",
             "status.Signer != equivocator) < committee.OneHonest",
-            Hunts,
+            ["worlds of partitions fast"],
             ["CommitsLinear"]),
         new(
             "a block need not extend what its statuses choose",

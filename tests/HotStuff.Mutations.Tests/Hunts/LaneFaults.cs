@@ -3,7 +3,9 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>One replica lies in dissemination. ShortViews: it makes no view time out. LinksOnce: honest leaders still only refer.</summary>
+/// <summary>
+/// One replica lies in dissemination. ShortViews: it causes no timeout and no fetch. LinksOnce: honest leaders still only refer.
+/// </summary>
 internal static class LaneFaults
 {
     private const int Batches = 24;
@@ -12,9 +14,11 @@ internal static class LaneFaults
     public static IReadOnlyDictionary<string, Action> Hunts { get; } = new Dictionary<string, Action>(StringComparer.Ordinal)
     {
         ["lanes without faults"] = () => RequireShortViews(Run((_, _) => true)),
-        ["a lane that leaves one out"] = () =>
-            RequireShortViews(Run((_, sent) => sent is not { Message: LaneBatch, FromNode: 0, ToNode: 2 })),
-        ["lost marks"] = () => Run((_, sent) => sent.Message is not LaneMarks),
+        ["a lane that leaves one out"] = () => Require(
+            Run((_, sent) => sent is not { Message: LaneBatch, FromNode: 0, ToNode: 2 }).Exists(sent => sent.Message is Parts),
+            "LinksOnce",
+            "the replica that is left out gets whole blocks"),
+        ["lost marks"] = () => Run((_, sent) => sent.Message is not (LaneMarks or Effect.PassOn)),
         ["two contents under one number"] = () => RequireShortViews(Run(SwapContents)),
         ["low marks"] = () => Require(
             Run((cluster, sent) => Mark(cluster, sent, 1)).Exists(sent => sent is { Message: ShortProposal, FromNode: not 3 }),
@@ -65,7 +69,10 @@ internal static class LaneFaults
     }
 
     private static void RequireShortViews(List<Envelope> messages) =>
-        Require(!messages.Exists(sent => sent.Message is Complaint), "ShortViews", "a view timed out");
+        Require(
+            !messages.Exists(sent => MessageLabels.KindOf(sent.Message) is MessageKind.Complaint or MessageKind.Fetch),
+            "ShortViews",
+            "a view timed out, or a replica fetched a block");
 
     private static void Require(bool holds, string invariant, string otherwise)
     {

@@ -9,23 +9,32 @@ internal static class Worlds
     // Three times the latest seed that finds a mutant, as in Turmoil: 140 finds "the old epoch goes on after its end".
     private const int Seeds = 420;
     private const int SelectedSeeds = 80;
+    private const int SearchedSeeds = 3_000;
 
     // The mutants of the voting rules need no attack on dissemination, and worlds without one run faster.
     private static readonly string[] OfVoting = [.. FaultKinds.Names.Except(["settings", "pipelining", "clients", "improvisers"])];
     private static readonly string[] OfOneEpoch = [.. OfVoting.Except(["reconfigure", "salvage"])];
 
-    /// <summary>Searches of the default run's first 10,000 seeds. Each skips the seeds without its attacker.</summary>
-    public static IReadOnlyDictionary<string, Func<WorldPlan, bool>> Searches { get; } =
-        new Dictionary<string, Func<WorldPlan, bool>>(StringComparer.Ordinal)
+    /// <summary>Long searches, which end at the first violation. Each skips the seeds without the faults that it needs.</summary>
+    public static IReadOnlyDictionary<string, IEnumerable<WorldPlan>> Searches { get; } =
+        new Dictionary<string, IEnumerable<WorldPlan>>(StringComparer.Ordinal)
         {
-            ["worlds of lying peers"] = plan => plan.Faults.OfType<Fault.Byzantine>().Any() && plan.Faults.OfType<Fault.Pruning>().Any(),
-            ["worlds of clients that sign again"] = plan =>
-                plan.Faults.Any(fault => fault is Fault.HostileClient { Tactics: [ClientTactic.SignAgain] }),
-            ["worlds of conflicting batches"] = plan =>
-                plan.Faults.OfType<Fault.HostileClient>().Any(client => client.Tactics.Contains(ClientTactic.Conflict)),
-            ["worlds of improvisers"] = plan => plan.Faults.Any(fault => fault is Fault.Byzantine { Behaviour: Improviser.Name })
-                && plan.Faults.OfType<Fault.HostileClient>().Any()
-                && plan.Faults.Any(fault => fault is Fault.Settings { Driver.SpreadAbove: 1024 * 1024 }),
+            ["worlds of lying peers"] = DefaultWith(fault => fault is Fault.Byzantine, fault => fault is Fault.Pruning),
+            ["worlds of clients that sign again"] =
+                DefaultWith(fault => fault is Fault.HostileClient { Tactics: [ClientTactic.SignAgain] }),
+            ["worlds of conflicting batches"] =
+                DefaultWith(fault => fault is Fault.HostileClient client && client.Tactics.Contains(ClientTactic.Conflict)),
+            ["worlds of improvisers"] = DefaultWith(
+                fault => fault is Fault.Byzantine { Behaviour: Improviser.Name },
+                fault => fault is Fault.HostileClient,
+                fault => fault is Fault.Settings { Driver.SpreadAbove: 1024 * 1024 }),
+            ["worlds of wrong clocks"] =
+                FastWith(fault => fault is Fault.Byzantine { Behaviour: WrongClock.Name }, fault => fault is Fault.ShortViews),
+            ["worlds of full mailboxes"] = FastWith(fault => fault is Fault.Reconfigure, fault => fault is Fault.Stall),
+            ["worlds of partitions fast"] = FastWith(fault => fault is Fault.Partition, fault => fault is Fault.Byzantine),
+            // The model has no steps for a salvage or a restored disk.
+            ["worlds of epochs"] = With(
+                new WorldSpec { Faults = [.. OfVoting.Except(["salvage", "restore"])] }, fault => fault is Fault.Reconfigure).Take(SearchedSeeds),
         };
 
     public static IReadOnlyDictionary<string, Action> Hunts { get; } =
@@ -37,22 +46,23 @@ internal static class Worlds
             })
             // Invariants do not watch a Byzantine replica, so its mutated core may throw before they see anything.
             .Append((Name: "worlds of honest replicas", Plans: Plans(new WorldSpec { Faults = ["loss", "partition", "crash"] }).Take(20)))
-            .Append((Name: "worlds of wrong clocks", Plans: FastWith(
-                fault => fault is Fault.Byzantine { Behaviour: WrongClock.Name }, fault => fault is Fault.ShortViews)))
             .Append((Name: "worlds of slow networks", Plans: FastWith(
-                fault => fault is Fault.Crash { Stays: true }, fault => fault is Fault.ShortViews)))
-            .Append((Name: "worlds of full mailboxes", Plans: FastWith(
-                fault => fault is Fault.Reconfigure, fault => fault is Fault.Stall)))
-            .Concat(Searches.Select(search => (Name: search.Key, Plans: Plans(new WorldSpec()).Take(10_000).Where(search.Value))))
+                fault => fault is Fault.Crash { Stays: true }, fault => fault is Fault.ShortViews).Take(SelectedSeeds)))
+            .Concat(Searches.Select(search => (Name: search.Key, Plans: search.Value)))
             .ToDictionary(hunt => hunt.Name, hunt => (Action)(() => Hunt(hunt.Plans)), StringComparer.Ordinal);
 
     private static IEnumerable<WorldPlan> Plans(WorldSpec spec) =>
         Enumerable.Range(1, 100_000).Select(seed => Planner.Draw((ulong)seed, spec));
 
-    /// <summary>Skips the seeds without both faults: drawing a plan costs much less than running it.</summary>
-    private static IEnumerable<WorldPlan> FastWith(Func<Fault, bool> one, Func<Fault, bool> other) =>
-        Plans(new WorldSpec { Protocol = "fast", Faults = OfVoting })
-            .Where(plan => plan.Faults.Any(one) && plan.Faults.Any(other)).Take(SelectedSeeds);
+    /// <summary>Skips the seeds without all of these faults: drawing a plan costs much less than running it.</summary>
+    private static IEnumerable<WorldPlan> With(WorldSpec spec, params Func<Fault, bool>[] faults) =>
+        Plans(spec).Where(plan => faults.All(wanted => plan.Faults.Any(wanted)));
+
+    private static IEnumerable<WorldPlan> DefaultWith(params Func<Fault, bool>[] faults) =>
+        With(new WorldSpec(), faults).TakeWhile(plan => plan.Seed <= 10_000);
+
+    private static IEnumerable<WorldPlan> FastWith(params Func<Fault, bool>[] faults) =>
+        With(new WorldSpec { Protocol = "fast", Faults = OfVoting }, faults).Take(SearchedSeeds);
 
     private static void Hunt(IEnumerable<WorldPlan> plans)
     {
