@@ -10,7 +10,7 @@ public sealed class SimulateTests
     [InlineData("--seeds is '9..3'; allowed is FROM..TO, whole numbers from 0 to 2147483647, the first not above the last", "--seeds", "9..3")]
     [InlineData("--seeds is '7'; allowed is FROM..TO, whole numbers from 0 to 2147483647, the first not above the last", "--seeds", "7")]
     [InlineData(
-        "--faults has 'rain'; allowed are all, none, or some of loss, duplication, reordering, partition, filter, crash, blackout, disk, clock, byzantine, restore, reconfigure, time, timeouts, snapshots, salvage, stall, load", "--faults", "loss,rain")]
+        "--faults has 'rain'; allowed are all, none, or some of loss, duplication, reordering, partition, filter, crash, blackout, disk, clock, byzantine, restore, reconfigure, time, timeouts, snapshots, salvage, stall, load, settings, pipelining, clients, improvisers", "--faults", "loss,rain")]
     [InlineData("--protocol is 'paxos'; allowed are chained, hotstuff2, basic, fast", "--protocol", "paxos")]
     [InlineData("--leaders is 'me'; allowed are round-robin, reputation, shuffled, any", "--leaders", "me")]
     [InlineData("--replicas is '0'; allowed is a whole number from 1 to 64", "--replicas", "0")]
