@@ -61,7 +61,7 @@ public sealed class CommandLineTests
     [InlineData("--wait is only for --proof; other answers need no checkpoint", "kv", "get", "a", "--wait", "5")]
     [InlineData("TEXT is 'durabilty', which no setting has in its name; hotstuff settings lists all of them", "settings", "durabilty")]
     [InlineData("kv needs an operation; allowed are get, put, delete, cas, incr, scan, watch", "kv")]
-    [InlineData("--misbehave is 'lazy'; allowed are silent-leader, equivocate, double-vote, withhold-votes, withhold-certificates, spam-complaints, forge, stale-justify, selective, fork-tail, rewrite-commands, lie-in-sync, flood, replay, wrong-clock", "node", "--misbehave", "lazy")]
+    [InlineData("--misbehave is 'lazy'; allowed are silent-leader, equivocate, double-vote, withhold-votes, withhold-certificates, spam-complaints, forge, stale-justify, selective, fork-tail, rewrite-commands, lie-in-sync, flood, replay, wrong-clock, improvise", "node", "--misbehave", "lazy")]
     [InlineData("DELTA is 'much'; allowed is a whole number of 64 bits", "kv", "incr", "a", "much")]
     [InlineData("'--speed' is not a command or option of 'bench'; --help lists them", "bench", "--speed", "9")]
     public async Task Bad_usage_is_one_line_that_says_what_was_given_and_what_is_allowed(string line, params string[] arguments)
