@@ -30,6 +30,9 @@ internal sealed class ChaosLoad(Sessions sessions, ulong seed) : IAsyncDisposabl
     private long _answered;
     private long _unanswered;
 
+    /// <summary>If positive, one more worker submits no-ops of this size. Large blocks use lanes and block files.</summary>
+    public int Payload { get; init; }
+
     public HotStuffClient FirstClient => sessions[0];
 
     public long Answered => Interlocked.Read(ref _answered);
@@ -58,7 +61,8 @@ internal sealed class ChaosLoad(Sessions sessions, ulong seed) : IAsyncDisposabl
         ];
         var counting = Enumerable.Range(0, Counters * WorkersPerKey)
             .Select(i => WorkAsync(cancellation => _books[i / WorkersPerKey].StepAsync(Client(i), cancellation)));
-        _work = Task.WhenAll(_workers.Select(worker => WorkAsync(worker.StepAsync)).Concat(counting));
+        var bulk = Payload > 0 ? WorkAsync(SubmitNoopAsync) : Task.CompletedTask;
+        _work = Task.WhenAll(_workers.Select(worker => WorkAsync(worker.StepAsync)).Concat(counting).Append(bulk));
     }
 
     /// <summary>Drains the workers and reads back the keys. Returns the first counter discrepancy, or null.</summary>
@@ -94,6 +98,9 @@ internal sealed class ChaosLoad(Sessions sessions, ulong seed) : IAsyncDisposabl
     }
 
     private KeyValueClient Client(int worker) => sessions.ForWorker(worker, _history);
+
+    private async Task SubmitNoopAsync(CancellationToken cancellation) =>
+        await sessions[^1].SubmitAsync(KeyValueCommand.Noop(new byte[Payload - 1]), cancellation);
 
     private async Task WorkAsync(Func<CancellationToken, Task> step)
     {

@@ -23,6 +23,9 @@ internal sealed class ChaosCommand : HostCommand
         "Gives each replica a network namespace of its own, joined by a switch that cuts, delays and loses; needs Linux and root");
 
     private readonly Option<int> _clients = NewOption.Integer("--clients", "Client sessions", 4, 1, 100);
+    private readonly Option<int> _payload = NewOption.Bytes(
+        "--payload", "Adds commands of this size to the load; 65536 makes replicas write block files", 0, 0, 64 * 1024);
+
     private readonly Option<string?> _directory = NewOption.OptionalText(
         "--dir",
         "A new directory for keys, data, logs and what fails, which stays; without it a temporary one, which stays only after a failure",
@@ -36,7 +39,7 @@ internal sealed class ChaosCommand : HostCommand
             "chaos",
             "Kills, freezes and damages replicas under load, round after round by a seed, "
             + "and checks that nothing is lost, nothing runs twice and all agree.") =>
-        Add([_rounds, _seed, _faults, _network, _checkEvery, _clients, _misbehave, _directory, .. _cluster.All, _json]);
+        Add([_rounds, _seed, _faults, _network, _checkEvery, _clients, _payload, _misbehave, _directory, .. _cluster.All, _json]);
 
     public override IReadOnlyList<string> Examples =>
     [
@@ -71,7 +74,10 @@ internal sealed class ChaosCommand : HostCommand
 
         var seed = (ulong)arguments.GetValue(_seed);
         await using var load = new ChaosLoad(
-            await Sessions.ConnectAsync(arguments.GetValue(_clients), _ => ChaosLoad.Options(cluster.Genesis), cancellationToken), seed);
+            await Sessions.ConnectAsync(arguments.GetValue(_clients), _ => ChaosLoad.Options(cluster.Genesis), cancellationToken), seed)
+        {
+            Payload = arguments.GetValue(_payload),
+        };
         var schedule = new ChaosSchedule(seed, cluster.Genesis.Committee, Faults(arguments, spec))
         {
             HasDatabases = spec.State == "disk" || spec.Limits.PagedCheckpoints,
@@ -124,7 +130,7 @@ internal sealed class ChaosCommand : HostCommand
         var given = ((Option[])[
                 _faults, _cluster.Protocol, _cluster.Signatures, _cluster.Leaders, _cluster.Durability, _cluster.SnapshotBlocks,
                 _cluster.Checkpoints, _cluster.State, _cluster.Batch, _cluster.Timeout, _cluster.Bandwidth, _cluster.SpreadAbove,
-                _clients, _checkEvery, _misbehave])
+                _clients, _payload, _checkEvery, _misbehave])
             .Where(arguments.IsGiven)
             .Select(option => $" {option.Name} {arguments.GetResult(option)!.Tokens[0].Value}");
         return $"hotstuff chaos --replicas {spec.Replicas} --seed {arguments.GetValue(_seed)} --rounds {arguments.GetValue(_rounds)}"

@@ -41,6 +41,16 @@ public sealed class ChaosTests : IDisposable
     }
 
     [Fact]
+    public async Task A_large_payload_makes_replicas_write_block_files_which_survive_their_crashes()
+    {
+        var output = (await ChaosAsync("--seed", "1", "--faults", "blackout", "--rounds", "1", "--payload", "65536")).Succeeded();
+
+        Assert.Contains("nothing lost, nothing twice, linearizable", output, StringComparison.Ordinal);
+        var folders = Directory.GetDirectories(_directory.File("run"), "blocks", SearchOption.AllDirectories);
+        Assert.InRange(folders.Count(folder => Directory.EnumerateFiles(folder).Any()), 3, 4);
+    }
+
+    [Fact]
     public async Task Nothing_that_was_answered_is_lost_when_all_replicas_lose_their_power()
     {
         var output = (await ChaosAsync(
