@@ -63,7 +63,7 @@ public sealed partial class ReplicaNode
             LimitsIn = _epochs.Known.LimitsIn,
             Stored = _stored,
             Served = served,
-        }).WithDispatcher(ConsensusSystem.WriterDispatcher));
+        }).WithDispatcher(ConsensusSystem.WriterDispatcher).WithMailbox(ConsensusSystem.Mailbox));
         var executor = Start("executor", ExecutorActor.Props(new ExecutorActor.Setup(
             state, genesis.ChainId, _store, gateway, snapshots, traces)
         {

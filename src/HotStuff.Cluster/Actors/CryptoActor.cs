@@ -176,8 +176,8 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
     private Outcome Checked(PeerMessage message, IOwnedTraffic frame) => message switch
     {
         ProtocolMessage protocol => Checked(protocol.Message, frame),
-        InboundCheckpointShare share => ForSnapshots(_setup.Verifier.Verify(share.Message)),
-        CheckpointNotice notice => ForSnapshots(_setup.Verifier.Verify(notice.Certificate)),
+        InboundCheckpointShare share => ForSnapshots(_setup.Verifier.Verify(share.Message), share.From),
+        CheckpointNotice notice => ForSnapshots(_setup.Verifier.Verify(notice.Certificate), notice.From),
         PassOn passOn => new Outcome(_consensus, new ClientEvent(
             new ReplicaEvent.CommandsArrived(Authentic(passOn.Segments), PassedOn: true) { ForwardedBy = passOn.From })
         { Owner = frame.Owner }),
@@ -208,10 +208,10 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
         return true;
     });
 
-    private Outcome ForSnapshots<T>(Verification<T> verification)
+    private Outcome ForSnapshots<T>(Verification<T> verification, ReplicaId from)
         where T : class =>
         verification.Value is { } verified
-            ? new Outcome(_setup.Snapshots, verified)
+            ? new Outcome(_setup.Snapshots, new SnapshotActor.FromPeer(verified, new TrafficOwner(from)))
             : Outcome.Refused(verification.Reason ?? Refusal.Malformed);
 
     private void Deliver(Outcome outcome)

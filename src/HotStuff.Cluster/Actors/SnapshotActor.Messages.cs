@@ -51,5 +51,11 @@ public sealed partial class SnapshotActor
         }
     }
 
+    /// <summary>A verified share or certificate, which uses its sender's share of the mailbox.</summary>
+    internal sealed record FromPeer(object Verified, TrafficOwner? Owner) : IOwnedTraffic
+    {
+        public int Bytes => 0;
+    }
+
     private sealed record ResendShare;
 }

@@ -64,7 +64,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
-        switch (message)
+        switch ((message as FromPeer)?.Verified ?? message)
         {
             case Piece piece:
                 Sender.Tell(new PieceTaken(piece.Block.Id, StorePiece(piece)));

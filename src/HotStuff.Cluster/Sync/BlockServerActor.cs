@@ -34,7 +34,12 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>A peer's request, and the link on which to answer.</summary>
-    public sealed record Serve(TokenMessage Request, PeerLink Link);
+    public sealed record Serve(TokenMessage Request, PeerLink Link) : IOwnedTraffic
+    {
+        TrafficOwner? IOwnedTraffic.Owner => new TrafficOwner(Request.From);
+
+        int IOwnedTraffic.Bytes => ((IOwnedTraffic)Request).Bytes;
+    }
 
     /// <summary>Props of the actor.</summary>
     public static Props Props(SyncActor.Setup setup) => Akka.Actor.Props.Create(() => new BlockServerActor(setup));

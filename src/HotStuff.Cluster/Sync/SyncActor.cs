@@ -28,7 +28,8 @@ public sealed class SyncActor : UntypedActor, IWithTimers
     public SyncActor(Setup setup)
     {
         _setup = setup;
-        _server = Context.ActorOf(BlockServerActor.Props(setup).WithDispatcher(Context.Props.Dispatcher), "blocks");
+        _server = Context.ActorOf(
+            BlockServerActor.Props(setup).WithDispatcher(Context.Props.Dispatcher).WithMailbox(Context.Props.Mailbox), "blocks");
         _catchUp = new CatchUp(new CatchUpSetup
         {
             Self = setup.Self,

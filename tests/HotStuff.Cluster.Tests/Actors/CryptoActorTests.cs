@@ -193,6 +193,18 @@ public sealed class CryptoActorTests : ActorTests
         Assert.Equal(source.Peer, _consensus.ExpectMsg<ClientEvent>().Owner?.Peer);
     }
 
+    [Fact]
+    public void A_checkpoint_share_uses_its_senders_share_of_the_snapshot_actors_mailbox()
+    {
+        var statement = new CheckpointStatement(Epoch.Genesis, _block.Height, _block.Id, default);
+        var signature = Validators.Signers[2].SignShare(SignedBytes.Checkpoint(Validators.Genesis.ChainId, statement));
+        var frame = WireEncoder.Encode(new CheckpointShare(statement, new SignatureShare(new ReplicaId(2), signature)), TokenOf(2));
+
+        _actor.Tell(new InboundFrame(frame.Manifest, frame.Bytes) { Source = new RecordedSource { Peer = new ReplicaId(2) } });
+
+        Assert.Equal(new ReplicaId(2), ExpectMsg<IOwnedTraffic>().Owner?.Peer);
+    }
+
     [Theory]
     [InlineData(1, 16)]
     [InlineData(100_000, 1)]
@@ -275,7 +287,7 @@ public sealed class CryptoActorTests : ActorTests
     }
 
     private Props Props() => CryptoActor.Props(new CryptoActor.Setup(
-        new WireDecoder(Validators.Genesis.Committee, Samples.Limits), new MessageVerifier(Validators.Genesis), _peers, _sync, ActorRefs.Nobody, _counters));
+        new WireDecoder(Validators.Genesis.Committee, Samples.Limits), new MessageVerifier(Validators.Genesis), _peers, _sync, TestActor, _counters));
 
     private void Introduce(IActorRef actor)
     {

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
@@ -27,6 +28,20 @@ public sealed class OperatedNodeTests
         Assert.Contains(blocks, block => block.State == BlockState.Committed);
         Assert.All(blocks.Zip(blocks.Skip(1)).Where(pair => pair.Second.State == BlockState.Committed), pair => Assert.Equal(pair.Second.Id, pair.First.Parent));
         Assert.Single(node.Blocks(1));
+    }
+
+    [Theory]
+    [InlineData("snapshots")]
+    [InlineData("sync/blocks")]
+    public async Task An_actor_that_serves_peers_from_the_disk_has_a_bounded_mailbox(string path)
+    {
+        await using var nodes = new TestNodes(1);
+        await nodes.StartAsync(0);
+        var system = ((IOperatedNode)nodes.Nodes[0]).ConsensusSystem;
+
+        var actor = (ActorRefWithCell)await system.ActorSelection($"/user/{path}").ResolveOne(Bound);
+
+        Assert.Equal(ConsensusSystem.Mailbox, actor.Underlying.Props.Mailbox);
     }
 
     [Fact]

@@ -139,6 +139,18 @@ public sealed class PeerSharesTests : TestKit
         Assert.Equal([.. Enumerable.Repeat("response 3", 9), "response 1"], Take());
     }
 
+    [Fact]
+    public void Requests_that_wait_for_the_block_server_count_against_their_sender()
+    {
+        for (var i = 0; i < 20; i++)
+            Enqueue(RequestOf(3));
+        Enqueue(RequestOf(1));
+        Assert.Equal([.. Enumerable.Repeat("request 3", 9), "request 1"], Take());
+
+        BlockServerActor.Serve RequestOf(int peer) =>
+            new(new SnapshotRequest(0, new ReplicaId(peer), 0, default, false, 0) { Pages = new byte[MaxBytes / 10] }, Link: null!);
+    }
+
     private static RecordedSource From(int peer) => new() { Peer = new ReplicaId(peer) };
 
     private static ClientEvent Commands() => new(new ReplicaEvent.CommandsArrived([], PassedOn: false));
@@ -161,6 +173,7 @@ public sealed class PeerSharesTests : TestKit
                 InboundFrame frame => frame.Manifest,
                 ClientEvent client => client.Owner is null ? "commands" : "forward",
                 SnapshotResponse response => $"response {response.From.Index}",
+                BlockServerActor.Serve serve => $"request {serve.Request.From.Index}",
                 var local => (string)local,
             });
         }
