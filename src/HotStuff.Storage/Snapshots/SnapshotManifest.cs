@@ -31,7 +31,8 @@ public sealed class SnapshotManifest
         Size = size;
         ChunkBytes = chunkBytes;
         Chunks = chunks;
-        Digest = Digest.Of(Encode());
+        Encoded = Encode();
+        Digest = Digest.Of(Encoded.Span);
     }
 
     /// <summary>Last included block's height, at least 1.</summary>
@@ -55,6 +56,9 @@ public sealed class SnapshotManifest
 
     /// <summary>SHA-256 of <see cref="Encode"/>.</summary>
     public Digest Digest { get; }
+
+    /// <summary>Kept, because peers ask for it piece by piece, and it may have megabytes.</summary>
+    internal ReadOnlyMemory<byte> Encoded { get; }
 
     internal static int MaxStoredBytes => MaxEncodedBytes(LeastChunkBytes);
 

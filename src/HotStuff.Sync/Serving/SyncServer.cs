@@ -22,10 +22,10 @@ internal sealed class SyncServer(
 
     private static SyncResponse.Piece PieceOf(SnapshotManifest manifest, int piece)
     {
-        var encoded = manifest.Encode();
+        var encoded = manifest.Encoded;
         var start = (long)piece * manifest.ChunkBytes;
         return start >= 0 && start < encoded.Length
-            ? new(encoded.AsMemory((int)start, (int)Math.Min(manifest.ChunkBytes, encoded.Length - start)), encoded.Length)
+            ? new(encoded.Slice((int)start, (int)Math.Min(manifest.ChunkBytes, encoded.Length - start)), encoded.Length)
             : new(Bytes: default);
     }
 

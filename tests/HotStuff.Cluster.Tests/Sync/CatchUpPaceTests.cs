@@ -211,6 +211,19 @@ public sealed class CatchUpPaceTests
         Assert.Equal(Enumerable.Range(1, 250).Except(stored.Select(height => (int)height)), asked.Where(height => height <= 250).Distinct().Order());
     }
 
+    [Fact]
+    public void A_request_for_a_piece_of_a_manifest_costs_no_copy_of_the_manifest()
+    {
+        var server = new SyncServer(new Peer { Snapshots = [Newest] }, _ => Samples.Limits, _ => 1, served: null);
+        var request = new SyncRequest.Manifest(Newest.Stored.Manifest.Digest, Piece: 1);
+        server.Answer(new ReplicaId(1), request);
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var piece = (SyncResponse.Piece)server.Answer(new ReplicaId(1), request);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, piece.Total / 10);
+    }
+
     private static CatchUpRun AllWith(Snapshot snapshot)
     {
         var run = new CatchUpRun();
