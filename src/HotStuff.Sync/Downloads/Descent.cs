@@ -56,13 +56,13 @@ internal sealed class Descent(CatchUpSetup setup, Effect.FetchBlocks wanted, Off
         return (new Part(request, response => Accept(peer, head, response)), () => _asked = _asked == head ? null : _asked);
     }
 
-    /// <summary>Returns a download of the gap by height, once, if the gap is known and large.</summary>
+    /// <summary>Returns a download of the gap by height, once, if the gap is known, large, and within the limit of a fetch.</summary>
     public RangeDownload? TakeRanges(PeerShares peers)
     {
         if (_hadRanges || _lowest is not { } lowest)
             return null;
         var gap = new RangeDownload.Gap(Above.Next, new Height(lowest.Number - 1), wanted.Stored, setup.MaxResponseBytes / _largestBytes);
-        _hadRanges = gap.IsLarge;
+        _hadRanges = gap.IsLarge && gap.Length < setup.MaxBlocks;
         return _hadRanges ? new RangeDownload(setup, this, gap, peers, keep) : null;
     }
 

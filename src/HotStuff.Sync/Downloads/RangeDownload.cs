@@ -56,7 +56,7 @@ internal sealed class RangeDownload : Download
             // The peer may have other ranges. This one is left to the descent if f+1 peers lack it: it is pruned, or not committed.
             range.Lacking.Add(peer);
             if (range.Lacking.Count > _peers.MaxFaulty)
-                _lowestFirst.Remove(range);
+                GiveUp(range);
             return Outcome.Accepted;
         }
 
@@ -64,10 +64,18 @@ internal sealed class RangeDownload : Download
             return Outcome.Invalid;
         _keep([.. blocks.Select(block => block.Value)]);
         range.First = Math.Max(range.First, request.First.Number + blocks.Length);
+        range.IsBegun = true;
         if (range.First == range.End)
             _lowestFirst.Remove(range);
         return Outcome.Accepted;
     }
+
+    /// <summary>
+    /// The rest of a range may just lack a certificate. If all of it is missing, higher ranges are useless: they are not committed either,
+    /// or they cannot be connected. A liar that hides its checkpoint could otherwise have the whole pruned chain asked for.
+    /// </summary>
+    private void GiveUp(Range lacking) =>
+        _lowestFirst.RemoveAll(range => range == lacking || (!lacking.IsBegun && range.First > lacking.First));
 
     /// <summary>Missing heights, apart from the <paramref name="Stored"/> ones.</summary>
     public readonly record struct Gap(Height First, Height Last, ImmutableSortedSet<Height> Stored, int BlocksPerResponse)
@@ -88,6 +96,8 @@ internal sealed class RangeDownload : Download
         public long End { get; init; }
 
         public bool IsAsked { get; set; }
+
+        public bool IsBegun { get; set; }
 
         public HashSet<ReplicaId> Lacking { get; } = [];
     }

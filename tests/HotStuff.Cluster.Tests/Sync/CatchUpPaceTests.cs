@@ -115,6 +115,25 @@ public sealed class CatchUpPaceTests
         Assert.InRange(took, TimeSpan.Zero, 6 * Timeout);
     }
 
+    [Theory]
+    [InlineData(900_000, 8)]
+    [InlineData(10_000_000, 0)]
+    public void A_peer_that_hides_its_checkpoint_does_not_make_the_replica_ask_for_every_pruned_range(long height, int maxRanges)
+    {
+        var head = BlockAt(height);
+        var run = AllWith(SnapshotOf(head, chunks: 1));
+        Array.ForEach(run.Peers, peer => peer.CommittedHeight = head.Height);
+        run.Peers[1].Change = (request, response) => request is SyncRequest.Blocks blocks && blocks.Head == head.Id
+            ? new SyncResponse.Blocks([new Unverified<Block>(head)], More: true, Checkpoint: null) { Id = request.Id }
+            : response;
+
+        var took = run.Fetch(head);
+
+        Assert.Equal(height, run.FetchedSnapshot);
+        Assert.InRange(took, TimeSpan.Zero, Timeout);
+        Assert.InRange(run.Requests.Count(asked => asked.Request is SyncRequest.Range), 0, 2 * maxRanges);
+    }
+
     [Fact]
     public void A_liar_and_a_lagging_peer_that_lack_every_snapshot_do_not_restart_the_download_for_ever()
     {

@@ -37,7 +37,7 @@ internal sealed class CatchUpRun : IFetchStore
             LimitsIn = _ => Validators.Genesis.Limits,
             MaxResponseBytes = ChunkBytes,
             RequestTimeout = Timeout,
-            MaxBlocks = 10_000,
+            MaxBlocks = 1_000_000,
             ParallelRequests = 4,
         });
         Handle(new SyncInput.Connected([new(1), new(2), new(3)]));
@@ -63,11 +63,16 @@ internal sealed class CatchUpRun : IFetchStore
 
     public Height CommittedHeight => _store.CommittedHeight;
 
-    public static Snapshot SnapshotAt(int height, int chunks)
+    public static Snapshot SnapshotAt(int height, int chunks) => SnapshotOf(Chain[height - 1], chunks);
+
+    /// <summary>A block without ancestors in <see cref="Chain"/>.</summary>
+    public static Block BlockAt(long height) =>
+        Block.Create(ChainId, Epoch.Genesis, new View(height), new Height(height), new ReplicaId(1), Validators.Certify(Chain[^1]), []);
+
+    public static Snapshot SnapshotOf(Block block, int chunks)
     {
-        var block = Chain[height - 1];
         var contents = new byte[chunks * ChunkBytes];
-        new Random(height).NextBytes(contents);
+        new Random((int)block.Height.Number).NextBytes(contents);
         contents[0] = 2;
         BinaryPrimitives.WriteInt32BigEndian(contents.AsSpan(1), block.Size);
         block.Encoded.CopyTo(contents.AsMemory(5));
@@ -81,9 +86,11 @@ internal sealed class CatchUpRun : IFetchStore
     public void After(TimeSpan delay, Action action) => _agenda.Enqueue(action, (Now + delay, _order++));
 
     /// <summary>Asks for the blocks up to a height every 20 ms, like the protocol. Returns the time until blocks or a snapshot came.</summary>
-    public TimeSpan Fetch(int head = 400, params long[] stored)
+    public TimeSpan Fetch(int head = 400, params long[] stored) => Fetch(Chain[head - 1], stored);
+
+    public TimeSpan Fetch(Block head, params long[] stored)
     {
-        var wanted = new Effect.FetchBlocks(Chain[head - 1].Id, Height.Genesis) { Stored = [.. stored.Select(height => new Height(height))] };
+        var wanted = new Effect.FetchBlocks(head.Id, Height.Genesis) { Stored = [.. stored.Select(height => new Height(height))] };
         Ask();
         while (!_isDone && _agenda.TryDequeue(out var action, out var at))
         {
