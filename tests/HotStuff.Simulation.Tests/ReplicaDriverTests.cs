@@ -197,6 +197,18 @@ public class ReplicaDriverTests
     }
 
     [Theory]
+    [InlineData(3, true)]
+    [InlineData(4, false)]
+    public void Only_members_have_a_share_of_the_mempool(int peer, bool isKept)
+    {
+        var replica = new DrivenReplica();
+
+        replica.Handle(new ReplicaEvent.CommandsArrived([Commands(client: 1, first: 1)], PassedOn: true) { ForwardedBy = new ReplicaId(peer) });
+
+        Assert.Equal(isKept, replica.Driver.Replica.Status.OldestPending is not null);
+    }
+
+    [Theory]
     [InlineData((int)PeerLanes.Reads, 1, false)]
     [InlineData((int)PeerLanes.Reads, 1_000, true)]
     [InlineData((int)PeerLanes.Whole, 1_000, false)]
