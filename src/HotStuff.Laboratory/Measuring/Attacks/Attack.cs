@@ -13,6 +13,7 @@ internal sealed class Attack(HostileConnection gateway, Genesis genesis, ClientS
     public const string Conflict = "conflict";
     public const string Expire = "expire";
     public const string Flood = "flood";
+    public const string SmallFlood = "small-flood";
 
     /// <summary>The time between two batches, except in a flood.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(4);
@@ -32,7 +33,7 @@ internal sealed class Attack(HostileConnection gateway, Genesis genesis, ClientS
 
     private long _next = 1;
 
-    public static IReadOnlyList<string> Kinds { get; } = [SignAgain, Conflict, Expire, Flood];
+    public static IReadOnlyList<string> Kinds { get; } = [SignAgain, Conflict, Expire, Flood, SmallFlood];
 
     public IEnumerable<CommandSegment> Batches(string kind) => kind switch
     {
@@ -40,6 +41,7 @@ internal sealed class Attack(HostileConnection gateway, Genesis genesis, ClientS
         Conflict => Endless(Conflicting),
         Expire => Endless(() => Next(ShortLife(), [command])),
         Flood => Flooding(),
+        SmallFlood => Endless(() => Next(LongLife, [command])),
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "unknown attack"),
     };
 

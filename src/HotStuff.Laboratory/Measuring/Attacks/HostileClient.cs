@@ -54,7 +54,7 @@ internal sealed class HostileClient(BenchSpec spec, Genesis genesis, ClientSigne
         {
             await connection.SubmitAsync(batch, ending);
             Interlocked.Increment(ref _batches);
-            if (spec.HostileClient != Attack.Flood)
+            if (spec.HostileClient is not (Attack.Flood or Attack.SmallFlood))
                 await pace.WaitForNextTickAsync(ending);
             else
                 await connection.PauseIfOverloadedAsync(ending);
