@@ -1,3 +1,4 @@
+using HotStuff.Client.Sessions;
 using HotStuff.Client.Tests.Support;
 using HotStuff.Crypto;
 
@@ -6,7 +7,12 @@ namespace HotStuff.Client.Tests;
 /// <summary>Status requests when replicas claim a later epoch, and its proof is late.</summary>
 public sealed class CurrentEpochTests
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(4);
+    // Polling advances the clock by this step, which cannot add up to half of the timeout.
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan Timeout = Eventually.Deadline;
+
+    private readonly ManualTime _time = new();
+    private int _proofRequests;
 
     [Fact]
     public async Task A_proof_that_arrives_after_the_status_request_is_waited_for()
@@ -15,8 +21,13 @@ public sealed class CurrentEpochTests
         var proof = await ClaimNextEpochAsync(cluster, 0, 1, 2);
         cluster[3].OnStatusAsked = () => proof.TrySetResult();
 
-        var status = await AskAsync(cluster);
+        var asking = HotStuffClient.AskStatusAsync(OptionsFor(cluster), includeDigest: false, Timeout);
+        await Eventually.Holds(() => cluster[3].Listener.BytesSent > 0, "the welcome");
+        await StepUntilAsync(() => Volatile.Read(ref _proofRequests) >= 3);
+        _time.Advance(Timeout / 2);
+        await StepUntilAsync(() => asking.IsCompleted);
 
+        var status = await asking;
         Assert.Equal(1, status.Configuration.Epoch.Number);
         Assert.Null(status.WhyOutdated);
         Assert.All(status.Replicas, Assert.NotNull);
@@ -35,18 +46,26 @@ public sealed class CurrentEpochTests
         foreach (var replica in down)
             await cluster[replica].DisposeAsync();
 
-        var status = await AskAsync(cluster);
+        await using var session = new Session(OptionsFor(cluster));
+        await Eventually.Holds(() => session.Links.Up == 4 - down.Length, "the connections");
+        var latest = session.Links.Latest;
+        var why = session.WhyOutdated(latest);
         proof.SetResult();
 
-        Assert.Equal(0, status.Configuration.Epoch.Number);
-        Assert.Equal(isOutdated, status.WhyOutdated is not null);
+        Assert.Equal(0, latest.Epoch.Number);
+        Assert.Equal(isOutdated, why is not null);
     }
 
-    private static Task<ChainStatus> AskAsync(FakeCluster cluster) =>
-        HotStuffClient.AskStatusAsync(new ClientOptions { Genesis = cluster.Genesis }, includeDigest: false, Timeout).Soon();
+    private ClientOptions OptionsFor(FakeCluster cluster) => new() { Genesis = cluster.Genesis, TimeProvider = _time };
+
+    private Task StepUntilAsync(Func<bool> condition) => Eventually.Holds(() =>
+    {
+        _time.Advance(Step);
+        return condition();
+    });
 
     /// <summary>The replicas enter epoch 1, and withhold its proof until the result is set.</summary>
-    private static async Task<TaskCompletionSource> ClaimNextEpochAsync(FakeCluster cluster, params int[] replicas)
+    private async Task<TaskCompletionSource> ClaimNextEpochAsync(FakeCluster cluster, params int[] replicas)
     {
         var next = await cluster.NextAsync(EpochChain.Of(cluster.Genesis), [0, 1, 2, 3]);
         var proof = new TaskCompletionSource();
@@ -55,6 +74,7 @@ public sealed class CurrentEpochTests
             cluster[replica].Enter(next);
             cluster[replica].Shown = () =>
             {
+                Interlocked.Increment(ref _proofRequests);
                 proof.Task.Wait(Eventually.Deadline);
                 return next;
             };

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
-using System.Diagnostics;
 using Akka.Actor;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -44,6 +43,9 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
     {
         /// <summary>The verifier's epoch.</summary>
         public Epoch Epoch { get; init; }
+
+        /// <summary>Measures the work that each peer causes.</summary>
+        internal TimeProvider Time { get; init; } = TimeProvider.System;
     }
 
     /// <summary>Props of the actor.</summary>
@@ -114,10 +116,10 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 
     private void Check(VerifyAssembled assembled)
     {
-        var start = Stopwatch.GetTimestamp();
+        var start = _setup.Time.GetTimestamp();
         var proposal = _setup.Decoder.Decode(assembled.Proposal);
         Deliver(proposal is null ? Outcome.Refused(Refusal.BadPayload) : Checked(proposal, assembled));
-        _mailbox?.Charge(assembled.Owner!.Value, Stopwatch.GetElapsedTime(start));
+        _mailbox?.Charge(assembled.Owner!.Value, _setup.Time.GetElapsedTime(start));
     }
 
     private void Check()
@@ -140,9 +142,9 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 
     private Outcome Charged(InboundFrame frame)
     {
-        var start = Stopwatch.GetTimestamp();
+        var start = _setup.Time.GetTimestamp();
         var outcome = Checked(frame);
-        _mailbox?.Charge(TrafficOwner.Of(frame.Source), Stopwatch.GetElapsedTime(start));
+        _mailbox?.Charge(TrafficOwner.Of(frame.Source), _setup.Time.GetElapsedTime(start));
         return outcome;
     }
 

@@ -218,9 +218,9 @@ public sealed class CryptoActorTests : ActorTests
               max-client-messages = 1
             }
             """);
-        var actor = system.ActorOf(Props().WithMailbox("fair"));
-        Introduce(actor);
         using var flooder = new SlowSource();
+        var actor = system.ActorOf(Props(flooder).WithMailbox("fair"));
+        Introduce(actor);
         actor.Tell(new ConsensusReady(Recorder(_ => TestActor.Tell(flooder.Checked))));
         var junk = new InboundFrame("X9", new byte[bytes]) { Source = flooder };
         for (var i = 0; i < 200; i++)
@@ -229,7 +229,7 @@ public sealed class CryptoActorTests : ActorTests
         flooder.Start.Set();
 
         // The batch in progress, the next one, and that of the vote.
-        Assert.InRange(ExpectMsg<int>(TimeSpan.FromSeconds(30)), 1, 3 * batch);
+        Assert.InRange(ExpectMsg<int>(Eventually.Deadline), 1, 3 * batch);
     }
 
     [Fact]
@@ -286,8 +286,11 @@ public sealed class CryptoActorTests : ActorTests
         Assert.Equal(2, _counters.Refusals.Sum(refusal => refusal.Value));
     }
 
-    private Props Props() => CryptoActor.Props(new CryptoActor.Setup(
-        new WireDecoder(Validators.Genesis.Committee, Samples.Limits), new MessageVerifier(Validators.Genesis), _peers, _sync, TestActor, _counters));
+    private Props Props(TimeProvider? time = null) => CryptoActor.Props(new CryptoActor.Setup(
+        new WireDecoder(Validators.Genesis.Committee, Samples.Limits), new MessageVerifier(Validators.Genesis), _peers, _sync, TestActor, _counters)
+    {
+        Time = time ?? TimeProvider.System,
+    });
 
     private void Introduce(IActorRef actor)
     {
@@ -312,7 +315,8 @@ public sealed class CryptoActorTests : ActorTests
     }
 
     /// <summary>A connection of peer 2 whose undecodable frames take long to check, and are not checked before <see cref="Start"/>.</summary>
-    private sealed class SlowSource : IFrameSource, IDisposable
+    /// <remarks>It is also the actor's clock, which only these checks advance.</remarks>
+    private sealed class SlowSource : TimeProvider, IFrameSource, IDisposable
     {
         private int _checked;
 
@@ -322,12 +326,15 @@ public sealed class CryptoActorTests : ActorTests
 
         public ReplicaId? Peer => new ReplicaId(2);
 
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => Checked * 2 * PeerShares.Slack.Ticks;
+
         public void Refuse(TransportRefusal reason)
         {
             if (!Start.IsSet)
                 Start.Wait();
             Interlocked.Increment(ref _checked);
-            Thread.Sleep(PeerShares.Slack * 2);
         }
 
         public void Prove(ReplicaId peer)
