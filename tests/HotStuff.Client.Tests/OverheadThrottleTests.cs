@@ -1,3 +1,4 @@
+using System.Net;
 using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
 using HotStuff.Cluster.Clients;
@@ -48,7 +49,7 @@ public sealed class OverheadThrottleTests
     {
         var time = new ManualTime();
         var shared = new OverheadThrottle.Shared(rate: 1000);
-        var throttles = Enumerable.Range(0, 10).Select(_ => new OverheadThrottle(shared, time)).ToList();
+        var throttles = Enumerable.Range(0, 10).Select(_ => new OverheadThrottle(shared, IPAddress.Loopback, time)).ToList();
         foreach (var throttle in throttles)
         {
             for (var i = 0; i < 256 + 100; i++)
@@ -60,5 +61,28 @@ public sealed class OverheadThrottleTests
         throttles.ForEach(throttle => throttle.Charge(bytes: 0));
 
         Assert.All(throttles, throttle => Assert.True(throttle.IsExhausted));
+    }
+
+    [Fact]
+    public void Many_paused_connections_of_one_address_leave_another_address_half_of_the_rate()
+    {
+        var time = new ManualTime();
+        var shared = new OverheadThrottle.Shared(rate: 1000);
+        for (var i = 0; i < 1_000; i++)
+            _ = Exhausted("10.0.0.1").WaitAsync(CancellationToken.None);
+        var honest = Exhausted("10.0.0.2");
+
+        time.Advance(TimeSpan.FromMilliseconds(19));
+        honest.Charge(bytes: 0);
+
+        Assert.False(honest.IsExhausted);
+
+        OverheadThrottle Exhausted(string address)
+        {
+            var throttle = new OverheadThrottle(shared, IPAddress.Parse(address), time);
+            for (var i = 0; i < 256 + 8; i++)
+                throttle.Charge(bytes: 0);
+            return throttle;
+        }
     }
 }

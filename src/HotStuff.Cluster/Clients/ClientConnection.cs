@@ -57,7 +57,7 @@ public sealed partial class ClientConnection
             () => QueuedBytes,
             shared,
             Address);
-        _throttle = new OverheadThrottle(overhead, options.TimeProvider);
+        _throttle = new OverheadThrottle(overhead, Address, options.TimeProvider);
         _sender = new FrameSender(options.MaxQueuedBytes, traffic, _credit.Update);
     }
 

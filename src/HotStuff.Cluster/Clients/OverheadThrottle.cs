@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace HotStuff.Cluster.Clients;
 
 /// <summary>
@@ -5,7 +7,7 @@ namespace HotStuff.Cluster.Clients;
 /// status requests, new sessions. The reader pauses while the bucket is empty. Thread-safe.
 /// </summary>
 /// <remarks>Reading credit does not limit these requests, because they are answered at once. Paused connections share one rate.</remarks>
-internal sealed class OverheadThrottle(OverheadThrottle.Shared shared, TimeProvider time)
+internal sealed class OverheadThrottle(OverheadThrottle.Shared shared, IPAddress address, TimeProvider time)
 {
     // More than an honest client needs at once, even when it retries its whole window.
     private const double Burst = 256;
@@ -28,7 +30,7 @@ internal sealed class OverheadThrottle(OverheadThrottle.Shared shared, TimeProvi
     {
         if (!IsExhausted)
             return;
-        shared.CountPaused(1);
+        shared.CountPaused(address, 1);
         try
         {
             while (IsExhausted)
@@ -39,7 +41,7 @@ internal sealed class OverheadThrottle(OverheadThrottle.Shared shared, TimeProvi
         }
         finally
         {
-            shared.CountPaused(-1);
+            shared.CountPaused(address, -1);
         }
     }
 
@@ -48,19 +50,34 @@ internal sealed class OverheadThrottle(OverheadThrottle.Shared shared, TimeProvi
         lock (_lock)
         {
             var now = time.GetTimestamp();
-            var refill = time.GetElapsedTime(_refilledAt, now).TotalSeconds * shared.RatePerConnection;
+            var refill = time.GetElapsedTime(_refilledAt, now).TotalSeconds * shared.RateOfConnectionFrom(address);
             _refilledAt = now;
             Volatile.Write(ref _tokens, Math.Min(Burst, _tokens + refill) - cost);
         }
     }
 
-    /// <summary>The rate of a listener, in tokens a second.</summary>
+    /// <summary>The rate of a listener, in tokens a second. Addresses share it equally, because connections are free.</summary>
     public sealed class Shared(double rate)
     {
-        private int _paused;
+        private readonly Lock _lock = new();
+        private readonly Dictionary<IPAddress, int> _paused = [];
 
-        public double RatePerConnection => rate / Math.Max(1, Volatile.Read(ref _paused));
+        public double RateOfConnectionFrom(IPAddress address)
+        {
+            lock (_lock)
+                return _paused.TryGetValue(address, out var connections) ? rate / _paused.Count / connections : rate / (_paused.Count + 1);
+        }
 
-        public void CountPaused(int change) => Interlocked.Add(ref _paused, change);
+        public void CountPaused(IPAddress address, int change)
+        {
+            lock (_lock)
+            {
+                var connections = _paused.GetValueOrDefault(address) + change;
+                if (connections == 0)
+                    _paused.Remove(address);
+                else
+                    _paused[address] = connections;
+            }
+        }
     }
 }
