@@ -13,11 +13,17 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
     // The depth of the pipeline. A gateway gets the part of it that its clients have of the executed commands, and at least one block.
     private const int BlocksInFlight = 6;
 
-    // Sizes are in parts of a block. A batch takes at least one, because every replica verifies its signature.
+    // Sizes are in parts of a block. A batch takes at least one.
     private const int PartsOfBlock = 512;
+
+    // Every replica verifies a batch's signature, and 64 of them take about as long as a full block.
+    private const int PartsOfSignature = PartsOfBlock / 64;
 
     // The weight that earlier executions keep with each new one.
     private const double Decay = 0.99;
+
+    // A batch that is in flight for longer waits for the network, not for a processor, so its signature stops counting.
+    private static readonly TimeSpan SignatureCountsFor = TimeSpan.FromMilliseconds(100);
 
     private static readonly TimeSpan ActiveFor = TimeSpan.FromSeconds(5);
 
@@ -45,7 +51,7 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
         if (batch.AdmittedParts == 0)
             return;
         var sender = _senders[batch.Address];
-        sender.Parts -= batch.AdmittedParts;
+        sender.Count(batch, parts: 0);
         AdmitWaiting(sender);
     }
 
@@ -71,16 +77,26 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
 
     private void AdmitWaiting(Sender sender)
     {
+        var now = time.GetTimestamp();
+        while (sender.Verifying.TryPeek(out var oldest)
+            && (oldest.Batch.IsOver || time.GetElapsedTime(oldest.Since, now) >= SignatureCountsFor))
+        {
+            sender.Verifying.Dequeue();
+            sender.Count(oldest.Batch, oldest.Batch.IsOver ? 0 : oldest.Parts);
+        }
+
         while (sender.Waiting.Count > 0 && sender.Parts < MaxParts)
         {
             var (client, batch) = sender.Waiting.Next();
-            var parts = batch.IsOver ? 0 : PartsOf(batch.Segment);
+            var size = PartsOf(batch.Segment);
+            var parts = batch.IsOver ? 0 : Math.Max(size, PartsOfSignature);
             // Only the ratios of the charges matter.
             sender.Waiting.Charge(client, TimeSpan.FromMilliseconds(parts));
             if (batch.IsOver)
                 continue;
-            sender.Parts += parts;
-            batch.AdmittedParts = parts;
+            sender.Count(batch, parts);
+            if (parts > size)
+                sender.Verifying.Enqueue((batch, size, now));
             admit(batch);
         }
     }
@@ -92,8 +108,17 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
     {
         public FairTurns<ClientId, GatewayBatch> Waiting { get; } = new();
 
-        public long Parts { get; set; }
+        /// <summary>Small batches that count as a signature, oldest first, with the parts that they take afterwards.</summary>
+        public Queue<(GatewayBatch Batch, int Parts, long Since)> Verifying { get; } = [];
+
+        public long Parts { get; private set; }
 
         public long ActiveAt { get; set; }
+
+        public void Count(GatewayBatch batch, int parts)
+        {
+            Parts += parts - batch.AdmittedParts;
+            batch.AdmittedParts = parts;
+        }
     }
 }

@@ -51,6 +51,40 @@ public sealed class AddressShareTests
     }
 
     [Fact]
+    public void A_flood_of_tiny_batches_is_limited_by_its_signatures()
+    {
+        _scheduler.Addresses.Limits = new ProtocolLimits();
+        Submit(Honest);
+        var flood = Enumerable.Range(0, 1_000).Select(_ => Submit(Hostile)).ToList();
+        Assert.Equal(1 + 64, _ordered.Count);
+
+        flood.Take(10).ToList().ForEach(_scheduler.End);
+        Assert.Equal(1 + 74, _ordered.Count);
+    }
+
+    [Fact]
+    public void Tiny_batches_that_wait_for_a_wide_network_make_room_for_more()
+    {
+        _scheduler.Addresses.Limits = new ProtocolLimits();
+        Submit(Hostile);
+        var batches = Enumerable.Range(0, 500).Select(_ => Submit(Honest)).ToList();
+
+        for (var i = 0; i < 40; i++)
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(100));
+            _scheduler.Addresses.Sweep();
+        }
+
+        Assert.Equal(1 + 500, _ordered.Count);
+
+        // The whole share is free again.
+        batches.ForEach(_scheduler.End);
+        for (var i = 0; i < 100; i++)
+            Submit(Honest);
+        Assert.Equal(1 + 500 + 64, _ordered.Count);
+    }
+
+    [Fact]
     public void The_only_gateway_in_use_may_fill_the_whole_pipeline()
     {
         _scheduler.Addresses.Executed(here: 1_000, inAll: 1_000);
