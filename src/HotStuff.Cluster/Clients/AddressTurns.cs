@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Clients;
 
-/// <summary>Limits how much one client address has in consensus while other addresses submit commands, too.</summary>
+/// <summary>Limits how much one client address has in consensus. A lone address has a limit on batches, but none on size.</summary>
 /// <remarks>
 /// The mempool orders a gateway's batches first come, first served, so a flood would delay every later batch. An address therefore gets
 /// enough to fill the consensus pipeline. Its other batches wait here, where its sessions take turns.
@@ -33,8 +33,7 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
 
     public ProtocolLimits Limits { get; set; } = new();
 
-    private double MaxParts =>
-        _senders.Count > 1 ? PartsOfBlock * Math.Max(1, BlocksInFlight * _executedHere / _executedInAll) : double.PositiveInfinity;
+    private double MaxParts => PartsOfBlock * Math.Max(1, BlocksInFlight * _executedHere / _executedInAll);
 
     public void Add(GatewayBatch batch)
     {
@@ -62,7 +61,7 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
         _executedInAll = (Decay * _executedInAll) + inAll;
     }
 
-    /// <summary>Forgets idle addresses, which lifts the limit of the last one.</summary>
+    /// <summary>Forgets idle addresses, which lifts the size limit of the last one.</summary>
     public void Sweep()
     {
         foreach (var (address, sender) in _senders)
@@ -85,7 +84,7 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
             sender.Count(oldest.Batch, oldest.Batch.IsOver ? 0 : oldest.Parts);
         }
 
-        while (sender.Waiting.Count > 0 && sender.Parts < MaxParts)
+        while (sender.Waiting.Count > 0 && HasRoom(sender))
         {
             var (client, batch) = sender.Waiting.Next();
             var size = PartsOf(batch.Segment);
@@ -101,6 +100,9 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
         }
     }
 
+    // A lone address may be a proxy. Without a limit, one of its sessions could fill the consensus mailbox ahead of all others.
+    private bool HasRoom(Sender sender) => (_senders.Count > 1 ? sender.Parts : sender.Batches) < MaxParts;
+
     private int PartsOf(CommandSegment segment) => (int)Math.Ceiling(
         PartsOfBlock * Math.Max((double)segment.Count / Limits.MaxBlockCommands, (double)segment.Encoded.Length / Limits.MaxBlockBytes));
 
@@ -113,10 +115,13 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
 
         public long Parts { get; private set; }
 
+        public int Batches { get; private set; }
+
         public long ActiveAt { get; set; }
 
         public void Count(GatewayBatch batch, int parts)
         {
+            Batches += Math.Sign(parts) - Math.Sign(batch.AdmittedParts);
             Parts += parts - batch.AdmittedParts;
             batch.AdmittedParts = parts;
         }

@@ -34,7 +34,7 @@ public sealed class AddressShareTests
     }
 
     [Fact]
-    public void A_flood_has_one_block_in_consensus_while_another_address_is_active_and_no_limit_afterwards()
+    public void A_flood_has_one_block_in_consensus_while_another_address_is_active_and_no_size_limit_afterwards()
     {
         var honest = Submit(Honest);
         var flood = Enumerable.Range(0, 100).Select(_ => Submit(Hostile)).ToList();
@@ -85,6 +85,18 @@ public sealed class AddressShareTests
     }
 
     [Fact]
+    public void A_flood_of_tiny_batches_behind_a_proxy_takes_turns_with_another_session()
+    {
+        var flood = Enumerable.Range(1, 3_000).Select(sequence => Submit(Honest, TestValidators.Segment(9_999, sequence, new byte[1]))).ToList();
+        var honest = Submit(Honest);
+        Assert.Equal(512, _ordered.Count);
+
+        flood.Take(2).ToList().ForEach(_scheduler.End);
+
+        Assert.Contains(honest.Segment, _ordered[512..].SelectMany(arrived => arrived.Segments));
+    }
+
+    [Fact]
     public void The_only_gateway_in_use_may_fill_the_whole_pipeline()
     {
         _scheduler.Addresses.Executed(here: 1_000, inAll: 1_000);
@@ -109,9 +121,12 @@ public sealed class AddressShareTests
 
     private CommandSegment NewSegment() => TestValidators.Segment(++_sessions, 1, new byte[1]);
 
-    private GatewayBatch Submit(IPAddress address, ExecutionTurns.Client? costs = null, bool isRetry = false)
+    private GatewayBatch Submit(IPAddress address, ExecutionTurns.Client? costs = null, bool isRetry = false) =>
+        Submit(address, NewSegment(), costs, isRetry);
+
+    private GatewayBatch Submit(IPAddress address, CommandSegment segment, ExecutionTurns.Client? costs = null, bool isRetry = false)
     {
-        var batch = new GatewayBatch(NewSegment(), address, costs ?? new(), _time.GetTimestamp()) { IsRetry = isRetry };
+        var batch = new GatewayBatch(segment, address, costs ?? new(), _time.GetTimestamp()) { IsRetry = isRetry };
         _scheduler.Order(batch);
         _scheduler.GoOn();
         return batch;
