@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Clients;
@@ -40,13 +41,16 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
         if (!_senders.TryGetValue(batch.Address, out var sender))
             _senders.Add(batch.Address, sender = new Sender());
         sender.ActiveAt = time.GetTimestamp();
-        sender.Waiting.Add(batch.Segment.Client, batch);
+        batch.Place = new StrongBox<GatewayBatch?>(batch);
+        sender.Waiting.Add(batch.Segment.Client, batch.Place);
         AdmitWaiting(sender);
     }
 
     /// <summary>Frees the share of a batch that is over.</summary>
     public void End(GatewayBatch batch)
     {
+        // Its place may stay queued for long, and its bytes no longer count against any limit.
+        batch.Place?.Value = null;
         if (batch.AdmittedParts == 0)
             return;
         var sender = _senders[batch.Address];
@@ -86,13 +90,17 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
 
         while (sender.Waiting.Count > 0 && HasRoom(sender))
         {
-            var (client, batch) = sender.Waiting.Next();
+            var (client, place) = sender.Waiting.Next();
+            if (place.Value is not { } batch)
+            {
+                sender.Waiting.Charge(client, TimeSpan.Zero);
+                continue;
+            }
+
             var size = PartsOf(batch.Segment);
-            var parts = batch.IsOver ? 0 : Math.Max(size, PartsOfSignature);
+            var parts = Math.Max(size, PartsOfSignature);
             // Only the ratios of the charges matter.
             sender.Waiting.Charge(client, TimeSpan.FromMilliseconds(parts));
-            if (batch.IsOver)
-                continue;
             sender.Count(batch, parts);
             if (parts > size)
                 sender.Verifying.Enqueue((batch, size, now));
@@ -108,7 +116,7 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
 
     private sealed class Sender
     {
-        public FairTurns<ClientId, GatewayBatch> Waiting { get; } = new();
+        public FairTurns<ClientId, StrongBox<GatewayBatch?>> Waiting { get; } = new();
 
         /// <summary>Small batches that count as a signature, oldest first, with the parts that they take afterwards.</summary>
         public Queue<(GatewayBatch Batch, int Parts, long Since)> Verifying { get; } = [];

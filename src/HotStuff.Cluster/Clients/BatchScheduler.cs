@@ -26,9 +26,8 @@ internal sealed class BatchScheduler
         {
             TurnsOf(batch).Order(turn, batch.Segment);
         }
-        else if (!batch.IsScheduled)
+        else if (batch.Place is null)
         {
-            batch.IsScheduled = true;
             Addresses.Add(batch);
         }
     }

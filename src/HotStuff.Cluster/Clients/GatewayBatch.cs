@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Clients;
@@ -26,8 +27,8 @@ internal sealed class GatewayBatch(CommandSegment segment, IPAddress address, Ex
     /// <summary>Arrival of the last copy that was not ignored.</summary>
     public long RepeatedAt { get; set; } = arrivedAt;
 
-    /// <summary>Whether it has entered <see cref="AddressTurns"/>.</summary>
-    public bool IsScheduled { get; set; }
+    /// <summary>Its place in the queue of <see cref="AddressTurns"/>; null until it has entered.</summary>
+    public StrongBox<GatewayBatch?>? Place { get; set; }
 
     /// <summary>Its size in <see cref="AddressTurns"/>; 0 until it is admitted there.</summary>
     public int AdmittedParts { get; set; }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 
@@ -97,6 +98,19 @@ public sealed class AddressShareTests
     }
 
     [Fact]
+    public void A_waiting_batch_of_a_client_that_has_left_holds_no_memory()
+    {
+        Submit(Honest);
+        for (var i = 0; i < 100; i++)
+            Submit(Hostile);
+
+        var segment = SubmitAndAbandon();
+        GC.Collect();
+
+        Assert.False(segment.IsAlive);
+    }
+
+    [Fact]
     public void The_only_gateway_in_use_may_fill_the_whole_pipeline()
     {
         _scheduler.Addresses.Executed(here: 1_000, inAll: 1_000);
@@ -117,6 +131,14 @@ public sealed class AddressShareTests
         Submit(Honest, expensive);
 
         Assert.Equal([true, false], _ordered.Select(arrived => arrived.IsRetry));
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private WeakReference SubmitAndAbandon()
+    {
+        var batch = Submit(Hostile);
+        _scheduler.End(batch);
+        return new WeakReference(batch.Segment);
     }
 
     private CommandSegment NewSegment() => TestValidators.Segment(++_sessions, 1, new byte[1]);
