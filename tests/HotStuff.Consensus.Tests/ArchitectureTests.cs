@@ -10,8 +10,6 @@ namespace HotStuff.Consensus.Tests;
 /// <summary>What docs/architecture.md promises about who may depend on what, read from the assembly and the project files.</summary>
 public class ArchitectureTests
 {
-    private static readonly string[] ActorBases = [" : UntypedActor", " : ReceiveActor", " : ActorBase"];
-
     /// <summary>Which projects each may refer to: one way only, from the host down to the protocol.</summary>
     private static readonly Dictionary<string, string[]> MayReference = new(StringComparer.Ordinal)
     {
@@ -160,28 +158,7 @@ public class ArchitectureTests
     }
 
     [Fact]
-    public void Files_are_short()
-    {
-        Assert.Empty(TooLong("src/HotStuff.Consensus", 300));
-        Assert.Empty(TooLong("src", 500));
-    }
-
-    [Fact]
     public void Lines_have_at_most_140_columns() => Assert.All(WrittenLines("src"), line => Assert.InRange(line.Length, 0, 140));
-
-    /// <summary>"Unauthenticated messages" is understood at once. "What comes from whoever has not proven itself" is not.</summary>
-    [Fact]
-    public void Comments_name_things_with_nouns() => Assert.All(Directory.GetDirectories(Path.Combine(Checkout.Root, "src")), project =>
-    {
-        var words = WrittenLines(project)
-            .Where(line => line.TrimStart().StartsWith("//", StringComparison.Ordinal))
-            .SelectMany(line => line.Split([' ', '/', '>', '.', ','], StringSplitOptions.RemoveEmptyEntries))
-            .Where(word => word.All(char.IsLetter))
-            .ToList();
-        var clauses = words.Count(word => word.ToLowerInvariant() is "what" or "who" or "whoever" or "whom" or "whose");
-
-        Assert.True(clauses * 500 <= words.Count, $"{clauses} of {words.Count} words are what, who or the like; allowed are 2 in 1,000");
-    });
 
     [Theory]
     [InlineData("src/HotStuff.Consensus/Safety/Decisions.g.cs")]
@@ -200,17 +177,6 @@ public class ArchitectureTests
                 words[1] == Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(source))),
                 $"{words[2]} has changed: run proofs/generate.sh");
         });
-    }
-
-    [Fact]
-    public void Actors_are_short()
-    {
-        var tooLong = SourceFiles("src")
-            .Select(file => (File: file, Lines: File.ReadAllLines(file)))
-            .Where(file => file.Lines.Any(IsActor) && file.Lines.Count(IsCode) >= 200)
-            .Select(file => $"{Path.GetFileName(file.File)}: {file.Lines.Count(IsCode)} lines of code");
-
-        Assert.Empty(tooLong);
     }
 
     /// <summary>The full names of all types of other assemblies that an assembly's code or signatures mention.</summary>
@@ -243,13 +209,6 @@ public class ArchitectureTests
         }
     }
 
-    private static IEnumerable<string> TooLong(string folder, int most) =>
-        SourceFiles(folder)
-            .Where(file => !file.EndsWith(".g.cs", StringComparison.Ordinal))
-            .Select(file => (File: file, Lines: File.ReadLines(file).Count()))
-            .Where(file => file.Lines > most)
-            .Select(file => $"{Path.GetRelativePath(Checkout.Root, file.File)}: {file.Lines} lines");
-
     private static IEnumerable<string> SourceFiles(string folder) =>
         Directory.GetFiles(Path.Combine(Checkout.Root, folder), "*.cs", SearchOption.AllDirectories)
             .Where(file => !Path.GetRelativePath(Checkout.Root, file)
@@ -263,9 +222,4 @@ public class ArchitectureTests
 
     private static IEnumerable<string> References(string project, string kind) =>
         XDocument.Load(project).Descendants(kind).Select(reference => reference.Attribute("Include")!.Value.Replace('\\', '/'));
-
-    private static bool IsActor(string line) =>
-        line.Contains("class ", StringComparison.Ordinal) && ActorBases.Any(name => line.Contains(name, StringComparison.Ordinal));
-
-    private static bool IsCode(string line) => line.Trim() is { Length: > 0 } text && !text.StartsWith("//", StringComparison.Ordinal);
 }

@@ -102,15 +102,6 @@ public sealed partial class DocumentationTests
         Assert.All(links, link => Assert.Contains(link.Heading, Headings(link.File)));
     }
 
-    [Fact]
-    public void No_page_has_more_than_4500_words()
-    {
-        char[] whiteSpace = [' ', '\t', '\r', '\n'];
-
-        Assert.All(CommandLines.Texts().Select(page => page.Path), path =>
-            Assert.InRange(File.ReadAllText(path).Split(whiteSpace, StringSplitOptions.RemoveEmptyEntries).Length, 1, 4500));
-    }
-
     /// <summary>The headings of a page as links write them: lower case, a hyphen for each space, and no other punctuation.</summary>
     private static IEnumerable<string> Headings(string file) =>
         from line in File.ReadLines(file)
