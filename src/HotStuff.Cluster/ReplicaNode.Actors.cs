@@ -178,7 +178,9 @@ public sealed partial class ReplicaNode
         peers.Tell(new PeersActor.Know(_epochs.Peers, renewed, signer, VerifyHandshake));
     }
 
-    /// <summary>A connection from before a peer took its new keys carries no blocks, so it ends once the peer uses them.</summary>
+    /// <summary>
+    /// A connection that was opened before a peer's new keys were known carries no blocks, so it is closed once the peer uses those keys.
+    /// </summary>
     private bool VerifyHandshake(ReplicaId replica, ReadOnlyMemory<byte> message, Signature signature)
     {
         var isValid = _epochs.Verify(replica, message, signature);

@@ -89,14 +89,14 @@ public sealed partial class ReplicaNode : IEpochNode
         }
         catch (HotStuffClientException)
         {
-            // Another chain may have the addresses of former validators.
+            // Another chain may now use the addresses of former validators.
             return null;
         }
     }
 
     private ClientOptions ClientsOf(string file) => new() { Genesis = Genesis, EpochFile = file, Tls = _settings.Tls };
 
-    /// <summary>Why this program cannot take part in an epoch; null when it can.</summary>
+    /// <summary>Why this binary cannot take part in an epoch; null if it can.</summary>
     private string? WhyNotKnown(NextEpoch next) => next.Configuration.StateMachineVersion <= _epochs.LatestVersion
         ? null
         : $"the program of {Self} knows version {_epochs.LatestVersion} of the state machine's rules, "

@@ -115,7 +115,7 @@ public sealed partial class ReplicaNode : IOperatedNode
     public void GiveUpView() => _consensus.Tell(new OperatorRequest.TimeOutView());
 
     /// <inheritdoc/>
-    /// <exception cref="SettingsException">The port cannot be listened on.</exception>
+    /// <exception cref="SettingsException">The port cannot be bound.</exception>
     public bool JoinOps()
     {
         lock (_opsLock)

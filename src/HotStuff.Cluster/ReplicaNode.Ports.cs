@@ -58,7 +58,7 @@ public sealed partial class ReplicaNode
         JoinOps();
     }
 
-    /// <summary>A connection alone says too little: a peer that refuses this replica's keys still accepts connections.</summary>
+    /// <summary>Being connected is not enough: a peer that rejects this replica's keys still accepts connections.</summary>
     private async Task<bool> AreAllLinkedAsync()
     {
         try

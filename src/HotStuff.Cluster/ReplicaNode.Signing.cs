@@ -25,7 +25,7 @@ public sealed partial class ReplicaNode
         };
         _signer.Refused = refusal =>
         {
-            // Refusals tend to repeat, so log each kind once. The signer counts them.
+            // Rejections tend to repeat, so log each kind once. The signer counts them.
             if (_refusalsLogged.TryAdd(refusal, true))
                 _system.Log.Warning("the signer refused a signature: {0}", refusal.Describe());
         };

@@ -13,7 +13,7 @@ public sealed partial class ReplicaNode
 
     private PeakMemory? _peak;
 
-    /// <summary>Waits until consensus and executor have answered; false if the node ends first.</summary>
+    /// <summary>Waits until consensus and executor have answered; false if the node stops first.</summary>
     internal async Task<bool> HasStartedAsync()
     {
         // A full mailbox drops the request.
@@ -71,7 +71,7 @@ public sealed partial class ReplicaNode
         };
     }
 
-    // Authentication outlives the peer's process; the connection does not.
+    // A peer stays authenticated after its process exits, so the connection is checked too.
     private bool IsReached(PeerLink link) => link.Proven && IsConnected(link.Target);
 
     private bool IsConnected(IActorRef peer) => OutboundConnections.Of(_system).Find(peer.Path.Address) is not null;
@@ -94,7 +94,7 @@ public sealed partial class ReplicaNode
         };
     }
 
-    // On Linux, Process reads a file for each thread. That must be rare, since each client that was idle asks for a status.
+    // On Linux, Process reads one file per thread. The value is cached, because every client that was idle requests a status.
     private long RecentPeak()
     {
         if (_peak is { } known && Stopwatch.GetElapsedTime(known.At) < BetweenPeaks)

@@ -9,7 +9,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <summary>How a node ended.</summary>
+/// <summary>How a node stopped.</summary>
 /// <param name="Failure">The one-line reason for a failure; null after a clean stop.</param>
 public sealed record NodeExit(string? Failure);
 
@@ -62,13 +62,13 @@ public sealed partial class ReplicaNode : IAsyncDisposable
         WatchSigner();
     }
 
-    /// <summary>Completes when the node has ended, whether asked to or not.</summary>
+    /// <summary>Completes when the node has stopped, on request or because of a failure.</summary>
     public Task<NodeExit> WhenStopped => _stopped.Task;
 
     /// <summary>The node's counters.</summary>
     public NodeCounters Counters => _counters;
 
-    /// <summary>Starts a node; it serves clients when this returns.</summary>
+    /// <summary>Starts a node; it is serving clients on return.</summary>
     /// <param name="settings">The node's settings.</param>
     /// <param name="genesis">The chain and its validators.</param>
     /// <param name="signer">This replica's keys.</param>
@@ -90,7 +90,7 @@ public sealed partial class ReplicaNode : IAsyncDisposable
         CancellationToken cancellation = default) =>
         StartCheckedAsync(_ => { }, settings, genesis, signer, stateMachine, loggers, misbehave, wrap, cancellation);
 
-    /// <summary>Lets a host check the replica's ports of the stored epoch, before the replica contacts its peers.</summary>
+    /// <summary>Lets a host check this replica's ports, as given by the stored epoch, before the replica contacts its peers.</summary>
     internal static async Task<ReplicaNode> StartCheckedAsync(
         Action<ReplicaAddress> check,
         NodeSettings settings,
@@ -130,7 +130,7 @@ public sealed partial class ReplicaNode : IAsyncDisposable
             epochs = NodeEpochs.Open(settings, genesis, signer, store, next?.Configuration, stateMachine.LatestVersion);
             RequireKnownAddress(settings.Consensus, AddressOf(epochs.Self));
             check(epochs.Self.Address);
-            // A replica that has voted before is missed by the others, so it does not wait.
+            // A replica that has voted before skips the warm-up, because the other replicas are waiting for it.
             if (settings.WarmUp > TimeSpan.Zero && store.LoadRecord() is null)
                 warmedUp = await WarmUp.RunAsync(settings, genesis, cancellation);
             await epochs.LookAheadAsync(() => AskEpochsAsync(settings, genesis, cancellation));

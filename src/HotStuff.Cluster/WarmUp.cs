@@ -10,18 +10,18 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Runs a throwaway chain in this process, so that .NET has optimized the code of a replica before clients come. The chain has its own
+/// Runs a throwaway chain in this process, so that .NET has optimized the replica's code before clients connect. The chain has its own
 /// keys, state and loopback ports, and no files, log or metrics.
 /// </summary>
 internal sealed class WarmUp : IResultSink, IAsyncDisposable
 {
-    // The fewest that send each other every kind of message.
+    // The smallest number of replicas that send each other every kind of message.
     private const int Replicas = 4;
 
     // .NET optimizes a method after 512 calls (HotStuff.Cluster.targets), and a leader's methods run once for each block.
     private const int Blocks = 600;
 
-    // Several batches overlap, and blocks of more than 16 commands take another way than a lone command.
+    // Several submitters make batches overlap. Blocks of more than 16 commands take a different code path than a single command.
     private const int Submitters = 4;
     private static readonly ReadOnlyMemory<byte>[] Batch = new ReadOnlyMemory<byte>[32];
 
@@ -44,7 +44,7 @@ internal sealed class WarmUp : IResultSink, IAsyncDisposable
         try
         {
             await warmUp.CommitBlocksAsync(await warmUp.StartAsync(settings, genesis, bound.Token), bound.Token);
-            // The compiler has a thread of its own, which is behind.
+            // Wait for the JIT compiler, which runs on its own thread and lags behind.
             for (var compiled = 0L; compiled != (compiled = JitInfo.GetCompiledMethodCount());)
                 await Task.Delay(CompilerPause, bound.Token);
         }
@@ -75,7 +75,7 @@ internal sealed class WarmUp : IResultSink, IAsyncDisposable
         var (genesis, keys) = KeyGenerator.Generate(
             "warm-up", Replicas, model.Limits.SignedCommands, index => new ReplicaAddress("127.0.0.1", ports[index]),
             new() { BatchDigests = model.Limits.BatchDigests }, model.Protocol, model.Leaders, model.Signatures);
-        // Starting from the defaults keeps the replica's paths, addresses and signer out.
+        // Starting from the defaults ensures that the real replica's paths, addresses and signer are not used.
         var defaults = NodeSettings.From(NodeConfiguration.Reference);
         var settings = defaults with
         {

@@ -7,12 +7,13 @@ namespace HotStuff.Cluster;
 
 /// <summary>Executes committed blocks in order on the executor's thread. It pauses while the gateway has a backlog of results.</summary>
 /// <remarks>
-/// An executor that is slower than the other replicas would fill its memory with blocks. Far behind, it therefore reads them from the
-/// store, a few in each turn. <paramref name="takeTurn"/> schedules <see cref="Continue"/> through the executor's mailbox.
+/// An executor that is slower than the other replicas would fill its memory with queued blocks. When it is far behind, it therefore reads
+/// the blocks from the store, a few per actor run. <paramref name="takeTurn"/> schedules <see cref="Continue"/> through the executor's
+/// mailbox.
 /// </remarks>
 internal sealed class BlockQueue(ExecutorActor.Setup setup, ResultBacklog backlog, Action<Block> takeSnapshot, Action takeTurn)
 {
-    // Bytes of results after which a batch goes to the gateway.
+    // Size in bytes at which the collected results are sent to the gateway.
     private const long LongResults = 1024 * 1024;
 
     private const int FarBehind = 128;
@@ -20,7 +21,7 @@ internal sealed class BlockQueue(ExecutorActor.Setup setup, ResultBacklog backlo
 
     private readonly Queue<Block> _blocks = new();
 
-    // The last block that is committed and was not queued.
+    // Height of the last committed block that was not queued.
     private Height _skipped;
     private bool _hasTurn;
 
@@ -32,7 +33,7 @@ internal sealed class BlockQueue(ExecutorActor.Setup setup, ResultBacklog backlo
     {
         foreach (var block in committed)
         {
-            // It was replayed from the store, or a fetched snapshot covers it.
+            // The block was replayed from the store, or a fetched snapshot covers it.
             if (block.Height <= Queued)
                 continue;
             if (_skipped > Queued || IsFarBehind)
@@ -64,7 +65,7 @@ internal sealed class BlockQueue(ExecutorActor.Setup setup, ResultBacklog backlo
         _hasTurn = false;
         while (_blocks.Count < BlocksInTurn && _skipped > Queued)
         {
-            // A fetched snapshot has replaced the blocks, and the executor is about to learn of it.
+            // A fetched snapshot has replaced the blocks, and the executor is about to be told so.
             if (setup.Store.FindCommitted(Queued.Next) is not { } next)
                 return;
             _blocks.Enqueue(next);
@@ -97,7 +98,8 @@ internal sealed class BlockQueue(ExecutorActor.Setup setup, ResultBacklog backlo
 }
 
 /// <summary>
-/// Backpressure from gateway to executor. Signing and sending long results is slower than execution, so they would fill the memory.
+/// Backpressure from gateway to executor. Signing and sending long results is slower than execution, so unsent results would otherwise fill
+/// the memory.
 /// </summary>
 internal sealed class ResultBacklog
 {

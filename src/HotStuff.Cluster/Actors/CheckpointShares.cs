@@ -4,8 +4,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Collects checkpoint shares. Each replica has its own few slots, so it can neither exhaust memory nor evict another's shares. Shares of
-/// high rank stay longer.
+/// Collects checkpoint shares. Each replica has a few slots of its own, so it can neither exhaust memory nor evict another replica's
+/// shares. Shares for snapshots of higher rank are evicted last.
 /// </summary>
 internal sealed class CheckpointShares(int quorum)
 {
@@ -35,7 +35,7 @@ internal sealed class CheckpointShares(int quorum)
         return null;
     }
 
-    /// <summary>The replicas that signed another statement for the same height.</summary>
+    /// <summary>The replicas that signed a different statement for the same height.</summary>
     public IReadOnlyList<ReplicaId> Differing(CheckpointStatement own) =>
     [
         .. _bySigner.Where(signed => signed.Value.TryGetValue(own.Height, out var share) && share.Statement != own)

@@ -11,7 +11,7 @@ public sealed partial class ConsensusActor
 
     private void EnterFrom(ReplicaEvent.CheckpointFetched checkpoint, ReplicaEpochs epochs)
     {
-        // A write under way would put the old epoch's record over the new one.
+        // A write in flight would overwrite the new epoch's safety record with the old one.
         if (_group is { IsEmpty: false })
         {
             _checkpointAfterWrite = checkpoint;

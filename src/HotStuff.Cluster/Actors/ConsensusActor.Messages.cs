@@ -19,8 +19,8 @@ public sealed partial class ConsensusActor
     /// <param name="Executor">Executes committed blocks.</param>
     /// <param name="Sync">Fetches blocks.</param>
     /// <param name="Gateway">Talks to this replica's clients.</param>
-    /// <param name="Counters">Counts refusals and flushes.</param>
-    /// <param name="Writer">The <see cref="WriterActor"/> for slow flushes; null to write inline.</param>
+    /// <param name="Counters">Counts rejected inputs and fsyncs.</param>
+    /// <param name="Writer">The <see cref="WriterActor"/> for writes that need an fsync; null to write inline.</param>
     /// <param name="Filter">Deliberate Byzantine behaviour; null for an honest replica.</param>
     /// <param name="Traces">Optional command tracing.</param>
     public sealed record Setup(
@@ -41,27 +41,31 @@ public sealed partial class ConsensusActor
         /// <summary>Handles epoch changes; null with a single epoch.</summary>
         internal ReplicaEpochs? Epochs { get; init; }
 
-        /// <summary>Makes <see cref="Filter"/> for the replica of a later epoch; null for an honest one.</summary>
+        /// <summary>Creates <see cref="Filter"/> for the replica of a later epoch; null for an honest one.</summary>
         internal Func<Replica, EffectFilter>? Misbehave { get; init; }
 
         internal DriverSettings Driver { get; init; }
 
-        /// <summary>Whether no command can take long. Only then may a thread that reads a peer's messages execute them.</summary>
+        /// <summary>
+        /// Whether all commands are known to execute quickly. Only then may they run on a thread that reads a peer's messages.
+        /// </summary>
         internal bool ExecutesQuickly { get; init; }
 
         internal StepRecorder? Recorder { get; init; }
 
         internal bool RecordsMetrics { get; init; } = true;
 
-        /// <summary>Reads the keys of blocks during their vote.</summary>
+        /// <summary>Prefetches the state keys that a block needs while the block is being voted on.</summary>
         internal States.StoredState? Stored { get; init; }
     }
 }
 
-/// <summary>Tells the crypto actor that a step is certified, so its votes need no more verification.</summary>
+/// <summary>Tells the crypto actor that a step is certified, so further votes for it need not be verified.</summary>
 internal sealed record StepCertified(Step Step);
 
-/// <summary>Asks the crypto actor to verify a short proposal with its batches, at the expense of its sender's share.</summary>
+/// <summary>
+/// Asks the crypto actor to verify a compact block together with its batches. The work is charged to the sender's mailbox share.
+/// </summary>
 internal sealed record VerifyAssembled(AssembledProposal Proposal) : IOwnedTraffic
 {
     public TrafficOwner? Owner => new TrafficOwner(Proposal.From);
@@ -87,8 +91,8 @@ public sealed record PeerEvent(ReplicaEvent Event) : IPeerTraffic, IOwnedTraffic
 }
 
 /// <summary>
-/// Arrived commands. The consensus mailbox bounds them and serves them after protocol messages. Forwarded commands use their forwarder's
-/// share instead, and keep their place among its messages.
+/// Incoming commands. The consensus mailbox bounds them and serves them after protocol messages. Forwarded commands use the forwarding
+/// peer's mailbox share instead, and stay in order with that peer's other messages.
 /// </summary>
 /// <param name="Event">The event.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -102,7 +106,10 @@ public sealed record ClientEvent(ReplicaEvent.CommandsArrived Event) : IClientTr
     int IOwnedTraffic.Bytes => Event.Segments.Sum(segment => segment.Encoded.Length);
 }
 
-/// <summary>Introduces the consensus actor to an earlier actor, which drops its input until then, as a network may.</summary>
+/// <summary>
+/// Introduces the consensus actor to an actor that was created before it. Until then, that actor drops its input, which the protocol
+/// tolerates like message loss.
+/// </summary>
 /// <param name="Consensus">The consensus actor.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConsensusReady(IActorRef Consensus);

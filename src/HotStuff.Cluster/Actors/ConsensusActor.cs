@@ -15,8 +15,9 @@ public delegate IEnumerable<Effect> EffectFilter(ReplicaEvent happened, Immutabl
 /// Owns the protocol state. It feeds events to the <see cref="ReplicaDriver"/> and runs the effects in order.
 /// </summary>
 /// <remarks>
-/// A Persist is durable before the next effect starts, so no signature leaves before its record. During a slow flush, effects wait in a
-/// <see cref="GroupCommit"/> while the protocol continues. An exception stops the node, because its state cannot be trusted.
+/// A Persist is durable before the next effect starts, so no signature leaves before its safety record is stored. During a slow fsync,
+/// effects wait in a <see cref="GroupCommit"/> while the protocol continues. An exception stops the node, because its state cannot be
+/// trusted.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ConsensusActor : UntypedActor
@@ -31,7 +32,7 @@ public sealed partial class ConsensusActor : UntypedActor
     private readonly OperatedReplica _operated;
     private bool _isInStep;
 
-    /// <summary>Made by <see cref="Props"/>.</summary>
+    /// <summary>Created by <see cref="Props"/>.</summary>
     public ConsensusActor(Setup setup)
     {
         _setup = setup;
@@ -180,7 +181,7 @@ public sealed partial class ConsensusActor : UntypedActor
         DrainFollowUps();
     }
 
-    /// <summary>Drains the queue of follow-up events, then starts the next write. It must follow each series of steps.</summary>
+    /// <summary>Drains the queue of follow-up events, then starts the next write. Call it after each series of steps.</summary>
     private void DrainFollowUps()
     {
         while (_interpreter.FollowUps.TryDequeue(out var followUp))
@@ -189,7 +190,7 @@ public sealed partial class ConsensusActor : UntypedActor
             _interpreter.Write(record, blocks);
     }
 
-    /// <summary>Gives one event to the driver and runs its effects, which may queue follow-up events.</summary>
+    /// <summary>Passes one event to the driver and runs its effects, which may queue follow-up events.</summary>
     private void Step(ReplicaEvent happened)
     {
         foreach (var effect in _driver.Handle(happened, Now))
@@ -233,7 +234,7 @@ public sealed partial class ConsensusActor : UntypedActor
         DrainFollowUps();
     }
 
-    /// <summary>Reports lost peers to the replica. This must be repeated after a pause.</summary>
+    /// <summary>Reports disconnected peers to the replica. This must be repeated after a pause.</summary>
     private void ReportLostPeers(PeersSnapshot except)
     {
         if (_operated.Paused)

@@ -15,7 +15,8 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 {
     private const int ParallelFrom = 4;
 
-    // Frames that arrive meanwhile wait for a whole batch, whoever sent it. The bytes of a frame bound its number of signatures.
+    // Limits of one verification round: newly arrived frames wait for the whole round, whichever peer filled it. A frame's size bounds its
+    // number of signatures.
     private const int MaxBatchFrames = 16;
     private const int MaxBatchBytesPerPeer = 64 * 1024;
 
@@ -26,8 +27,8 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
     private bool _isCheckScheduled;
     private readonly ConsensusMailbox.Queue? _mailbox = ConsensusMailbox.Queue.Of(Context);
 
-    // The first leader of an epoch may propose before this replica has entered it. Without that block, the view would time out.
-    // One is kept per sender, because they cannot be verified yet.
+    // The first leader of an epoch may propose before this replica has entered that epoch. Without that block, the view would time out.
+    // Only one proposal is kept per sender, because these proposals cannot be verified yet.
     private readonly Dictionary<TrafficOwner, OtherEpoch> _early = [];
     private IActorRef _consensus = ActorRefs.Nobody;
 
@@ -37,7 +38,7 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
     /// <param name="Peers">Receives handshake messages.</param>
     /// <param name="Sync">Receives catch-up requests and responses.</param>
     /// <param name="Snapshots">Receives checkpoint shares and certificates.</param>
-    /// <param name="Counters">Counts refusals.</param>
+    /// <param name="Counters">Counts rejections.</param>
     public sealed record Setup(
         WireDecoder Decoder, MessageVerifier Verifier, IActorRef Peers, IActorRef Sync, IActorRef Snapshots, NodeCounters Counters)
     {
@@ -201,7 +202,7 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
     private Outcome ForConsensus(ReplicaEvent happened, IOwnedTraffic cause) =>
         new(_consensus, new PeerEvent(happened) { Owner = cause.Owner ?? default, Bytes = cause.Bytes });
 
-    /// <summary>Drops forwarded batches that fail verification, which their forwarder must have skipped.</summary>
+    /// <summary>Drops forwarded batches that fail verification. The forwarding replica must have skipped that check.</summary>
     private ImmutableArray<CommandSegment> Authentic(ImmutableArray<CommandSegment> segments) => segments.RemoveAll(segment =>
     {
         if (_setup.Verifier.Verify(new Unverified<CommandSegment>(segment)).Reason is not { } refusal)

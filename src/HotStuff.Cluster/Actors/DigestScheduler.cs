@@ -40,7 +40,7 @@ internal sealed class DigestScheduler(ExecutorActor.Setup setup, Action<TimeSpan
         _waiting.Clear();
     }
 
-    /// <summary>Adds the executor's figures to an inquiry.</summary>
+    /// <summary>Adds the executor's counters to an inquiry.</summary>
     public StatusInquiry Complete(StatusInquiry inquiry, Digest? digest) => inquiry with
     {
         Executed = setup.State.Height,

@@ -10,7 +10,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ReplicaDrive
 {
     private readonly KeyValuePair<string, object?> _tag = NodeInstruments.Tag(setup.Replica.Self);
 
-    // A message that goes to several peers in a row is encoded once.
+    // Caches the last encoding, so a message that is sent to several peers in a row is encoded once.
     private (SpreadMessage Message, Func<UInt128, OutboundFrame> Frames)? _lastSpread;
 
     public PeersSnapshot Peers { get; set; } = PeersSnapshot.Empty;
@@ -127,11 +127,11 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ReplicaDrive
         }
     }
 
-    /// <summary>Gives a write to the writer.</summary>
+    /// <summary>Passes a write to the writer actor.</summary>
     public void Write(SafetyRecord record, ImmutableArray<Block> blocks) =>
         Tell(setup.Writer!, new WriterActor.Write(record, blocks), isShort: AreSmall(blocks));
 
-    // Waking another thread takes longer than writing or executing such blocks.
+    // Whether the blocks are so small that waking another thread takes longer than writing or executing them.
     private static bool AreSmall(ImmutableArray<Block> blocks) =>
         blocks.Sum(block => block.CommandCount) <= 16 && blocks.Sum(block => (long)block.Size) <= 16 * 1024;
 
@@ -184,7 +184,9 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ReplicaDrive
             setup.Traces?.Proposed(proposal.Block);
     }
 
-    /// <summary>Forwards commands on this thread, so a few precede the vote that lets the next leader propose.</summary>
+    /// <summary>
+    /// Forwards commands on this thread, so that a few commands can go out ahead of the vote that lets the next leader propose.
+    /// </summary>
     private void Forward(Effect.PassOn passOn)
     {
         if (Peers.Find(passOn.To) is not { } peer)
@@ -195,7 +197,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ReplicaDrive
 
     private void StoreEvidence(Evidence evidence)
     {
-        // Some schemes verify shares only when combined, and a forged share is no evidence.
+        // Some schemes verify shares only when combined, and a forged share is not evidence.
         if (!setup.Verifier.Proves(evidence) || !setup.Store.Keep(evidence))
             return;
         log.Warning("{0} contradicted itself in {1}: the evidence is kept (hotstuff evidence)", evidence.Culprit, evidence.View);

@@ -25,7 +25,7 @@ public sealed partial class ExecutorActor
         /// <summary>Whether peers can supply the state. If so, <see cref="SyncReady"/> must be sent.</summary>
         internal bool HasPeers { get; init; }
 
-        /// <summary>Whether blocks stay in the store until they are executed. A store in memory drops them when it is full.</summary>
+        /// <summary>Whether blocks stay in the store until they are executed. An in-memory store drops them when it is full.</summary>
         internal bool StoreKeepsBlocks { get; init; }
 
         internal ExecutedHeight? Height { get; init; }
@@ -48,17 +48,17 @@ public sealed partial class ExecutorActor
 
     /// <summary>
     /// Requests the cached results of a batch that may be a duplicate. The reply is <see cref="Executed"/> if all its commands ran.
-    /// Otherwise it is this message, and the batch must be ordered.
+    /// Otherwise this message is sent back, and the batch must be ordered.
     /// </summary>
     public sealed record Repeated(CommandSegment Segment) : IClientTraffic;
 
-    /// <summary>A query; answers with <see cref="Answered"/>.</summary>
+    /// <summary>A query; the reply is <see cref="Answered"/>.</summary>
     public sealed record Ask(object Asker, long Id, ReadOnlyMemory<byte> Query) : IClientTraffic
     {
         /// <summary>The minimum height of the queried state.</summary>
         public Height AtLeast { get; init; }
 
-        /// <summary>The session that asks.</summary>
+        /// <summary>The client session that sent the query.</summary>
         public ClientId Client { get; init; }
     }
 
@@ -68,7 +68,7 @@ public sealed partial class ExecutorActor
     /// <summary>The answer to a query, from the state at that height.</summary>
     public sealed record Answered(object Asker, long Id, Height Height, ReadOnlyMemory<byte> Result)
     {
-        /// <summary>Whether there is an answer.</summary>
+        /// <summary>Whether the query was answered, and if not, why.</summary>
         public QueryOutcome Outcome { get; init; }
     }
 

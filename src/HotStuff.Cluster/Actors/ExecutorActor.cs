@@ -24,7 +24,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private SnapshotInProgress? _snapshot;
     private bool _isWatchingQueries;
 
-    /// <summary>Made by <see cref="Props"/>.</summary>
+    /// <summary>Created by <see cref="Props"/>.</summary>
     public ExecutorActor(Setup setup, Height committed)
     {
         _setup = setup;
@@ -158,7 +158,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         _queries.OnExecuted();
     }
 
-    /// <summary>An idle chain executes nothing, so only a timer ends the queries that wait for a block.</summary>
+    /// <summary>An idle chain executes nothing, so only a timer can expire the queries that wait for a block.</summary>
     private void WatchQueries()
     {
         if (_isWatchingQueries || !_queries.HasWaiting)

@@ -22,8 +22,9 @@ public sealed partial class GatewayActor
     }
 
     /// <summary>
-    /// Subscribes one more connection to the client's results, so an impostor displaces none. At the limit, an authenticated client loses
-    /// its oldest subscription. Without authentication, the new connection gets only the results of its own commands.
+    /// Subscribes one more connection to the client's results, so an impostor cannot displace an existing one. At the limit, an
+    /// authenticated client loses its oldest subscription. Without authentication, the new connection then gets only the results of its own
+    /// commands.
     /// </summary>
     private void OnConnected(ClientConnection connection, ClientId id)
     {
@@ -50,7 +51,7 @@ public sealed partial class GatewayActor
 
     private GatewayBatch? FindPending(SegmentKey key) => _clients.GetValueOrDefault(key.Client)?.Pending.GetValueOrDefault(key);
 
-    /// <summary>Frees the batch's room, turn and reading credit.</summary>
+    /// <summary>Releases the batch's pending capacity, scheduling slot and reading credit.</summary>
     private void RemovePending(GatewayBatch batch)
     {
         _clients[batch.Segment.Client].Pending.Remove(batch.Segment.Key);
@@ -67,7 +68,8 @@ public sealed partial class GatewayActor
         {
             connection.Release(batch.Segment);
             batch.Connection = null;
-            // A submitted batch stays in the mempool, so it keeps counting. Otherwise reconnecting would evade every limit.
+            // A submitted batch stays in the mempool, so it still counts against the limits. Otherwise reconnecting would evade every
+            // limit.
             if (batch.Turn is not { HasBegun: true })
                 RemovePending(batch);
         }
@@ -84,7 +86,7 @@ public sealed partial class GatewayActor
 
     private sealed class Client
     {
-        /// <summary>Subscribers to the client's results, oldest first.</summary>
+        /// <summary>Connections that receive the client's results, oldest first.</summary>
         public List<ClientConnection> Connections { get; } = [];
 
         public Dictionary<SegmentKey, GatewayBatch> Pending { get; } = [];

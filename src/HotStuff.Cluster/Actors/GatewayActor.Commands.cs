@@ -47,12 +47,14 @@ public sealed partial class GatewayActor
             _scheduler.Order(batch);
     }
 
-    /// <summary>Handles another copy of a pending batch. Its sender pays for it, and it restarts no wait.</summary>
+    /// <summary>
+    /// Handles another copy of a pending batch. The copy is charged to its sender and does not extend the batch's timeout.
+    /// </summary>
     private void OnRepeated(GatewayBatch batch, Submitted copy)
     {
         var (connection, segment, isRetry) = copy;
         connection.ChargeOverhead(segment.Encoded.Length);
-        // A conflicting batch of another size would use room that nobody has taken. The first one wins.
+        // A conflicting batch of a different size would use capacity that was never reserved. The first batch wins.
         var isSameSize = segment.Encoded.Length == batch.Segment.Encoded.Length;
         if (isSameSize && batch.Connection is null)
             batch.Connection = connection;
@@ -84,7 +86,7 @@ public sealed partial class GatewayActor
             return;
         }
 
-        // It was committed, but its commands were refused. The mempool probably ignores it, so it must not hold a turn.
+        // The batch was committed, but its commands were rejected. The mempool probably ignores it, so it must not hold a scheduling slot.
         batch.Connection?.ChargeOverhead(batch.Segment.Encoded.Length);
         RemovePending(batch);
         Order(new ReplicaEvent.CommandsArrived([batch.Segment], PassedOn: false) { IsRetry = true });

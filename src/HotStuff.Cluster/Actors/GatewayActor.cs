@@ -9,7 +9,7 @@ namespace HotStuff.Cluster;
 
 /// <summary>
 /// Serves this replica's clients. It accepts commands up to a limit and rejects the rest. It sends results with one signature per client
-/// and batch.
+/// and reply frame.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class GatewayActor : UntypedActor
@@ -30,7 +30,7 @@ public sealed partial class GatewayActor : UntypedActor
     private IActorRef _proofs = ActorRefs.Nobody;
     private ReplicaId? _nextProposer;
 
-    /// <summary>Made by <see cref="Props"/>.</summary>
+    /// <summary>Created by <see cref="Props"/>.</summary>
     public GatewayActor(Setup setup)
     {
         _setup = setup;
@@ -43,10 +43,10 @@ public sealed partial class GatewayActor : UntypedActor
     }
 
     /// <summary>The actor's dependencies.</summary>
-    /// <param name="Chain">The chain, which replies name.</param>
+    /// <param name="Chain">The chain id, which signed replies include.</param>
     /// <param name="Signer">Signs replies.</param>
     /// <param name="MaxPendingCommands">Limit of unanswered commands.</param>
-    /// <param name="MaxPendingBytes">Limit of their bytes.</param>
+    /// <param name="MaxPendingBytes">Limit of the total size of unanswered commands, in bytes.</param>
     /// <param name="DescribeNode">Adds process information to a status.</param>
     /// <param name="Traces">Optional command tracing.</param>
     public sealed record Setup(
@@ -71,7 +71,7 @@ public sealed partial class GatewayActor : UntypedActor
 
         internal bool RecordsMetrics { get; init; } = true;
 
-        /// <summary>The epoch, which replies name where clients sign their commands.</summary>
+        /// <summary>The epoch, which replies include if clients sign their commands.</summary>
         public Epoch Epoch { get; init; }
     }
 
@@ -84,11 +84,15 @@ public sealed partial class GatewayActor : UntypedActor
     /// <summary>Names the next proposer. Replies pass it to clients, because commands sent there need no forwarding.</summary>
     public sealed record Proposes(ReplicaId Replica)
     {
-        /// <summary>Whether clients must use all gateways, since each sends its batches to all replicas over its own link.</summary>
+        /// <summary>
+        /// Whether clients must use all gateways, since each gateway disseminates its batches to all replicas over its own link.
+        /// </summary>
         internal bool IsSpreading { get; init; }
     }
 
-    /// <summary>The first actor on the way of a <see cref="StatusInquiry"/>. Consensus is absent during start-up.</summary>
+    /// <summary>
+    /// The first actor that a <see cref="StatusInquiry"/> is sent to. The consensus actor does not exist yet during start-up.
+    /// </summary>
     private IActorRef StatusSource => _consensus.IsNobody() ? _executor : _consensus;
 
     /// <summary>Props of the actor.</summary>
@@ -142,7 +146,8 @@ public sealed partial class GatewayActor : UntypedActor
                 connection.TrySendStatus(answered.Id, _setup.DescribeNode(answered));
                 break;
             case StatusInquiry ofOperator:
-                // It passes the gateway so that a stuck gateway counts as no answer. The executor replies to the sender.
+                // The inquiry passes through the gateway, so that a stuck gateway shows up as a timeout. The executor replies to the
+                // sender.
                 StatusSource.Forward(ofOperator);
                 break;
             case Connected connected:

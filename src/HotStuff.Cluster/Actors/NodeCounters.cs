@@ -18,7 +18,7 @@ public sealed class NodeCounters
     private long _flushes;
     private long _queriesFailed;
 
-    /// <summary>Counts a refused input.</summary>
+    /// <summary>Counts a rejected input.</summary>
     public void Refused(Refusal reason) => Interlocked.Increment(ref _refusals[(int)reason]);
 
     /// <summary>Counts a message with an unauthenticated sender or a wrong token.</summary>
@@ -37,7 +37,7 @@ public sealed class NodeCounters
     /// <summary>Counts a message that came while the replica was paused.</summary>
     public void WhilePaused() => Interlocked.Increment(ref _whilePaused);
 
-    /// <summary>Counts a flush of the safety record.</summary>
+    /// <summary>Counts an fsync of the safety record.</summary>
     public void Flushed() => Interlocked.Increment(ref _flushes);
 
     /// <summary>Counts a query that the state machine failed to answer.</summary>
@@ -49,7 +49,7 @@ public sealed class NodeCounters
     /// <summary>Counts a fetched snapshot.</summary>
     public void FetchedSnapshot() => Interlocked.Increment(ref _snapshotsFetched);
 
-    /// <summary>Number of refusals for a reason.</summary>
+    /// <summary>Number of rejections for a reason.</summary>
     public long RefusedFor(Refusal reason) => Volatile.Read(ref _refusals[(int)reason]);
 
     /// <summary>Number of views entered for a reason.</summary>
@@ -67,13 +67,13 @@ public sealed class NodeCounters
     /// <summary>Messages dropped because the replica was paused.</summary>
     public long DroppedWhilePaused => Volatile.Read(ref _whilePaused);
 
-    /// <summary>Flushes of the safety record.</summary>
+    /// <summary>Number of fsyncs of the safety record.</summary>
     public long Flushes => Volatile.Read(ref _flushes);
 
     /// <summary>Queries that the state machine failed to answer since the start.</summary>
     public long QueriesFailed => Volatile.Read(ref _queriesFailed);
 
-    /// <summary>Total refusals.</summary>
+    /// <summary>Total rejections.</summary>
     public long AllRefused => Enum.GetValues<Refusal>().Sum(RefusedFor);
 
     /// <summary>Blocks fetched from peers since the start.</summary>
@@ -82,7 +82,7 @@ public sealed class NodeCounters
     /// <summary>Snapshots fetched from peers since the start.</summary>
     public long SnapshotsFetched => Volatile.Read(ref _snapshotsFetched);
 
-    /// <summary>Nonzero refusal counts by reason.</summary>
+    /// <summary>Nonzero rejection counts by reason.</summary>
     public IReadOnlyDictionary<Refusal, long> Refusals =>
         Enum.GetValues<Refusal>().Where(reason => RefusedFor(reason) > 0).ToDictionary(reason => reason, RefusedFor);
 }

@@ -7,7 +7,7 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Ends the node when one of its actors stops. They stop only on an exception (see the guardian in consensus-locked.conf). An actor
+/// Stops the node when one of its actors stops. Actors stop only on an exception (see the guardian in consensus-locked.conf). An actor
 /// restarted with fresh state could contradict its earlier messages.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -33,7 +33,7 @@ public sealed class NodeWatch(Action<string> failed) : UntypedActor
             case Guard guard:
                 Context.Watch(guard.Actor);
                 break;
-            // Only the node's own few actors, so the dictionary stays bounded.
+            // Only errors of the node's few own actors are kept, so the dictionary stays bounded.
             case Error error when error.LogSource.Contains("/user/", StringComparison.Ordinal):
                 _errors[error.LogSource] = FirstLine(error.Cause is { } cause ? Explain(cause) : error.ToString());
                 break;
@@ -58,7 +58,7 @@ public sealed class NodeWatch(Action<string> failed) : UntypedActor
                 return cause.Message;
         }
 
-        // A failure during the start comes wrapped.
+        // An exception during start-up is wrapped in other exceptions.
         for (var cause = exception; cause is not null; cause = cause.InnerException)
         {
             if (FailedCommand.Explain(cause) is { } explanation)

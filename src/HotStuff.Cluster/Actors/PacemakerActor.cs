@@ -9,7 +9,8 @@ namespace HotStuff.Cluster;
 /// <see cref="ReplicaEvent.TimerFired"/>. A tick carries its epoch and view, so the protocol can ignore late ones.
 /// </summary>
 /// <remarks>
-/// Akka's timers can be two scheduler ticks (40 ms) late. With short timeouts, that would add much to the cost of a dead leader.
+/// Akka's timers can be two scheduler ticks (40 ms) late. With short timeouts, that would add noticeably to the delay that a crashed leader
+/// causes.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PacemakerActor : UntypedActor, IWithTimers
@@ -26,7 +27,7 @@ public sealed class PacemakerActor : UntypedActor, IWithTimers
     {
     }
 
-    /// <summary>Made by <see cref="Props(TimeProvider)"/>.</summary>
+    /// <summary>Created by <see cref="Props(TimeProvider)"/>.</summary>
     public PacemakerActor(TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(time);

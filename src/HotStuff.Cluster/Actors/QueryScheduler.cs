@@ -7,17 +7,17 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Answers queries on the executor's thread, one per actor turn, so a committed block waits for at most one query.</summary>
+/// <summary>Answers queries on the executor's thread, one per actor run, so a committed block waits for at most one query.</summary>
 /// <remarks>
-/// Clients are scheduled fairly by query cost. A query for a future height waits for it. An exception in the state machine fails only that
-/// query. <paramref name="takeTurn"/> schedules <see cref="AnswerNext"/> through the executor's mailbox.
+/// Clients are scheduled fairly by query cost. A query for a future height waits until that height is executed. An exception in the state
+/// machine fails only that query. <paramref name="takeTurn"/> schedules <see cref="AnswerNext"/> through the executor's mailbox.
 /// </remarks>
 internal sealed class QueryScheduler(
     ReplicatedState state, ILoggingAdapter log, NodeCounters? counters, ResultBacklog backlog, Action takeTurn)
 {
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
 
-    // Bounds for queries that wait for a later state. Beyond them the client is told that this replica is behind, and asks again.
+    // Bounds for queries that wait for a later state. Beyond them the client is told that this replica is behind, and retries.
     private const int MaxWaiting = 1_024;
     private const long MaxBlocksAhead = 10_000;
 
@@ -76,7 +76,7 @@ internal sealed class QueryScheduler(
         takeTurn();
     }
 
-    /// <summary>Releases queries that have reached their height, and expires overdue ones.</summary>
+    /// <summary>Schedules the queries whose minimum height has been reached, and expires overdue ones.</summary>
     public void OnExecuted()
     {
         if (_waiting.Count > 0)
@@ -110,7 +110,7 @@ internal sealed class QueryScheduler(
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            // Queries do not change the state. If this stopped the node, one client could stop all replicas.
+            // Queries do not change the state. If the exception stopped the node, one client could stop all replicas.
             Warn(exception);
             Reply(ask, asker, default, QueryOutcome.Failed);
             return;

@@ -27,17 +27,17 @@ public sealed partial class SnapshotActor
     }
 
     /// <summary>
-    /// The next bytes of the snapshot after a block; answered with <see cref="PieceTaken"/>. A piece for another block aborts the current
-    /// snapshot.
+    /// The next bytes of the snapshot taken after a block; answered with <see cref="PieceTaken"/>. A piece for another block aborts the
+    /// current snapshot.
     /// </summary>
     internal sealed record Piece(Block Block, ReadOnlySequence<byte> Contents, bool IsLast);
 
     /// <summary>Acknowledges a piece. <paramref name="IsOver"/> means that no more are wanted.</summary>
     internal sealed record PieceTaken(BlockId Block, bool IsOver);
 
-    /// <summary>A whole snapshot of the state; answered with <see cref="Kept"/> when it is on the disk.</summary>
-    /// <param name="Block">The last block that is in it.</param>
-    /// <param name="Contents">All its bytes.</param>
+    /// <summary>A full snapshot of the state; answered with <see cref="Kept"/> once it is on disk.</summary>
+    /// <param name="Block">The last block that the snapshot includes.</param>
+    /// <param name="Contents">The snapshot's bytes.</param>
     public sealed record Taken(Block Block, ReadOnlySequence<byte> Contents);
 
     /// <summary>A snapshot is on the disk.</summary>
@@ -51,7 +51,7 @@ public sealed partial class SnapshotActor
         }
     }
 
-    /// <summary>A verified share or certificate, which uses its sender's share of the mailbox.</summary>
+    /// <summary>A verified share or certificate, which counts against its sender's mailbox capacity.</summary>
     internal sealed record FromPeer(object Verified, TrafficOwner? Owner) : IOwnedTraffic
     {
         public int Bytes => 0;

@@ -29,7 +29,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     private readonly Dictionary<Height, int> _differing = [];
     private readonly SnapshotPieces _pieces;
 
-    /// <summary>Made by <see cref="Props"/>.</summary>
+    /// <summary>Created by <see cref="Props"/>.</summary>
     public SnapshotActor(Setup setup)
     {
         _setup = setup;
@@ -141,7 +141,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     {
         if (Find(share.Statement.Height)?.Certificate is { } certificate)
         {
-            // The sender is still collecting shares for a certificate that we have.
+            // The sender is still collecting shares for a certificate that this replica already has.
             if (_peers.Find(share.Share.Signer) is { } link)
                 link.Target.Tell(
                     WireEncoder.Encode(

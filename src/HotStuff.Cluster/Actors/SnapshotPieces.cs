@@ -24,7 +24,7 @@ internal sealed class SnapshotInProgress
     private readonly IActorRef _target;
     private readonly Action<Action> _run;
 
-    // A snapshot from a database ends early when it is replaced, or when the index that it builds on is gone.
+    // A snapshot from a database is aborted when a newer one replaces it, or when the index that it is based on is gone.
     private readonly bool _mayGiveUp;
     private int _pieces;
     private bool _isOver;

@@ -11,13 +11,13 @@ namespace HotStuff.Cluster;
 /// </summary>
 internal sealed class StateRecovery(ExecutorActor.Setup setup, ILoggingAdapter log)
 {
-    /// <summary>Retry interval for requesting a snapshot. A running fetch is not duplicated.</summary>
+    /// <summary>Retry interval for requesting a snapshot. A retry does not start a second fetch while one is running.</summary>
     public static readonly TimeSpan Repetition = TimeSpan.FromSeconds(2);
 
     /// <summary>Whether the state is missing. Nothing can be executed then.</summary>
     public bool IsMissing { get; private set; }
 
-    /// <summary>Restores the state at the start, from its database or the newest snapshot, and the blocks up to a height.</summary>
+    /// <summary>Restores the state at start-up from its database or the newest snapshot, then replays the blocks up to a height.</summary>
     /// <exception cref="StoreException">The state is missing, and there are no peers.</exception>
     public void Start(Height committed)
     {
@@ -44,7 +44,7 @@ internal sealed class StateRecovery(ExecutorActor.Setup setup, ILoggingAdapter l
     /// <summary>Restores a missing state from a fetched snapshot, and executes the blocks committed since.</summary>
     public void RestoreMissing(Block root) => IsMissing = !(TryRestore(root) && TryReplay(setup.Store.CommittedHeight));
 
-    /// <summary>Has a snapshot fetched; the answer is <see cref="ReplicaEvent.CheckpointFetched"/>.</summary>
+    /// <summary>Requests a snapshot from peers; the reply is <see cref="ReplicaEvent.CheckpointFetched"/>.</summary>
     public static void RequestSnapshot(IActorRef sync) => sync.Tell(new SyncActor.FetchState());
 
     private bool TryReplay(Height committed)

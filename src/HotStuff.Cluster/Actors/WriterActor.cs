@@ -7,8 +7,8 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Flushes each <see cref="Write"/> for the consensus actor and replies <see cref="Written"/>. An exception stops the node, because
-/// messages must not leave without a durable record.
+/// Makes each <see cref="Write"/> of the consensus actor durable (fsync) and replies <see cref="Written"/>. An exception stops the node,
+/// because messages must not leave without a durable record.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WriterActor(IReplicaStore store) : UntypedActor

@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Exchanges address notices over the peers' client ports while any link is down. This replica may have moved, and peers refuse an unknown
+/// Exchanges address notices over the peers' client ports while any link is down. This replica may have moved, and peers reject an unknown
 /// address.
 /// </summary>
 internal sealed class AddressAnnouncer(
@@ -14,7 +14,7 @@ internal sealed class AddressAnnouncer(
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
 
-    /// <summary>Receives the epochs that an exchange has verified from the genesis file on.</summary>
+    /// <summary>Receives the epochs that an exchange has verified starting from the genesis file.</summary>
     public Action<EpochChain>? EpochProven { get; init; }
 
     public async Task RunAsync(CancellationToken cancellation)

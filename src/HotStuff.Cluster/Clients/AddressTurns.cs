@@ -6,12 +6,13 @@ namespace HotStuff.Cluster.Clients;
 
 /// <summary>Limits how much one client address has in consensus. A lone address has a limit on batches, but none on size.</summary>
 /// <remarks>
-/// The mempool orders a gateway's batches first come, first served, so a flood would delay every later batch. An address therefore gets
-/// enough to fill the consensus pipeline. Its other batches wait here, where its sessions take turns.
+/// The mempool orders a gateway's batches first come, first served, so a flood would delay every later batch. An address may therefore
+/// submit only enough to fill the consensus pipeline. Its other batches wait here, in a queue that is fair among its sessions.
 /// </remarks>
 internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit)
 {
-    // The depth of the pipeline. A gateway gets the part of it that its clients have of the executed commands, and at least one block.
+    // The depth of the consensus pipeline. A gateway gets a fraction of it equal to its clients' fraction of the executed commands, and at
+    // least one block.
     private const int BlocksInFlight = 6;
 
     // Sizes are in parts of a block. A batch takes at least one.
@@ -46,7 +47,7 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
         AdmitWaiting(sender);
     }
 
-    /// <summary>Frees the share of a batch that is over.</summary>
+    /// <summary>Releases the share of an executed or dropped batch.</summary>
     public void End(GatewayBatch batch)
     {
         // Its place may stay queued for long, and its bytes no longer count against any limit.

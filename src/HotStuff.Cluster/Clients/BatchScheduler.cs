@@ -7,7 +7,7 @@ internal sealed class BatchScheduler
 {
     private readonly ExecutionTurns _first;
 
-    // Consensus may hold retries for a view timeout. They have their own limit, so that they block no first copy meanwhile.
+    // Consensus may hold retries for a view timeout. Retries have their own limit, so that they do not block first submissions meanwhile.
     private readonly ExecutionTurns _retries;
 
     public BatchScheduler(int replicas, TimeProvider time, Action<ReplicaEvent.CommandsArrived> order)
@@ -19,7 +19,9 @@ internal sealed class BatchScheduler
 
     public AddressTurns Addresses { get; }
 
-    /// <summary>Schedules a batch. One that consensus has already is submitted again, since a full mailbox may have dropped it.</summary>
+    /// <summary>
+    /// Schedules a batch. A batch that was already submitted to consensus is submitted again, since a full mailbox may have dropped it.
+    /// </summary>
     public void Order(GatewayBatch batch)
     {
         if (batch.Turn is { } turn)
@@ -32,7 +34,7 @@ internal sealed class BatchScheduler
         }
     }
 
-    /// <summary>Makes this gateway responsible for a batch that it had only as a retry.</summary>
+    /// <summary>Makes this gateway responsible for a batch that it had so far received only as a retry.</summary>
     public void TakeOver(GatewayBatch batch)
     {
         batch.IsRetry = false;

@@ -12,7 +12,7 @@ public sealed partial class ClientConnection
     // Minimum remaining validity of commands, in blocks. That is at least a few seconds, enough for a leader to order them.
     private const long ShortestLife = 10_000;
 
-    // A client opens another session when replicas may have forgotten the one before: after a pause, or rarely.
+    // A client rarely opens another session: mainly after a pause, when replicas may have forgotten the previous one.
     private const int MaxSessionsInARow = 100;
     private static readonly TimeSpan SessionPause = TimeSpan.FromSeconds(1);
 
@@ -117,7 +117,7 @@ public sealed partial class ClientConnection
 
     private ClientDisconnect? Exchange(AddressNotices notices, NodeAddresses addresses)
     {
-        // Each costs a verification.
+        // Each notice costs a signature verification.
         _notices += notices.Encoded.Count;
         return _notices > MaxNotices ? ClientDisconnect.BadMessage : Reply(FrameType.AddressNotices, addresses.Exchange(notices));
     }

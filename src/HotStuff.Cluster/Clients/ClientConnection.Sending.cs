@@ -34,7 +34,7 @@ public sealed partial class ClientConnection
     }
 
     /// <summary>
-    /// Rejects a batch with a one-line text, but does not <see cref="Release"/> it. <paramref name="retryAfter"/> applies to
+    /// Rejects a batch with a one-line text, but does not <see cref="Release"/> its credit. <paramref name="retryAfter"/> applies to
     /// <see cref="RejectReason.Overloaded"/> and <see cref="RejectReason.WindowFull"/>.
     /// </summary>
     public bool TrySendRejected(CommandSegment segment, RejectReason reason, string text, TimeSpan retryAfter)
@@ -68,7 +68,8 @@ public sealed partial class ClientConnection
         TrySendQueryReply(id, height, result, QueryOutcome.Answered);
 
     /// <summary>
-    /// Answers a query or reports its failure. Clients that do not sign their commands cannot read failures and are sent none.
+    /// Answers a query or reports its failure. Clients that do not sign their commands cannot parse failure replies, so they are not sent
+    /// any.
     /// </summary>
     public bool TrySendQueryReply(long id, Height height, ReadOnlyMemory<byte> result, QueryOutcome outcome)
     {

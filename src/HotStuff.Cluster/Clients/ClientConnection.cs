@@ -8,8 +8,8 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Clients;
 
-/// <summary>One client's connection. Sending may be done from any thread and never waits.</summary>
-#pragma warning disable CA1001 // The cancellation source holds nothing to free, and any thread may cancel it after the close.
+/// <summary>One client's connection. Sending is thread-safe and never blocks.</summary>
+#pragma warning disable CA1001 // No resources to free, and any thread may still cancel the source after the close.
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ClientConnection
 #pragma warning restore CA1001
@@ -31,7 +31,7 @@ public sealed partial class ClientConnection
     private long _takenAt;
     private long _taken;
 
-    /// <summary>With <paramref name="isRefused"/>, the connection only tells the client that the port is full.</summary>
+    /// <summary>With <paramref name="isRefused"/>, the connection only tells the client that the connection limit is reached.</summary>
     internal ClientConnection(
         EndPoint? remote,
         ClientListenerOptions options,
@@ -61,7 +61,9 @@ public sealed partial class ClientConnection
         _sender = new FrameSender(options.MaxQueuedBytes, traffic, _credit.Update);
     }
 
-    /// <summary>The most encoded bytes that one <see cref="TrySendReplies"/> can carry: the results' and 80 for each segment.</summary>
+    /// <summary>
+    /// The maximum encoded bytes that one <see cref="TrySendReplies"/> can carry, counting the results plus 80 bytes per batch.
+    /// </summary>
     public static int MaxRepliesBytes => Frame.MaxReplyBytes - Frame.Overhead - 64;
 
     /// <summary>
@@ -72,7 +74,9 @@ public sealed partial class ClientConnection
     /// <summary>The client's endpoint.</summary>
     public EndPoint? Remote { get; }
 
-    /// <summary>The client's IP address. Shares are per address, because sessions and connections are free.</summary>
+    /// <summary>
+    /// The client's IP address. Fair shares are per address, because an attacker can open sessions and connections at no cost.
+    /// </summary>
     internal IPAddress Address { get; }
 
     internal long QueuedBytes => _sender.QueuedBytes;
@@ -163,7 +167,7 @@ public sealed partial class ClientConnection
         _ = _ending.CancelAsync();
     }
 
-    // Gives the last frames, for example why the client is refused, a moment to leave.
+    // Allows a moment for sending the last frames, such as the reason why the client is rejected.
     private async Task FinishAsync(Socket socket, Task sending)
     {
         try

@@ -13,7 +13,7 @@ namespace HotStuff.Cluster.Clients;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClientListener : IAsyncDisposable
 {
-    // Excess connections that stay open just to receive their refusal.
+    // Excess connections that stay open just to receive their rejection.
     private const int MaxRefusals = 64;
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
@@ -60,7 +60,7 @@ public sealed class ClientListener : IAsyncDisposable
     /// <summary>The address and port in use.</summary>
     public IPEndPoint LocalEndPoint { get; }
 
-    /// <summary>Open connections, including refused ones not yet closed.</summary>
+    /// <summary>Open connections, including rejected ones not yet closed.</summary>
     public int Connections => _connections.Count;
 
     /// <summary>Connections ever accepted.</summary>
@@ -80,7 +80,7 @@ public sealed class ClientListener : IAsyncDisposable
     /// <summary>How many connections ended for this reason.</summary>
     public long Disconnects(ClientDisconnect reason) => Interlocked.Read(ref _disconnects[(int)reason]);
 
-    /// <summary>Begins to listen.</summary>
+    /// <summary>Starts listening.</summary>
     /// <exception cref="ArgumentException"><see cref="ClientListenerOptions.Signatures"/> does not match the limits.</exception>
     /// <exception cref="IOException">The address cannot be bound. The one-line message names it and the reason.</exception>
     public static async Task<ClientListener> StartAsync(
@@ -136,7 +136,7 @@ public sealed class ClientListener : IAsyncDisposable
 
     /// <summary>
     /// Chooses the longest idle connection of the address with the most connections. An address with over half of all connections may evict
-    /// only its own, and yields even a busy one to another address.
+    /// only its own connections, and may lose even a busy one to another address.
     /// </summary>
     private ClientConnection? ChooseEvicted(List<ClientConnection> open, List<ClientConnection> idle, IPAddress newcomer)
     {
@@ -151,12 +151,14 @@ public sealed class ClientListener : IAsyncDisposable
         ClientConnection? LongestIdle(IEnumerable<ClientConnection> some) => some.MaxBy(one => (byAddress[one.Address], one.Idle));
     }
 
-    /// <summary>Above the limit of unsent bytes, closes the longest send queue of the address with the most such bytes.</summary>
+    /// <summary>
+    /// Above the limit of unsent bytes, closes the connection with the longest send queue of the address with the most unsent bytes.
+    /// </summary>
     private void CheckBacklog()
     {
         lock (_backlog)
         {
-            // Closing connections free their queues soon, so they do not count.
+            // Connections that are already closing free their queues soon, so they do not count.
             if (_connections.Open.Sum(connection => connection.QueuedBytes) <= _options.MaxQueuedBytesInAll)
                 return;
             var largest = _connections.Open.GroupBy(one => one.Address).MaxBy(address => address.Sum(one => one.QueuedBytes));

@@ -40,8 +40,8 @@ public sealed record ClientListenerOptions
     public string Version { get; init; } = "";
 
     /// <summary>
-    /// The connection limit. A further connection evicts an idle one, or else one of an address that holds over half of all. Otherwise it
-    /// is refused.
+    /// The connection limit. A further connection evicts an idle one, or else one from an address that holds over half of all connections.
+    /// If there is neither, the new connection is rejected.
     /// </summary>
     public int MaxConnections { get; init; } = 4096;
 
@@ -61,18 +61,19 @@ public sealed record ClientListenerOptions
     public int MaxQueuedBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>
-    /// Limit of unsent bytes for all clients. Above it, the address with the most loses its longest queue. When unsent bytes and pending
-    /// requests together reach it, the connections of addresses that hold their share get one request at a time.
+    /// Limit of unsent bytes for all clients together. Above it, the address with the most unsent bytes loses its connection with the
+    /// longest queue. When unsent bytes plus pending requests reach the limit, addresses that have used their share are restricted to one
+    /// request at a time per connection.
     /// </summary>
     public long MaxQueuedBytesInAll { get; init; } = 64 * 1024 * 1024;
 
-    /// <summary>How long a client with queued replies may read nothing.</summary>
+    /// <summary>How long a client with queued replies may go without reading.</summary>
     public TimeSpan ReadTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a new connection has for its Hello.</summary>
+    /// <summary>How long a new connection may take to send its Hello.</summary>
     public TimeSpan HelloTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Requests a second for all throttled connections together: about a tenth of a core.</summary>
+    /// <summary>Requests per second for all throttled connections together: about a tenth of a core.</summary>
     internal double MaxOverheadRate { get; init; } = 1000;
 
     internal Action<string>? Warn { get; init; }
@@ -83,7 +84,7 @@ public sealed record ClientListenerOptions
 
     internal ProtocolLimits PresentLimits => Epochs?.Present.Limits ?? Limits;
 
-    /// <summary>The longest query in bytes, which clients know too.</summary>
+    /// <summary>The maximum query size in bytes. Clients apply the same limit.</summary>
     internal int MaxQueryBytes => Questions.MaxQueryBytes(LargestLimits);
 
     /// <summary>The largest request of any epoch, in bytes. Clients still in an earlier epoch must get an answer.</summary>
@@ -95,10 +96,13 @@ public sealed record ClientListenerOptions
 
     private ProtocolLimits LargestLimits => Epochs?.Largest() ?? Limits;
 
-    /// <summary>The batch limit of a chain. Each batch costs signatures and messages, so larger ones are cheaper.</summary>
+    /// <summary>
+    /// The batch size limit of a chain. Each batch costs signatures and messages, so larger batches are cheaper per command.
+    /// </summary>
     /// <remarks>
-    /// A gateway sends a batch to all peers, so larger committees get smaller ones. The largest still fits one fragment. Chains that
-    /// releases can run keep their limit, because clients would send them batches that they refuse.
+    /// A gateway sends a batch to all peers, so larger committees get smaller batches. The largest still fits one fragment. Chains without
+    /// batch digests keep the 128 KiB limit of data formats 1 and 2: they may include replicas of those formats, which would reject larger
+    /// batches.
     /// </remarks>
     internal static int SegmentBytesOf(ProtocolLimits limits, int replicas) =>
         limits.BatchDigests ? Math.Max(ReleasedSegmentBytes, 3 * 255 * 1024 / Math.Max(3, replicas - 1)) : ReleasedSegmentBytes;

@@ -9,13 +9,13 @@ namespace HotStuff.Cluster.Clients;
 /// </remarks>
 internal sealed class ExecutionTurns(int replicas, TimeProvider time, Action<CommandSegment> order)
 {
-    // Limit of estimated work in flight, over all replicas. It exceeds the consensus latency, so execution never runs dry.
+    // Limit of estimated work in flight, over all replicas. It exceeds the consensus latency, so execution never runs out of work.
     private static readonly TimeSpan MaxWorkInAll = TimeSpan.FromMilliseconds(250);
 
-    // A client's share of that limit, however many clients there are.
+    // A client's minimum share of that limit, however many clients there are.
     private static readonly TimeSpan MinShare = TimeSpan.FromMilliseconds(1);
 
-    // Batches can be lost. Each stops counting this long after its submission, whatever other batches do.
+    // Batches can be lost, so each stops counting as in flight this long after its submission, regardless of other batches.
     private static readonly TimeSpan MaxCounted = TimeSpan.FromSeconds(5);
 
     private readonly TimeSpan _maxWork = MaxWorkInAll / replicas;
@@ -24,7 +24,7 @@ internal sealed class ExecutionTurns(int replicas, TimeProvider time, Action<Com
     private readonly Dictionary<ClientId, TimeSpan> _workOf = [];
     private TimeSpan _work;
 
-    /// <summary>Schedules a batch. If its turn has begun, the batch is submitted again at once.</summary>
+    /// <summary>Schedules a batch. A batch that was already submitted is submitted again at once.</summary>
     public void Order(Turn turn, CommandSegment segment)
     {
         var isNew = turn.Segment is null;
@@ -38,7 +38,7 @@ internal sealed class ExecutionTurns(int replicas, TimeProvider time, Action<Com
             _waiting.Add(segment.Client, turn);
     }
 
-    /// <summary>Ends the turn of an executed or dropped batch.</summary>
+    /// <summary>Releases the scheduling slot of an executed or dropped batch.</summary>
     public void End(Turn turn)
     {
         turn.IsOver = true;
@@ -47,7 +47,7 @@ internal sealed class ExecutionTurns(int replicas, TimeProvider time, Action<Com
             Uncount(counted);
     }
 
-    /// <summary>Submits waiting batches while there is room.</summary>
+    /// <summary>Submits waiting batches while there is capacity.</summary>
     public void GoOn()
     {
         while (_waiting.Count > 0 && _counted.First is { } oldest && time.GetElapsedTime(oldest.Value.At) >= MaxCounted)
@@ -112,10 +112,10 @@ internal sealed class ExecutionTurns(int replicas, TimeProvider time, Action<Com
     /// <summary>Scheduling state of one client batch.</summary>
     public sealed class Turn(Client client)
     {
-        /// <summary>The commands; null until they may be ordered, and after the turn.</summary>
+        /// <summary>The commands; null until they may be ordered, and after the batch was executed or dropped.</summary>
         public CommandSegment? Segment { get; set; }
 
-        /// <summary>Null until the batch is submitted. The node is in the list while the work counts.</summary>
+        /// <summary>Null until the batch is submitted. The node is in the list while the work counts as in flight.</summary>
         public LinkedListNode<Submitted>? Counted { get; set; }
 
         public bool HasBegun => Counted is not null;

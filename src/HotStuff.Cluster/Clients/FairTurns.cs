@@ -7,7 +7,7 @@ namespace HotStuff.Cluster.Clients;
 internal sealed class FairTurns<TClient, TItem>
     where TClient : notnull
 {
-    // An idle client is remembered until the others reach its cost.
+    // An idle client is remembered until the other clients' accumulated cost reaches its own.
     private readonly Dictionary<TClient, Queue<TItem>> _items = [];
     private readonly PriorityQueue<TClient, (double Cost, long Number)> _clients = new();
     private double _virtualTime;
@@ -33,7 +33,7 @@ internal sealed class FairTurns<TClient, TItem>
         Count++;
     }
 
-    /// <summary>Takes the next item; there must be one. To be followed by <see cref="Charge"/>.</summary>
+    /// <summary>Takes the next item; there must be one. Call <see cref="Charge"/> afterwards.</summary>
     public (TClient Client, TItem Item) Next()
     {
         while (true)
@@ -58,7 +58,7 @@ internal sealed class FairTurns<TClient, TItem>
     public void Charge(TClient client, TimeSpan cost)
     {
         Enqueue(client, _servedAt + cost.TotalSeconds);
-        // Serving a new client must advance the time too. Otherwise a stream of new clients would starve all others.
+        // Serving a new client must advance the virtual time too. Otherwise a stream of new clients would starve all others.
         _virtualTime += cost.TotalSeconds / (_backlogged + 1);
     }
 

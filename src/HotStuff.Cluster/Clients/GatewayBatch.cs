@@ -30,10 +30,10 @@ internal sealed class GatewayBatch(CommandSegment segment, IPAddress address, Ex
     /// <summary>Its place in the queue of <see cref="AddressTurns"/>; null until it has entered.</summary>
     public StrongBox<GatewayBatch?>? Place { get; set; }
 
-    /// <summary>Its size in <see cref="AddressTurns"/>; 0 until it is admitted there.</summary>
+    /// <summary>The batch's size in <see cref="AddressTurns"/>; 0 until it is admitted there.</summary>
     public int AdmittedParts { get; set; }
 
-    /// <summary>Null until it is admitted.</summary>
+    /// <summary>Null until the batch is admitted.</summary>
     public ExecutionTurns.Turn? Turn { get; set; }
 
     public bool IsOver { get; set; }

@@ -43,7 +43,7 @@ public interface IClientHandler
         connection.TrySendQueryReply(id, Height.Genesis, default, QueryOutcome.Failed);
     }
 
-    /// <summary>A client asked for the status; to be answered with <see cref="ClientConnection.TrySendStatus"/>, once.</summary>
+    /// <summary>A client requested the status. Answer once with <see cref="ClientConnection.TrySendStatus"/>.</summary>
     void StatusAsked(ClientConnection connection, long id, bool includeDigest, bool includeEvidence);
 
     /// <summary>A <see cref="Connected"/> session has ended on this connection.</summary>
@@ -63,7 +63,7 @@ public enum QueryOutcome
     /// <summary>The state machine threw an exception, or its answer is too long to send.</summary>
     Failed = 2,
 
-    /// <summary>The client may not ask this; the answer says why, in UTF-8.</summary>
+    /// <summary>The client is not authorized for this query; the result holds the reason, in UTF-8.</summary>
     Denied = 3,
 }
 
@@ -74,7 +74,7 @@ public enum ClientDisconnect
     /// <summary>The client disconnected, or the network failed.</summary>
     Gone,
 
-    /// <summary>This side closed it.</summary>
+    /// <summary>The replica closed the connection.</summary>
     Closed,
 
     /// <summary>No Hello in time.</summary>

@@ -3,10 +3,12 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Clients;
 
-/// <summary>Limits the unanswered commands of a gateway. Above the limit is an equally large reserve for light senders.</summary>
+/// <summary>
+/// Limits the unanswered commands of a gateway. Beyond the limit there is a reserve of the same size for senders with little load.
+/// </summary>
 /// <remarks>
-/// The first half of the reserve is for sessions within an equal share of the limit. Sessions are free, so the second half is only for
-/// addresses within an equal share.
+/// The first half of the reserve is for sessions within an equal share of the limit. Sessions cost an attacker nothing, so the second half
+/// is only for addresses within an equal share.
 /// </remarks>
 internal sealed class PendingRoom(int maxCommands, long maxBytes)
 {

@@ -60,7 +60,7 @@ internal sealed class ReadingCredit(
     }
 
     /// <summary>
-    /// Updates the shared credit, and wakes the reader if there is room. Call it after replies are queued or read, and periodically for
+    /// Updates the shared credit, and wakes the reader if there is capacity. Call it after replies are queued or read, and periodically for
     /// freed shared credit.
     /// </summary>
     public void Update()
@@ -107,8 +107,9 @@ internal sealed class ReadingCredit(
 }
 
 /// <summary>
-/// Limit on the unanswered requests and unread replies of all clients. Above it, the connections of an address that holds its equal share
-/// get one frame at a time. So heavy senders neither slow down other addresses nor lock out their own. Thread-safe.
+/// Limit on the unanswered requests and unread replies of all clients. Above it, an address that has used its equal share is restricted to
+/// one frame at a time per connection. So heavy senders neither slow down other addresses nor lock out other clients at their own address.
+/// Thread-safe.
 /// </summary>
 internal sealed class SharedCredit(long maxBytes)
 {

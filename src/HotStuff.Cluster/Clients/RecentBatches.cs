@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Clients;
 
-/// <summary>The keys of the latest committed batches: as many as the mempool refuses to order again.</summary>
+/// <summary>The keys of the latest committed batches. It holds as many as the mempool remembers in order to reject duplicates.</summary>
 internal sealed class RecentBatches
 {
     private const int MaxCount = 8_192;

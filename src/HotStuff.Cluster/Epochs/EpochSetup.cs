@@ -25,7 +25,7 @@ internal sealed class EpochFactory(
 {
     public KnownEpochs Known => known;
 
-    /// <summary>The epoch that the replica is in, by its last committed block and its record.</summary>
+    /// <summary>The epoch that the replica is in, according to its last committed block and its safety record.</summary>
     public Epoch Stored()
     {
         var committed = store.FindCommitted(store.CommittedHeight)?.Epoch ?? Epoch.Genesis;

@@ -47,7 +47,7 @@ internal sealed class KnownEpochs
             : null;
     }
 
-    /// <summary>The limits of the latest epoch, with the largest commands and blocks of all.</summary>
+    /// <summary>The limits of the latest epoch, with the largest command and block sizes of any known epoch.</summary>
     public ProtocolLimits Largest => _largest;
 
     /// <summary>An epoch's limits; for an unknown epoch, the largest that the chain allows.</summary>
@@ -69,7 +69,7 @@ internal sealed class KnownEpochs
         return longest;
     }
 
-    /// <summary>Appends the next epoch; false if the handover does not prove it.</summary>
+    /// <summary>Appends the next epoch; false if the handover is not valid for it.</summary>
     public bool Follow(Handover handover)
     {
         if (handover.End.Epoch != _chain.Latest.Epoch || _chain.Follow(handover) is not { } longer)
@@ -93,7 +93,7 @@ internal sealed class KnownEpochs
     public IReadOnlyList<Validator> LinkedIn(Epoch epoch)
     {
         var linked = new SortedDictionary<ReplicaId, Validator>();
-        // These may be the only live peers of a replica that is epochs behind.
+        // These may be the only live peers of a replica that is several epochs behind.
         foreach (var validator in _chain.Latest.Validators)
             linked[validator.Replica] = validator;
         foreach (var validator in Guests)

@@ -83,7 +83,7 @@ internal sealed class NodeEpochs
     /// <summary>Verifies clients' signatures; null where they do not sign.</summary>
     public ClientKeys? ClientKeys { get; }
 
-    /// <summary>The latest version of the state machine's rules that this program knows.</summary>
+    /// <summary>The latest version of the state machine's rules that this binary supports.</summary>
     public int LatestVersion { get; }
 
     public int VersionIn(Epoch epoch) => Known.Chain.Find(epoch)?.StateMachineVersion ?? 1;
@@ -147,8 +147,9 @@ internal sealed class NodeEpochs
     }
 
     /// <summary>
-    /// Asks the other replicas for the latest epoch at startup, if this replica's keys are in doubt. Peers refuse replaced keys, so with an
-    /// empty or old store it could not learn that epoch from its links. Without an answer, the store decides.
+    /// Asks the other replicas for the latest epoch at start-up, if this replica's keys do not match the epochs that it knows. Peers reject
+    /// replaced keys, so a replica with an empty or old store could not learn that epoch over its peer links. Without a response, the
+    /// stored epochs apply.
     /// </summary>
     public async Task LookAheadAsync(Func<Task<EpochChain?>> askPeers)
     {
@@ -176,7 +177,7 @@ internal sealed class NodeEpochs
             return true;
         }
 
-        // The operator's epoch file may be ahead of the store, or its epoch may not have begun, so the keys of both count.
+        // The operator's epoch file may be ahead of the store, or its epoch may not have begun, so the keys of both epochs are accepted.
         return (_replaced.TryGetValue(replica, out var keys) && keys.Verify(replica, message.Span, signature))
             || IsValidIn(_next) || IsValidIn(_proven?.Latest);
 
@@ -185,7 +186,8 @@ internal sealed class NodeEpochs
     }
 
     /// <summary>
-    /// Accepts the identity keys of the latest proven epoch until this replica reaches it; false if it has. Any thread may call.
+    /// Accepts the identity keys of the latest verified epoch until this replica reaches that epoch; false if it already has. Callable from
+    /// any thread.
     /// </summary>
     public bool AdmitKeysOf(EpochChain proven)
     {
@@ -194,7 +196,7 @@ internal sealed class NodeEpochs
         return proven.Latest.Epoch > _present.Epoch;
     }
 
-    /// <summary>Takes this replica's keys of the latest proven epoch. Peers refuse keys that were replaced two epochs ago.</summary>
+    /// <summary>Returns this replica's signer for the latest verified epoch. Peers reject keys that were replaced two epochs ago.</summary>
     /// <exception cref="ConfigurationProblemException">The keys are missing.</exception>
     public IReplicaSigner LatestSigner() => _proven?.Latest is { } latest && latest.Epoch > _present.Epoch ? SignerIn(latest) : _signer;
 
@@ -220,7 +222,7 @@ internal sealed class NodeEpochs
         NoteIdentities();
     }
 
-    /// <summary>Whether this replica finds the keys that it needs in a proposed epoch. No file changes.</summary>
+    /// <summary>Whether this replica finds the keys that it needs in a proposed epoch. No file is modified.</summary>
     public bool FindsKeysOf(EpochConfiguration next)
     {
         if (next.Find(_self) is not { } validator || _signer is not IEpochSigner own || own.HasKeysOf(validator))
@@ -280,12 +282,12 @@ internal sealed class NodeEpochs
     /// </summary>
     private IReplicaSigner SignerIn(EpochConfiguration configuration)
     {
-        // An ended epoch needs no more signatures, and peers accept only the latest keys.
+        // A finished epoch needs no more signatures, and peers accept only the latest keys.
         if (_proven?.Latest is { } latest && latest.Epoch > configuration.Epoch && latest.Find(_self) is not null)
             configuration = latest;
         if (configuration.Find(_self) is not { } validator || _signer is not IEpochSigner own || own.HasKeysOf(validator))
             return _signer;
-        // With an empty disk the replica starts in a past epoch. Until peers update it, its signatures count nowhere.
+        // With an empty disk the replica starts in a past epoch. Until peers bring it up to date, no replica counts its signatures.
         if (configuration.Epoch < _next?.Epoch && _next.Find(_self) is { } later && own.HasKeysOf(later))
             return _signer;
         if (own.Find(configuration, validator, LastOf(own, configuration.Epoch)) is { } renewed)

@@ -9,7 +9,7 @@ namespace HotStuff.Cluster;
 /// Changes epochs on the consensus actor's thread: persists the change, creates the next <see cref="Replica"/> and notifies the other
 /// actors. It also answers replicas in other epochs.
 /// </summary>
-/// <remarks><paramref name="begun"/> runs before the informed actors receive a new <see cref="PresentEpoch"/>.</remarks>
+/// <remarks><paramref name="begun"/> runs before the notified actors receive a new <see cref="PresentEpoch"/>.</remarks>
 internal sealed class ReplicaEpochs(
     EpochFactory factory,
     IReplicaStore store,

@@ -15,7 +15,7 @@ public sealed class FeedExchange(int self, Func<int> replicas, IActorRef feed) :
     private const string FramesTopic = "frames";
     private const string WatchersTopic = "watchers";
 
-    // Reject nulls in non-nullable properties of untrusted JSON.
+    // Rejects nulls in non-nullable properties of untrusted JSON.
     private static readonly JsonSerializerOptions Format = new(JsonSerializerDefaults.Web) { RespectNullableAnnotations = true };
 
     private readonly IActorRef _mediator = DistributedPubSub.Get(Context.System).Mediator;
@@ -30,7 +30,7 @@ public sealed class FeedExchange(int self, Func<int> replicas, IActorRef feed) :
     /// <summary>Props of the actor, for a replica index, the replica count and the <see cref="FeedActor"/>.</summary>
     public static Props Props(int self, int replicas, IActorRef feed) => Props(self, () => replicas, feed);
 
-    /// <remarks><paramref name="replicas"/> returns the lowest index that no replica ever had.</remarks>
+    /// <remarks><paramref name="replicas"/> returns the lowest replica index that has never been used.</remarks>
     internal static Props Props(int self, Func<int> replicas, IActorRef feed) =>
         Akka.Actor.Props.Create(() => new FeedExchange(self, replicas, feed));
 

@@ -81,11 +81,11 @@ internal sealed class OpsMembers(OpsMembers.Listing listing) : UntypedActor
 /// <param name="Roles">Its roles, in order.</param>
 /// <param name="Status"><c>joining</c>, <c>weaklyup</c>, <c>up</c>, <c>leaving</c>, <c>exiting</c> or <c>down</c>.</param>
 /// <param name="IsReachable">Whether its heartbeats arrive.</param>
-/// <param name="Version">The version of its program.</param>
+/// <param name="Version">The version of its binary.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OpsMember(string Address, IReadOnlyList<string> Roles, string Status, bool IsReachable, string Version)
 {
-    /// <summary>Whether <paramref name="address"/> names it: the whole address, or <c>host:port</c>.</summary>
+    /// <summary>Whether <paramref name="address"/> identifies the member: the whole address, or <c>host:port</c>.</summary>
     public bool IsAt(string address) => Address == address || Address.EndsWith($"@{address}", StringComparison.Ordinal);
 
     /// <summary>The line of <c>cluster show</c>.</summary>

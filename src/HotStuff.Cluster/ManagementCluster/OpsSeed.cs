@@ -31,7 +31,7 @@ public sealed class OpsSeed : IOpsMember, IAsyncDisposable
     /// <summary>Starts a seed, which is listening on return.</summary>
     /// <param name="settings">Supplies the <c>ops</c> section, TLS mode and log level. Without listed seeds, this is the only one.</param>
     /// <param name="loggers">Class names of Akka loggers; null for Akka's own, which writes to the console.</param>
-    /// <exception cref="SettingsException">The port cannot be listened on.</exception>
+    /// <exception cref="SettingsException">The port cannot be bound.</exception>
     /// <exception cref="ConfigurationProblemException">The secret cannot be read.</exception>
     public static OpsSeed Start(NodeSettings settings, IReadOnlyList<string>? loggers = null)
     {

@@ -70,7 +70,7 @@ public sealed class OpsSystem
     /// <param name="seeds">The default seeds: host:port of the first two validators.</param>
     /// <param name="loggers">Class names of Akka loggers; null for one that writes to the console.</param>
     /// <param name="role"><c>replica</c> or <c>seed</c>.</param>
-    /// <exception cref="SettingsException">The port cannot be listened on.</exception>
+    /// <exception cref="SettingsException">The port cannot be bound.</exception>
     public static OpsSystem Start(
         NodeSettings settings,
         string host,
@@ -128,7 +128,7 @@ public sealed class OpsSystem
 
     /// <summary>
     /// Leaves the cluster and terminates the system. Leaving needs the agreement of the other members, if any. On timeout the system
-    /// terminates anyway, and they see this node as unreachable.
+    /// terminates anyway, and the other members see this node as unreachable.
     /// </summary>
     public async Task LeaveAsync()
     {

@@ -11,7 +11,7 @@ public static class ActorTree
     /// <param name="system">The actor system.</param>
     /// <param name="start">A full path or a local one such as <c>/user</c>; null for the root.</param>
     /// <param name="depth">Levels below the start, 0 or more.</param>
-    /// <returns>Nothing when there is no actor at the start.</returns>
+    /// <returns>Empty if there is no actor at the start path.</returns>
     public static IEnumerable<string> Paths(ActorSystem system, string? start = null, int depth = int.MaxValue) =>
         Find(system, start) is { } top ? Below(top, depth).Select(actor => actor.Path.ToString()) : [];
 

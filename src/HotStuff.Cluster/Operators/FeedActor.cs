@@ -3,7 +3,7 @@ using Akka.Actor;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Produces ten feed frames a second while any node has a viewer, and announces local viewers to the other nodes.</summary>
+/// <summary>Produces ten live feed frames per second while any node has a viewer, and announces local viewers to the other nodes.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FeedActor(ClusterFeed feed, IActorRef consensus) : UntypedActor, IWithTimers
 {
@@ -25,7 +25,7 @@ public sealed class FeedActor(ClusterFeed feed, IActorRef consensus) : UntypedAc
     /// <summary>Props of the actor.</summary>
     public static Props Props(ClusterFeed feed, IActorRef consensus) => Akka.Actor.Props.Create(() => new FeedActor(feed, consensus));
 
-    /// <summary>Introduces the <see cref="FeedExchange"/>, or reports that it has stopped.</summary>
+    /// <summary>Introduces the <see cref="FeedExchange"/>, or reports that the exchange has stopped.</summary>
     internal sealed record ExchangeReady(IActorRef Exchange);
 
     /// <summary>Another node has a viewer.</summary>

@@ -19,7 +19,9 @@ public sealed record FeedFrame
     /// <summary>The frame number since the process started.</summary>
     public required long Sequence { get; init; }
 
-    /// <summary>When the frame was made, in milliseconds since 1970 by the replica's clock; in the simulator since the start.</summary>
+    /// <summary>
+    /// When the frame was created, in milliseconds: since 1970 by the replica's clock, or since the start of a simulation.
+    /// </summary>
     public required double At { get; init; }
 
     /// <summary>Milliseconds covered, ending at <see cref="At"/>.</summary>
@@ -40,28 +42,28 @@ public sealed record FeedFrame
     /// <summary>The view of the highest quorum certificate.</summary>
     public required long HighQcView { get; init; }
 
-    /// <summary>Commands that wait.</summary>
+    /// <summary>Number of pending commands.</summary>
     public required long Pending { get; init; }
 
-    /// <summary>Views that a quorum gave up, since it started.</summary>
+    /// <summary>Views that a quorum timed out since the replica started.</summary>
     public required long Timeouts { get; init; }
 
-    /// <summary>Commands executed, since it started.</summary>
+    /// <summary>Commands executed since the replica started.</summary>
     public long Commands { get; init; }
 
-    /// <summary>Blocks committed, since it started.</summary>
+    /// <summary>Blocks committed since the replica started.</summary>
     public long Blocks { get; init; }
 
-    /// <summary>Inputs refused, since it started.</summary>
+    /// <summary>Inputs rejected since the replica started.</summary>
     public long Refused { get; init; }
 
-    /// <summary>Pieces of evidence that it holds.</summary>
+    /// <summary>Pieces of evidence that the replica holds.</summary>
     public int Evidence { get; init; }
 
     /// <summary>Number of authenticated peers.</summary>
     public int Peers { get; init; }
 
-    /// <summary>Whether an operator paused it.</summary>
+    /// <summary>Whether an operator paused the replica.</summary>
     public bool Paused { get; init; }
 
     /// <summary>The occurrences, oldest first.</summary>
@@ -72,14 +74,14 @@ public sealed record FeedFrame
 }
 
 /// <summary>An <see cref="Occurrence"/> in a feed frame.</summary>
-/// <param name="At">When, as <see cref="FeedFrame.At"/>.</param>
+/// <param name="At">The time, in the same form as <see cref="FeedFrame.At"/>.</param>
 /// <param name="Kind">The <see cref="OccurrenceKind"/> in camel case: <c>viewChanged</c>.</param>
-/// <param name="View">The view that it is about.</param>
+/// <param name="View">The view that the occurrence concerns.</param>
 /// <param name="Other">The other replica involved; null for none or all.</param>
 /// <param name="Block">The first eight hex digits of the block's hash; null: none.</param>
 /// <param name="Parent">The parent's hash prefix for proposals; otherwise null.</param>
 /// <param name="Height">The block's height; null: not known.</param>
-/// <param name="Count">Commands; 0: none.</param>
+/// <param name="Count">The number of commands; 0 if there are none.</param>
 /// <param name="Phase">The phase of a vote or certificate in camel case where the protocol has several; otherwise null.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FeedOccurrence(

@@ -6,8 +6,9 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Collects a replica's occurrences into frames. Usual and rare ones have separate buffers, so many good views cannot hide a failed one.
-/// Not thread-safe: the <see cref="ConsensusActor"/> or a simulated replica owns it. Times are as in <see cref="FeedFrame.At"/>.
+/// Collects a replica's occurrences into frames. Common and rare occurrences have separate buffers, so many successful views cannot hide a
+/// failed one. Not thread-safe: the <see cref="ConsensusActor"/> or a simulated replica owns it. Times are as in
+/// <see cref="FeedFrame.At"/>.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FeedRecorder(ReplicaId replica)

@@ -7,29 +7,29 @@ namespace HotStuff.Cluster;
 /// <summary>Operations for an epoch change, in addition to <see cref="IOperatedNode.Propose"/>.</summary>
 internal interface IEpochNode : IOperatedNode
 {
-    /// <summary>The replica's key file, or the genesis file when the keys are not here.</summary>
+    /// <summary>The replica's key file, or the genesis file if the keys are not in a local file.</summary>
     string KeyFile { get; }
 
     EpochNeighbours Neighbours { get; }
 
     /// <summary>Approves a next epoch with the replica's identity key.</summary>
-    /// <remarks>A new share key may lie beside the epoch's <paramref name="file"/>.</remarks>
+    /// <remarks>A new key share may be stored next to the epoch's <paramref name="file"/>.</remarks>
     /// <returns>The approved epoch, and its new key file if one was created.</returns>
-    /// <exception cref="ConfigurationProblemException">
-    /// It cannot follow the present epoch, this program or this replica cannot take part in it, or the approval would not count.
+    /// <exception cref="ConfigurationProblemException">The epoch cannot follow the current one, this binary or this replica cannot take
+    /// part in it, or the approval would not count.
     /// </exception>
     (NextEpoch Approved, string? NewKeyFile) Approve(NextEpoch next, string file);
 
     /// <summary>Requests the status of the current replicas and of the next epoch's new ones.</summary>
-    /// <exception cref="HotStuffClientException">They serve another chain.</exception>
+    /// <exception cref="HotStuffClientException">The replicas serve another chain.</exception>
     Task<ChainStatus> AskChainAsync(string file, CancellationToken cancellation);
 
     /// <summary>Asks the other replicas to admit the next epoch's new validators as peers.</summary>
-    /// <exception cref="HotStuffClientException">They serve another chain.</exception>
+    /// <exception cref="HotStuffClientException">The replicas serve another chain.</exception>
     Task AnnounceAsync(NextEpoch next, string file, CancellationToken cancellation);
 
-    /// <summary>Names the validators without their keys of the next epoch, in one line; null if none reports that.</summary>
-    /// <exception cref="HotStuffClientException">They serve another chain.</exception>
+    /// <summary>Lists, in one line, the validators that lack their keys for the next epoch; null if none reports missing keys.</summary>
+    /// <exception cref="HotStuffClientException">The replicas serve another chain.</exception>
     Task<string?> CheckNewKeysAsync(NextEpoch next, string file, CancellationToken cancellation);
 }
 

@@ -9,8 +9,8 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// The only interface of operator commands, pages and dashboards to a running node. No operation can make the replica break its signing
-/// rules. Thread-safe.
+/// The only interface through which operator commands, the live page and dashboards access a running node. No operation can make the
+/// replica break its signing rules. Thread-safe.
 /// </summary>
 public interface IOperatedNode : IOpsMember
 {
@@ -27,13 +27,13 @@ public interface IOperatedNode : IOpsMember
     Validator Description => Configuration.Find(Self)!;
 
     /// <summary>Proposes the next epoch. Once a current validator has approved it, its new validators may follow the chain.</summary>
-    /// <returns>Why it cannot begin yet, in one line; null if it was submitted.</returns>
+    /// <returns>Why the epoch cannot begin yet, in one line; null if the proposal was submitted.</returns>
     string? Propose(NextEpoch next) => "this node cannot change the epoch";
 
     /// <summary>The node's counters.</summary>
     NodeCounters Counters { get; }
 
-    /// <summary>Counters of refused handshakes.</summary>
+    /// <summary>Counters of rejected handshakes.</summary>
     LinkCounters Links { get; }
 
     /// <summary>The consensus system, for inspecting its actors, <see cref="TransportCounters"/> and <see cref="MailboxDrops"/>.</summary>
@@ -42,10 +42,10 @@ public interface IOperatedNode : IOpsMember
     /// <inheritdoc/>
     IReadOnlyList<ActorSystem> IOpsMember.Systems => Ops is { } ops ? [ConsensusSystem, ops.System] : [ConsensusSystem];
 
-    /// <summary>Whether it was paused (<see cref="Pause"/>).</summary>
+    /// <summary>Whether the replica is paused (<see cref="Pause"/>).</summary>
     bool IsPaused { get; }
 
-    /// <summary>Why the replica waits for its signer process, in one line; null when it does not, or has none.</summary>
+    /// <summary>Why the replica waits for its signer process, in one line; null if it is not waiting or has no signer process.</summary>
     string? SignerProblem => null;
 
     /// <summary>Null for an in-memory store.</summary>
@@ -55,7 +55,7 @@ public interface IOperatedNode : IOpsMember
     internal ConcurrentDictionary<Expiring, Func<DateTimeOffset>> Expiries => [];
 
     /// <summary>Reports the replica's status. The optional digest costs a pass over the state.</summary>
-    /// <exception cref="OperationCanceledException">It did not answer in time.</exception>
+    /// <exception cref="OperationCanceledException">The replica did not respond in time.</exception>
     Task<NodeReport> ReportAsync(bool withDigest, CancellationToken cancellation);
 
     /// <summary>The links to the peers. A peer counts as authenticated only while it is connected.</summary>
@@ -80,10 +80,10 @@ public interface IOperatedNode : IOpsMember
     /// <summary>Times out the current view: the replica complains to the next leaders. A view change still needs a quorum.</summary>
     void GiveUpView();
 
-    /// <summary>How many connections of clients have ended for this reason.</summary>
+    /// <summary>The number of client connections that have ended for this reason.</summary>
     long ClientDisconnects(ClientDisconnect reason) => 0;
 
-    /// <summary>The most blocks that <see cref="Blocks"/> describes.</summary>
+    /// <summary>The maximum number of blocks that <see cref="Blocks"/> returns.</summary>
     const int MaxBlocks = 1000;
 }
 
@@ -137,6 +137,6 @@ internal enum Expiring
     /// <summary>The certificate of the port for operator commands.</summary>
     CommandsCertificate,
 
-    /// <summary>The grant with which the HTTP gateway gives commands.</summary>
+    /// <summary>The grant with which the HTTP gateway submits commands.</summary>
     GatewayGrant,
 }

@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Caches the node's status, so any number of callers cause only a few requests a second.</summary>
+/// <summary>Caches the node's status, so any number of callers cause only a few requests per second.</summary>
 internal sealed class NodeObserver(IOperatedNode node, TimeProvider time)
 {
     public const int NewestBlocks = 24;
@@ -69,16 +69,21 @@ internal sealed class NodeObserver(IOperatedNode node, TimeProvider time)
 }
 
 /// <summary>Detects a stall: one batch stays pending between checks, and no command is committed. Thread-safe.</summary>
-/// <remarks>Empty blocks are no progress. Batches that come and expire are no stall, or a client could make replicas unready.</remarks>
+/// <remarks>
+/// Empty blocks do not count as progress. Batches that arrive and expire do not count as a stall; otherwise a client could make replicas
+/// report that they are not ready.
+/// </remarks>
 internal sealed class CommitWatch(TimeProvider time)
 {
-    /// <summary>Longer than a leader's machine takes to restart, and than replicas take to agree on a view after a partition.</summary>
+    /// <summary>Longer than it takes to reboot a leader's machine, or for replicas to agree on a view after a partition.</summary>
     public static readonly TimeSpan Least = TimeSpan.FromSeconds(30);
 
     private readonly Lock _lock = new();
     private (long Commands, SegmentKey Oldest, long Since)? _waiting;
 
-    /// <summary>The longest normal wait: twice the views of f silent leaders in a row and of the next one.</summary>
+    /// <summary>
+    /// The longest normal wait: twice the time for f + 1 views, that is, f unresponsive leaders in a row and the next leader.
+    /// </summary>
     public static TimeSpan Bound(Committee committee, PacemakerSettings views)
     {
         var view = views.StartTimeout > views.BaseTimeout ? views.StartTimeout : views.BaseTimeout;

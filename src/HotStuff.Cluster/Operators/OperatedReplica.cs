@@ -90,10 +90,10 @@ internal sealed class OperatedReplica(ConsensusActor.Setup setup, TimeProvider t
 /// <summary>An operator's request to the consensus actor.</summary>
 internal abstract record OperatorRequest
 {
-    /// <summary>Take no part in consensus from now on.</summary>
+    /// <summary>Stop taking part in consensus.</summary>
     public sealed record Pause : OperatorRequest;
 
-    /// <summary>Take part again.</summary>
+    /// <summary>Resume taking part in consensus.</summary>
     public sealed record Resume : OperatorRequest;
 
     /// <summary>Time out the current view.</summary>

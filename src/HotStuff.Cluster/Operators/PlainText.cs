@@ -13,6 +13,6 @@ public static class PlainText
         return text.Any(IsControl) ? string.Concat(text.Select(character => IsControl(character) ? ' ' : character)) : text;
     }
 
-    // Some programs break lines at these two as well.
+    // Some programs break lines at these two Unicode separators as well.
     private static bool IsControl(char character) => char.IsControl(character) || character is '\u2028' or '\u2029';
 }

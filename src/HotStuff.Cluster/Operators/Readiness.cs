@@ -15,10 +15,10 @@ internal sealed record Readiness(FormattableString? Problem)
 
     public string? Reason => Problem?.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>The reason without its changing figures.</summary>
+    /// <summary>The reason without the numbers in it, which keep changing.</summary>
     public string? Kind => Problem?.Format;
 
-    /// <summary>Assesses a node. A null report means that it did not answer.</summary>
+    /// <summary>Assesses a node. A null report means that the node did not respond.</summary>
     public static Readiness Of(IOperatedNode node, NodeReport? report) => new(ProblemOf(node, report));
 
     private static FormattableString? ProblemOf(IOperatedNode node, NodeReport? report)

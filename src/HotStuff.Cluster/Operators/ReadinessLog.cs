@@ -23,7 +23,7 @@ internal sealed class ReadinessLog(NodeObserver observer, ILoggingAdapter log, T
         }
         catch (OperationCanceledException)
         {
-            // The node stops.
+            // The node is stopping.
         }
     }
 

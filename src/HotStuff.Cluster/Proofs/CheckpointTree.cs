@@ -5,7 +5,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <summary>The Merkle tree over the entries of a checkpoint, and the snapshot that has them.</summary>
+/// <summary>The Merkle tree over the entries of a checkpoint, and the snapshot that contains them.</summary>
 internal sealed class CheckpointTree(SnapshotManifest manifest, EntryTree tree)
 {
     private (Epoch Epoch, Signature Signature)? _signed;
@@ -20,7 +20,7 @@ internal sealed class CheckpointTree(SnapshotManifest manifest, EntryTree tree)
         return new EntryTreeBuilder(state, Open(setup.Snapshots, manifest, start), start);
     }
 
-    /// <summary>Proves a key, signed by this replica.</summary>
+    /// <summary>Creates a proof for a key, signed by this replica.</summary>
     /// <exception cref="InvalidDataException">The snapshot cannot be read any more.</exception>
     public KeyProof Prove(ReadOnlyMemory<byte> key, ProofActor.Setup setup)
     {
@@ -33,7 +33,7 @@ internal sealed class CheckpointTree(SnapshotManifest manifest, EntryTree tree)
 
     private Signature Sign(ProofActor.Setup setup)
     {
-        // A signer process that is away returns no signature.
+        // A signer process that is unavailable returns no signature.
         if (_signed is not { } signed || signed.Epoch != setup.Epoch || signed.Signature == Signature.None)
         {
             var statement = SignedBytes.Entries(setup.Chain, setup.Epoch, manifest.Height, manifest.Block, tree.Count, tree.Root);

@@ -11,12 +11,12 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Proves the values of keys at the latest checkpoints. It reads snapshots from disk, so it does not delay execution. Merkle trees are
-/// built only on demand. Checkpoints of pages need none: the replica reads the key and signs its value.
+/// Serves proofs of key values at the latest checkpoints. It reads snapshots from disk, so it does not delay execution. Merkle trees are
+/// built only on demand. Incremental snapshots need no tree: the replica reads the key and signs its value.
 /// </summary>
 internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
 {
-    // Requests are answered between turns.
+    // Entries read per actor run. Requests are answered between runs.
     private const int EntriesInTurn = 4096;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -34,7 +34,7 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
         ISnapshotStore Snapshots,
         Func<Epoch, ProtocolLimits> LimitsIn)
     {
-        /// <summary>The entries of checkpoints of pages; null if the state machine has none.</summary>
+        /// <summary>The entries of incremental snapshots; null if the state machine does not keep its state in entries.</summary>
         public Checkpoints? Checkpoints { get; init; }
     }
 

@@ -8,24 +8,27 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Executes the blocks of a copied data directory, and writes a <see cref="Transcript"/>. Programs of different releases read its file, so
-/// its members stay.
+/// Executes the blocks of a copied data directory and writes a <see cref="Transcript"/>. Binaries of different versions read the plan's
+/// file, so its members must not change.
 /// </summary>
 internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, string TranscriptFile)
 {
-    /// <summary>Names the plan's file. It is a setting, so earlier releases refuse to start instead of running a replica.</summary>
+    /// <summary>
+    /// The environment variable that names the plan's file. It maps to a setting, so binaries of data formats 1 and 2, which do not know
+    /// that setting, fail at start-up instead of running a replica.
+    /// </summary>
     public const string Variable = "HOTSTUFF__REHEARSAL_FILE";
 
     private const long CacheBytes = 256 * 1024 * 1024;
 
     public static RehearsalPlan Load(string path) => JsonSerializer.Deserialize<RehearsalPlan>(File.ReadAllBytes(path))!;
 
-    /// <summary>Opening would make a store in any directory.</summary>
+    /// <summary>Check this first, because opening a store would create one in any directory.</summary>
     public static bool HasStore(string directory) => File.Exists(Path.Combine(directory, "CURRENT"));
 
     public void Save(string path) => File.WriteAllBytes(path, JsonSerializer.SerializeToUtf8Bytes(this));
 
-    /// <summary>Begins at genesis or the oldest snapshot. Blocks, snapshots and entries in the directory stay as they are.</summary>
+    /// <summary>Starts from genesis or the oldest snapshot. The blocks, snapshots and entries in the directory are not modified.</summary>
     /// <exception cref="HotStuffException">The files are missing, in use, damaged, or of another chain.</exception>
     public void Run(IStateMachine machine)
     {
@@ -72,7 +75,7 @@ internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, s
             ?? throw new StoreException($"{DataDirectory} has neither all blocks nor a snapshot");
         var name = Checkpoints.NameOf(oldest!.Height, oldest.Block);
         var pages = entries = disk.Has(name) ? disk.OpenToRead(name) : null;
-        // Changes stay in the overlay, which nothing writes.
+        // Changes stay in the overlay, which is never written to disk.
         state.Restore(snapshot, chain, _ => (state.Stored ?? throw new InvalidDataException("The chain's state machine has entries."))
             .Store.Entries = new OverlayEntries(pages ?? throw new StoreException($"{DataDirectory} lacks state/{name}"), null, _ => { }));
     }

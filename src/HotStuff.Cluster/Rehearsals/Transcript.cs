@@ -5,8 +5,8 @@ using HotStuff.StateMachine;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// The effects of each command on a state machine, as a file. A line has fields between tabs: the place, the command, the answer and its
-/// digest, and the first changed entries and the digest of all.
+/// A file that records the effects of each command on a state machine. Each line has tab-separated fields: the command's position, the
+/// command, the result, the result's digest, the first changed entries, and the digest of all changes.
 /// </summary>
 internal sealed class Transcript : IDisposable
 {
@@ -26,7 +26,7 @@ internal sealed class Transcript : IDisposable
         Machine = machine is IStoredMachine stored ? new StoredRecorder(this, stored) : new Recorder(this);
     }
 
-    /// <summary>Runs the state machine, and writes the lines.</summary>
+    /// <summary>A wrapper that runs the state machine and writes the transcript lines.</summary>
     public IStateMachine Machine { get; }
 
     /// <summary>Compares two transcripts. The verdict is one line.</summary>
@@ -126,7 +126,7 @@ internal sealed class Transcript : IDisposable
         }
     }
 
-    /// <summary>Collects a result, and shows the state machine the room that a replica gives it.</summary>
+    /// <summary>Collects a result, while reporting to the state machine the same remaining capacity as a replica would.</summary>
     private sealed class CopiedResult(IResultWriter real, ArrayBufferWriter<byte> copy) : IResultWriter
     {
         public int Room => real.Room;

@@ -41,13 +41,13 @@ public static class ConsensusSystem
     /// <summary>The mailbox of actors that peers and clients can fill, see <see cref="ConsensusMailbox"/>.</summary>
     public const string Mailbox = "hotstuff.consensus-mailbox";
 
-    /// <summary>Starts the system; it listens when this returns.</summary>
+    /// <summary>Starts the system; it is listening on return.</summary>
     /// <param name="settings">The node's settings.</param>
     /// <param name="self">This replica, as the genesis file describes it. Port 0 takes any free one (for tests).</param>
     /// <param name="peers">All other replicas.</param>
     /// <param name="limits">The chain's limits, from which the frame size follows.</param>
     /// <param name="loggers">Class names of Akka loggers; null for the console.</param>
-    /// <exception cref="SettingsException">The port cannot be listened on.</exception>
+    /// <exception cref="SettingsException">The port cannot be bound.</exception>
     public static ActorSystem Start(
         NodeSettings settings,
         PeerAddress self,
@@ -88,7 +88,7 @@ public static class ConsensusSystem
         }
         catch (Exception exception) when (!settings.Akka.IsEmpty)
         {
-            // Akka fails in many ways on settings that it does not know.
+            // Akka fails with various exceptions on settings that it does not understand.
             var why = exception.GetBaseException().Message.ReplaceLineEndings(" ");
             throw new SettingsException($"the section akka cannot be used: {why}", exception);
         }
@@ -130,7 +130,7 @@ public static class ConsensusSystem
             config.GetByteSize("hotstuff.max-queued-bytes") ?? long.MaxValue);
     }
 
-    /// <summary>The whole configuration of the system, without Akka's own reference.</summary>
+    /// <summary>The whole configuration of the system, without Akka's reference configuration.</summary>
     public static Config Config(NodeSettings settings, PeerAddress self, ProtocolLimits limits, IReadOnlyList<string>? loggers = null)
     {
         var open = settings.Akka.WithFallback(Chosen(settings.Transport)).WithFallback(NodeConfiguration.Resource("consensus.conf"));
@@ -164,7 +164,7 @@ public static class ConsensusSystem
         return NodeConfiguration.Resource("consensus-locked.conf").WithFallback(ours).WithFallback(open);
     }
 
-    /// <summary>The enabled transport's section. DotNetty's class is in Akka's own reference.</summary>
+    /// <summary>The enabled transport's section. DotNetty's class is in Akka's reference configuration.</summary>
     private static string TransportIn(Config config)
     {
         var names = config.GetStringList("akka.remote.enabled-transports");

@@ -61,7 +61,7 @@ public sealed class LinkLog(IEnumerable<Address> peers) : UntypedActor
 }
 
 /// <summary>
-/// Suppresses Akka.Remote's stack traces for each disconnect, failed attempt and refusal. <see cref="LinkLog"/> writes one line instead.
+/// Suppresses Akka.Remote's stack traces for each disconnect, failed attempt and rejection. <see cref="LinkLog"/> writes one line instead.
 /// </summary>
 internal static class QuietRemoting
 {

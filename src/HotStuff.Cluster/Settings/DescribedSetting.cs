@@ -1,6 +1,8 @@
 namespace HotStuff.Cluster;
 
-/// <summary>A setting as the reference describes it (<c>hocon/hotstuff.conf</c>, which is inside this assembly).</summary>
+/// <summary>
+/// A setting as the reference configuration describes it (<c>hocon/hotstuff.conf</c>, which is embedded in this assembly).
+/// </summary>
 /// <param name="Key">Its full key.</param>
 /// <param name="Default">Its default, as it is written there.</param>
 /// <param name="Comment">The comment above it.</param>

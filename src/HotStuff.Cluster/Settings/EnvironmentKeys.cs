@@ -53,7 +53,7 @@ internal readonly record struct NamedValue(string Name, string Value, int Source
 /// <summary>Lists as .NET writes them in the environment and on command lines: <c>SEEDS__0</c>, <c>Seeds:0</c>.</summary>
 internal static class WrittenLists
 {
-    /// <summary>Joins each list's elements with commas. If a list is also given whole, the higher source wins.</summary>
+    /// <summary>Joins each list's elements with commas. If a list is also given as a single value, the higher source wins.</summary>
     public static IEnumerable<NamedValue> Join(IEnumerable<NamedValue> values, StringComparer names) => values
         .Select(value => (Split(value.Name).List, Split(value.Name).Index, value.Value, value.Source))
         .GroupBy(value => value.List, names)

@@ -13,10 +13,10 @@ public static class NodeConfiguration
     private const string Root = "hotstuff";
     private const string AkkaRoot = "akka";
 
-    /// <summary>The reference: every key with its default.</summary>
+    /// <summary>The reference configuration: every key with its default.</summary>
     public static Config Reference { get; } = Resource("hotstuff.conf");
 
-    /// <summary>The reference as it is written, with its comments.</summary>
+    /// <summary>The source text of the reference configuration, with its comments.</summary>
     internal static string ReferenceText => ResourceText("hotstuff.conf");
 
     /// <summary>Every key that exists, by its full name.</summary>
@@ -52,14 +52,14 @@ public static class NodeConfiguration
         return config;
     }
 
-    /// <summary>Finds the log file even if another setting is invalid; null if unset, refused or undeterminable.</summary>
+    /// <summary>Finds the log file even if another setting is invalid; null if unset, rejected or undeterminable.</summary>
     internal static string? FindLogFile(string? file, IDictionary environment, IReadOnlyDictionary<string, string> commandLine)
     {
         const string Key = $"{Root}.log-file.path";
         try
         {
             var path = commandLine.GetValueOrDefault(Key) ?? InEnvironment() ?? InFile();
-            // Logging would create a refused path, and the next start would accept it because it exists.
+            // Logging would create a rejected path, and the next start would accept it because it exists.
             return string.IsNullOrEmpty(path) || PathNames.Problem(path) is not null ? null : path;
         }
         catch (SettingsException)
@@ -80,7 +80,7 @@ public static class NodeConfiguration
 
     internal static Config Resource(string name) => ConfigurationFactory.ParseString(ResourceText(name));
 
-    /// <summary>One key with a value that may be any text.</summary>
+    /// <summary>Creates a configuration with one key, whose value is taken literally.</summary>
     internal static Config Pair(string key, string value)
     {
         var fields = new HoconFields();
@@ -134,7 +134,7 @@ public static class NodeConfiguration
         && (Spelling.Distance(section, Root) <= 2 || Spelling.Distance(section, AkkaRoot) == 1
             || Keys.Any(key => Resembles(section, key.Split('.')[1])));
 
-    // Short names are one letter away from too many ordinary words.
+    // Short keys must match exactly, because too many ordinary words differ from them by one letter.
     private static bool Resembles(string section, string key) =>
         Spelling.Distance(section.ToLowerInvariant(), key) <= (key.Length > 8 ? 1 : 0);
 

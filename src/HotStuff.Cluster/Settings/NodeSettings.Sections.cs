@@ -26,10 +26,10 @@ public sealed record ConsensusSettings(
     int MailboxClientMessages,
     TimeSpan TestDelay = default)
 {
-    /// <summary>Simulated bytes a second to all replicas together; 0 for no limit.</summary>
+    /// <summary>Simulated upload bandwidth to all replicas together, in bytes per second; 0 for no limit.</summary>
     internal long TestBandwidth { get; init; }
 
-    /// <summary>Simulated milliseconds between places. Replica i is at place i modulo their number.</summary>
+    /// <summary>Simulated latency between locations, in milliseconds. Replica i is at location i modulo the number of locations.</summary>
     internal int[][] TestPlaces { get; init; } = [];
 }
 
@@ -40,16 +40,16 @@ public enum ReplicaTransport
     /// <summary><see cref="SocketTransport"/>.</summary>
     Sockets,
 
-    /// <summary>Akka.Remote's own.</summary>
+    /// <summary>Akka.Remote's built-in transport.</summary>
     DotNetty,
 }
 
 /// <summary>The port for clients.</summary>
 /// <param name="Host">The name or address to listen on; null: the genesis file's.</param>
 /// <param name="Port">The port; 0: the genesis file's.</param>
-/// <param name="MaxConnections">The most connections at once.</param>
-/// <param name="MaxPendingCommands">The most commands accepted and not answered.</param>
-/// <param name="MaxPendingBytes">The most bytes of commands accepted and not answered.</param>
+/// <param name="MaxConnections">Limit of concurrent connections.</param>
+/// <param name="MaxPendingCommands">Limit of accepted, unanswered commands.</param>
+/// <param name="MaxPendingBytes">Limit of the total bytes of accepted, unanswered commands.</param>
 public sealed record GatewaySettings(string? Host, int Port, int MaxConnections, int MaxPendingCommands, long MaxPendingBytes);
 
 /// <summary>Settings of the management cluster.</summary>
@@ -61,7 +61,7 @@ public sealed record GatewaySettings(string? Host, int Port, int MaxConnections,
 /// <param name="LeaveTimeout">How long a clean leave may take.</param>
 public sealed record OpsSettings(bool Enabled, string? Host, string? BindHost, int Port, IReadOnlyList<string> Seeds, TimeSpan LeaveTimeout)
 {
-    /// <summary>A file with a secret that all members know; null: members recognize each other by their replicas' keys alone.</summary>
+    /// <summary>A file with a secret that all members know; null: members authenticate each other by their replicas' keys alone.</summary>
     public string? SecretFile { get; init; }
 
     /// <summary>Overrides of ops.conf, so that tests can use shorter timings.</summary>
@@ -73,7 +73,7 @@ public sealed record OpsSettings(bool Enabled, string? Host, string? BindHost, i
 /// <param name="Host">The name or address to listen on.</param>
 /// <param name="Port">The port; 0: the genesis file's.</param>
 /// <param name="Gateway">Whether the port also accepts commands.</param>
-/// <param name="TokenFile">A file with the token for remote callers; null lets them read only health.</param>
+/// <param name="TokenFile">A file with the token for remote callers; null restricts them to the health endpoints.</param>
 public sealed record HttpSettings(bool Enabled, string Host, int Port, bool Gateway, string? TokenFile)
 {
     /// <summary>The node's certificate in PEM, for HTTPS; null: HTTP.</summary>
@@ -93,10 +93,12 @@ public sealed record HttpSettings(bool Enabled, string Host, int Port, bool Gate
 /// <param name="Enabled">Whether the node listens there.</param>
 /// <param name="Host">The name or address to listen on. Remote access requires a token or mutual TLS.</param>
 /// <param name="Port">The port; 0: the genesis file's.</param>
-/// <param name="TokenFile">A file with the token that callers must show; null: none.</param>
+/// <param name="TokenFile">A file with the token that callers must present; null: none.</param>
 /// <param name="CertificateFile">The node's certificate in PEM, for TLS; null: no TLS.</param>
 /// <param name="CertificateKeyFile">The certificate's private key in PEM.</param>
-/// <param name="TrustedCertificatesFile">Certificates in PEM, one of which must have signed a caller's; null: callers need none.</param>
+/// <param name="TrustedCertificatesFile">
+/// Certificates in PEM, one of which must have signed a caller's certificate; null: callers need no certificate.
+/// </param>
 public sealed record CommandSettings(
     bool Enabled,
     string Host,
@@ -107,8 +109,8 @@ public sealed record CommandSettings(
     string? TrustedCertificatesFile);
 
 /// <summary>Size limits of this replica's proposals, within the chain's limits.</summary>
-/// <param name="MaxCommands">The most commands; <see cref="int.MaxValue"/> when not limited here.</param>
-/// <param name="MaxBytes">The most payload bytes; <see cref="int.MaxValue"/> when not limited here.</param>
+/// <param name="MaxCommands">Maximum commands per block; <see cref="int.MaxValue"/> when not limited here.</param>
+/// <param name="MaxBytes">Maximum payload bytes per block; <see cref="int.MaxValue"/> when not limited here.</param>
 public sealed record BatchSettings(int MaxCommands, int MaxBytes);
 
 /// <summary>Memory limits.</summary>
@@ -118,7 +120,7 @@ public sealed record BatchSettings(int MaxCommands, int MaxBytes);
 public sealed record BoundsSettings(int MempoolCommands, long MempoolBytes, int UncommittedBlocks);
 
 /// <summary>Limits for fetching and serving blocks.</summary>
-/// <param name="MaxResponseBytes">The most bytes of blocks in one answer; never more than <see cref="WireLimits.MaxBlocksBytes"/>.</param>
+/// <param name="MaxResponseBytes">Maximum bytes of blocks in one response; never more than <see cref="WireLimits.MaxBlocksBytes"/>.</param>
 /// <param name="RequestTimeout">The wait before asking another replica.</param>
 /// <param name="MaxBlocks">Limit of blocks in one fetch.</param>
 /// <param name="ParallelRequests">Limit of concurrent range or snapshot requests.</param>
@@ -126,7 +128,7 @@ public sealed record SyncSettings(int MaxResponseBytes, TimeSpan RequestTimeout,
 {
     private const int LeastResponseBytes = 32 * 1024;
 
-    /// <summary>Shrinks answers so that they cross a full link in half a timeout.</summary>
+    /// <summary>Shrinks responses so that they cross a saturated link in half the request timeout.</summary>
     /// <param name="spreadAbove">The bytes that the link sends in <see cref="LaneContext.ThresholdTime"/>; 0 if unknown.</param>
     /// <param name="replicas">The size of the committee.</param>
     internal SyncSettings FitTo(long spreadAbove, int replicas)
@@ -137,12 +139,12 @@ public sealed record SyncSettings(int MaxResponseBytes, TimeSpan RequestTimeout,
     }
 }
 
-/// <summary>The place of the state's entries.</summary>
-/// <param name="IsOnDisk">Whether they are on disk, and not in memory.</param>
-/// <param name="CacheBytes">Memory for data that was read from the disk.</param>
+/// <summary>Where the state's entries are stored.</summary>
+/// <param name="IsOnDisk">Whether the entries are on disk instead of in memory.</param>
+/// <param name="CacheBytes">Size of the cache for data read from disk.</param>
 public sealed record StateSettings(bool IsOnDisk = false, long CacheBytes = 512 * 1024 * 1024)
 {
-    /// <summary>Lets a test end the process at a write of the state.</summary>
+    /// <summary>Lets a test crash the process at a write of the state.</summary>
     internal Action<States.StatePoint>? Passes { get; init; }
 }
 
@@ -153,12 +155,12 @@ public sealed record StateSettings(bool IsOnDisk = false, long CacheBytes = 512 
 public sealed record LogFileSettings(string? Path = null, long MaxBytes = long.MaxValue, int MaxFiles = 1);
 
 /// <summary>Settings of command tracing.</summary>
-/// <param name="Enabled">Whether the replica makes spans.</param>
+/// <param name="Enabled">Whether the replica creates spans.</param>
 /// <param name="Sample">The fraction of client batches to trace, 0 to 1.</param>
 /// <param name="Endpoint">Where spans are sent, by OTLP over HTTP; null: nowhere.</param>
 public sealed record TracesSettings(bool Enabled, double Sample, Uri? Endpoint);
 
 /// <summary>The signer process that has the replica's keys.</summary>
 /// <param name="Address">Where it listens; null: the keys are in <see cref="NodeSettings.KeyFile"/>.</param>
-/// <param name="TokenFile">A file with the token that the signer has, too; null: none.</param>
+/// <param name="TokenFile">A file with the token shared with the signer; null: none.</param>
 internal sealed record SignerSettings(SignerAddress? Address, string? TokenFile);

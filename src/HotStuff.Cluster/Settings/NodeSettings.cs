@@ -34,25 +34,27 @@ public sealed record NodeSettings
     /// <summary>The file that the replica's steps are written to, for <c>hotstuff replay</c>; null: none.</summary>
     public string? RecordFile { get; init; }
 
-    /// <summary>The file of a <see cref="RehearsalPlan"/>; null for a replica that runs.</summary>
+    /// <summary>The file of a <see cref="RehearsalPlan"/>; null for normal operation.</summary>
     internal string? RehearsalFile { get; init; }
 
-    /// <summary>The bytes of all copies of a block above which batches go to all replicas; 0 for never.</summary>
+    /// <summary>
+    /// The total size of all copies of a block, in bytes, above which batches are disseminated to all replicas; 0 for never.
+    /// </summary>
     internal long SpreadAbove { get; init; }
 
-    /// <summary>The usual views that a view timeout covers at least; 0 keeps all timers as they are set.</summary>
+    /// <summary>The minimum view timeout, as a multiple of the usual view duration; 0 keeps all timers as configured.</summary>
     internal int ViewsInTimeout { get; init; }
 
-    /// <summary>The longest <see cref="Cluster.WarmUp"/> before a replica's first start; zero for none.</summary>
+    /// <summary>The time limit of the <see cref="Cluster.WarmUp"/> before a replica's first start; zero for none.</summary>
     internal TimeSpan WarmUp { get; init; }
 
     /// <summary>The durability of writes.</summary>
     public required Durability Durability { get; init; }
 
-    /// <summary>The place of the state's entries.</summary>
+    /// <summary>Where the state's entries are stored.</summary>
     public StateSettings State { get; init; } = new();
 
-    /// <summary>The least severe lines to log: <c>debug</c>, <c>info</c>, <c>warning</c>, <c>error</c> or <c>off</c>.</summary>
+    /// <summary>The minimum log level: <c>debug</c>, <c>info</c>, <c>warning</c>, <c>error</c> or <c>off</c>.</summary>
     public required string LogLevel { get; init; }
 
     /// <summary>The file that the log goes to.</summary>
@@ -108,7 +110,7 @@ public sealed record NodeSettings
 
     /// <summary>Reads and checks all settings.</summary>
     /// <param name="config">
-    /// As <see cref="NodeConfiguration.Load(string, System.Collections.IDictionary, IReadOnlyDictionary{string, string})"/> gives it.
+    /// As <see cref="NodeConfiguration.Load(string, System.Collections.IDictionary, IReadOnlyDictionary{string, string})"/> returns it.
     /// </param>
     /// <exception cref="SettingsException">A value is invalid. The message names the key, the value and the allowed ones.</exception>
     public static NodeSettings From(Config config) => From(config, new SettingsReader(config));

@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace HotStuff.Cluster;
 
-/// <summary>The program's version, which shows operators the progress of an upgrade.</summary>
+/// <summary>The binary's version, which shows operators the progress of an upgrade.</summary>
 internal static class ProgramVersion
 {
     private const int CommitDigits = 40;
@@ -12,7 +12,7 @@ internal static class ProgramVersion
     public static string Text { get; } = Shorten(
         typeof(ProgramVersion).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "");
 
-    /// <summary>The same for Akka, which refuses versions with more than two dots.</summary>
+    /// <summary>The version in a form for Akka, which rejects versions with more than two dots.</summary>
     public static string OfMember { get; } = WithoutPrerelease(Text);
 
     internal static string Shorten(string version)

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// A node's configuration is invalid. The one-line message names the key, its value and the allowed values. The program exits with code 2.
+/// A node's configuration is invalid. The one-line message names the key, its value and the allowed values. The process exits with code 2.
 /// </summary>
 public sealed class SettingsException : HotStuffException
 {

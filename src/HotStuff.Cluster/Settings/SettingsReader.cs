@@ -153,7 +153,7 @@ internal static class Words
         string? Among(string word) => allowed.FirstOrDefault(one => one.Equals(word, StringComparison.OrdinalIgnoreCase));
     }
 
-    /// <summary>Whether a switch is on; null when the text says neither.</summary>
+    /// <summary>Whether a switch is on; null if the text means neither on nor off.</summary>
     public static bool? ReadSwitch(string text) => Units.WithoutQuotes(text).ToLowerInvariant() switch
     {
         "on" or "true" or "yes" or "y" or "1" => true,

@@ -24,7 +24,7 @@ internal static partial class Units
         (TimeSpan.TicksPerHour, "h hr hrs hour hours"),
         (TimeSpan.TicksPerDay, "d day days"));
 
-    // A letter alone is a power of 1024, as in Java's options; with a B it is one of 1000 unless there is an i.
+    // A single letter is a power of 1024, as in Java's options. With a B it is a power of 1000 (MB), unless there is an i (MiB).
     private static readonly Dictionary<string, double> Sizes = Table(
         (1, "B byte bytes"),
         (1e3, "kB kilobyte kilobytes"),
@@ -102,7 +102,7 @@ internal static partial class Units
         return found;
     }
 
-    /// <summary>Text without the quotes that files of environment variables leave around it.</summary>
+    /// <summary>Removes the quotes that environment files leave around a value.</summary>
     public static string WithoutQuotes(string text)
     {
         text = text.Trim();
@@ -161,7 +161,9 @@ internal static partial class Units
         }
     }
 
-    /// <summary>0,5 and 1,25 can only be fractions, and 1,000,000 only a million; 1,500 may be either.</summary>
+    /// <summary>
+    /// Resolves unambiguous commas: 0,5 and 1,25 can only be decimals, and 1,000,000 only a million. 1,500 could be either.
+    /// </summary>
     private static string WithClearCommas(string text) =>
         FractionComma().Replace(Thousands().Replace(text, number => number.Value.Replace(",", "", StringComparison.Ordinal)), ".");
 

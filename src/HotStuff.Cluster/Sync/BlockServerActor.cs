@@ -12,7 +12,7 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
     /// <summary>How many requests of one peer are answered in an <see cref="Interval"/>.</summary>
     public const int AnswersPerInterval = RequestQueues<Serve>.ServedPerInterval;
 
-    /// <summary>How many requests of one peer wait for the next <see cref="Interval"/>: as many as an honest one has in flight.</summary>
+    /// <summary>How many requests of one peer wait for the next <see cref="Interval"/>: as many as an honest peer has in flight.</summary>
     public const int WaitingPerPeer = RequestQueues<Serve>.MaxWaiting;
 
     /// <summary>See <see cref="AnswersPerInterval"/>.</summary>
@@ -22,7 +22,7 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
     private readonly SyncServer _server;
     private readonly RequestQueues<Serve> _queues;
 
-    /// <summary>Made by <see cref="Props"/>.</summary>
+    /// <summary>Created by <see cref="Props"/>.</summary>
     public BlockServerActor(SyncActor.Setup setup)
     {
         _setup = setup;

@@ -4,7 +4,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <summary>The blocks that snapshots begin with.</summary>
+/// <summary>Reads the block that is stored at the start of a snapshot.</summary>
 internal static class SnapshotBlocks
 {
     /// <summary>A snapshot's last executed block; null if the snapshot is missing, damaged or from another chain.</summary>

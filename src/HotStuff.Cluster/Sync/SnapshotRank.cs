@@ -5,11 +5,11 @@ namespace HotStuff.Cluster;
 
 /// <summary>
 /// Snapshot priority, equal on all replicas. When writing outlasts the snapshot interval, replicas must skip the same snapshots, or none
-/// gets a quorum. Rank r has probability 1/2^(r+1). A new snapshot aborts a running one of lower rank.
+/// gets a quorum. Rank r has probability 1/2^(r+1). A new snapshot aborts one in progress that has a lower rank.
 /// </summary>
 internal static class SnapshotRank
 {
-    /// <summary>The rank of the snapshot after a block: the zero bits at the end of the block's digest.</summary>
+    /// <summary>The rank of the snapshot after a block: the number of trailing zero bits in the block's digest.</summary>
     public static int Of(BlockId block)
     {
         Span<byte> hash = stackalloc byte[Digest.Size];

@@ -24,7 +24,7 @@ public sealed class SyncActor : UntypedActor, IWithTimers
     private DateTimeOffset _clock = Context.System.Scheduler.Now;
     private TimeSpan _now;
 
-    /// <summary>Made by <see cref="Props"/>.</summary>
+    /// <summary>Created by <see cref="Props"/>.</summary>
     public SyncActor(Setup setup)
     {
         _setup = setup;
@@ -51,7 +51,7 @@ public sealed class SyncActor : UntypedActor, IWithTimers
     /// <param name="Limits">The limits of epoch 0.</param>
     /// <param name="Settings">Limits for fetching and serving.</param>
     /// <param name="Peers">The peers actor.</param>
-    /// <param name="Counters">Counts refusals and fetches.</param>
+    /// <param name="Counters">Counts rejections and fetches.</param>
     public sealed record Setup(
         ReplicaId Self,
         ChainId Chain,
@@ -127,7 +127,8 @@ public sealed class SyncActor : UntypedActor, IWithTimers
 
     private void Handle(SyncInput input, TimeSpan notBefore = default)
     {
-        // The scheduler's time of day is virtual in tests, unlike its monotonic clock. It may be set back, so only steps forward count.
+        // The scheduler's wall clock is virtual in tests, unlike its monotonic clock. The wall clock may be set back, so only forward steps
+        // count.
         var clock = Context.System.Scheduler.Now;
         _now = TimeSpan.FromTicks(Math.Max(_now.Ticks + Math.Max(0, (clock - _clock).Ticks), notBefore.Ticks));
         _clock = clock;
@@ -173,7 +174,7 @@ public sealed class SyncActor : UntypedActor, IWithTimers
     /// <summary>Asks for a snapshot; answered with <see cref="ReplicaEvent.CheckpointFetched"/>, unless another fetch is running.</summary>
     internal sealed record FetchState;
 
-    /// <summary>The protocol has taken a chunk of blocks.</summary>
+    /// <summary>The protocol has processed a chunk of blocks.</summary>
     public sealed class ChunkTaken
     {
         /// <summary>The singleton.</summary>

@@ -3,7 +3,9 @@ using HotStuff.Sync;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Translates between the catch-up messages of the wire and those of <see cref="CatchUp"/> and <see cref="SyncServer"/>.</summary>
+/// <summary>
+/// Translates between catch-up messages on the wire and the messages of <see cref="CatchUp"/> and <see cref="SyncServer"/>.
+/// </summary>
 internal static class SyncFrames
 {
     /// <summary>Null for a message of another kind.</summary>

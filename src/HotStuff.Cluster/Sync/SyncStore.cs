@@ -5,7 +5,7 @@ using HotStuff.Sync;
 
 namespace HotStuff.Cluster;
 
-/// <summary>A node's stores, for fetching and serving. Checkpoints of pages are null unless the state is kept in entries.</summary>
+/// <summary>A node's stores, for fetching and serving. The incremental snapshots are null unless the state is kept in entries.</summary>
 internal sealed class SyncStore(IReplicaStore store, Checkpoints? checkpoints, ChainId chain) : IFetchStore, IServedStore
 {
     public Height CommittedHeight => store.CommittedHeight;

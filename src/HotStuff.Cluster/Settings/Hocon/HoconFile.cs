@@ -5,7 +5,7 @@ namespace HotStuff.Cluster;
 
 /// <summary>A file that another one includes.</summary>
 /// <param name="File">Its name, with or without <c>.conf</c> or <c>.json</c>.</param>
-/// <param name="IsRequired">Whether it must be there.</param>
+/// <param name="IsRequired">Whether the file must exist.</param>
 /// <param name="Place">The key that contains the include; empty at the root.</param>
 internal sealed record HoconInclusion(string File, bool IsRequired, string Place);
 
@@ -36,7 +36,7 @@ internal static class HoconFile
         try
         {
             text = TextEncoding.Read(File.ReadAllBytes(path));
-            // Some editors end lines with a carriage return alone. A comment would go on to the end of the file.
+            // Some editors end lines with a carriage return alone. A comment would then extend to the end of the file.
             text = text.Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or FormatException)

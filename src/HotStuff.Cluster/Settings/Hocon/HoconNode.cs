@@ -1,12 +1,12 @@
 namespace HotStuff.Cluster;
 
-/// <summary>A value of a HOCON text before its substitutions are made.</summary>
+/// <summary>A value of a HOCON text before its substitutions are resolved.</summary>
 internal abstract record HoconNode;
 
 /// <summary>Text without quotes and escapes. A blank is the white space between two other parts of a value.</summary>
 internal sealed record HoconText(string Text, bool IsBlank = false) : HoconNode;
 
-/// <summary>A substitution: <c>${path}</c>, or <c>${?path}</c>, which may stand for nothing.</summary>
+/// <summary>A substitution: <c>${path}</c>, or <c>${?path}</c>, which is optional.</summary>
 /// <remarks><paramref name="Place"/> is the key that contains this file's include, or empty. The path may be relative to it.</remarks>
 internal sealed record HoconReference(string Path, bool IsOptional, int Line, string Place) : HoconNode;
 

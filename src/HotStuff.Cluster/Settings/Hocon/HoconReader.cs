@@ -27,7 +27,7 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
     private bool AtEnd => _at >= text.Length;
 
     /// <summary>The text as one object.</summary>
-    /// <exception cref="HoconException">It is not HOCON.</exception>
+    /// <exception cref="HoconException">The text is not valid HOCON.</exception>
     public HoconFields Read()
     {
         SkipSpace();
@@ -45,7 +45,7 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
         return Nested(() => ReadFields(line));
     }
 
-    /// <summary>Fields up to the closing bracket; up to the end of the text when no bracket was opened.</summary>
+    /// <summary>Reads fields up to the closing bracket, or up to the end of the text if no bracket was opened.</summary>
     private HoconFields ReadFields(int? openedIn)
     {
         var fields = new HoconFields();
@@ -324,7 +324,7 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
             _at++;
     }
 
-    /// <summary>Whether the comment here is inside a path without quotes, as in <c>/srv//data</c> and <c>${dir}/disk#1</c>.</summary>
+    /// <summary>Whether the comment here is inside an unquoted path, as in <c>/srv//data</c> and <c>${dir}/disk#1</c>.</summary>
     private bool CutsPath(int start)
     {
         var after = _at + (Current == '#' ? 1 : 2);
