@@ -4,7 +4,7 @@ using System.Text;
 namespace HotStuff.Network;
 
 /// <summary>
-/// Allowlist of management cluster messages. All others are refused undecoded: system messages can suspend and stop actors, deep nesting
+/// Allowlist of management cluster messages. All others are rejected undecoded: system messages can suspend and stop actors, deep nesting
 /// overflows the stack, and senders must not choose types.
 /// </summary>
 internal static class OpsFrames

@@ -6,7 +6,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Network;
 
 /// <summary>
-/// Inbound filter of the management cluster. It drops frames that <see cref="OpsFrames"/> refuses and disconnects their senders.
+/// Inbound filter of the management cluster. It drops frames that <see cref="OpsFrames"/> rejects and disconnects their senders.
 /// </summary>
 internal sealed class OpsGate(Transport below, ExtendedActorSystem system) : TransportFilter(below, system)
 {
@@ -60,7 +60,7 @@ internal sealed class OpsGate(Transport below, ExtendedActorSystem system) : Tra
                 return false;
             }
 
-            // This is the handshake, or Akka ends the connection.
+            // The first admitted frame is the handshake; otherwise Akka closes the connection.
             _hasHandshake = true;
             return true;
         }

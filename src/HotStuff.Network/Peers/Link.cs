@@ -25,7 +25,9 @@ internal sealed class Link(PeerAddress address, IActorRef target)
 
     public bool Proven { get; private set; }
 
-    /// <summary>Whether the peer disconnected since its last proof, or sent none for over an interval.</summary>
+    /// <summary>
+    /// Whether the peer has disconnected since its last handshake proof, or has never sent one and more than an interval has passed.
+    /// </summary>
     public bool IsLost { get; private set; }
 
     public UInt128 Expected { get; private set; }
@@ -59,15 +61,17 @@ internal sealed class Link(PeerAddress address, IActorRef target)
         Features = proof.Features;
     }
 
-    /// <summary>Notes a disconnect, after which every tick challenges the peer. True if it is newly lost.</summary>
+    /// <summary>
+    /// Records a disconnect, after which every tick challenges the peer. True if the peer was considered connected until now.
+    /// </summary>
     public bool Lose()
     {
-        // The peer may come back with an earlier release.
+        // The peer may reconnect with a binary of data format 1 or 2, which has none of these features.
         Features = LinkFeatures.None;
         return Proven && !IsLost && (IsLost = true);
     }
 
-    /// <summary>Counts an interval without a proof. True if the peer is newly lost.</summary>
+    /// <summary>Counts an interval without a proof. True if this marks the peer as disconnected.</summary>
     public bool Miss() => !Proven && !IsLost && ++_missed > 1 && (IsLost = true);
 
     public PeerLink Describe() => new(Address, Target, Proven, Expected, OwnToken) { IsLost = IsLost, Features = Features };

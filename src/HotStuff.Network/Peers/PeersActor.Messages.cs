@@ -15,7 +15,7 @@ public sealed partial class PeersActor
     /// <param name="Peers">All other replicas.</param>
     /// <param name="Resolve">Resolves a peer's entry actor.</param>
     /// <param name="Evidence">Stores evidence of shared keys.</param>
-    /// <param name="Counters">Counts refusals.</param>
+    /// <param name="Counters">Counts rejections.</param>
     public sealed record Setup(
         Committee Committee,
         IReplicaSigner Signer,
@@ -54,7 +54,7 @@ public sealed partial class PeersActor
     }
 }
 
-/// <summary>Why a handshake message was refused.</summary>
+/// <summary>Why a handshake message was rejected.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum LinkRefusal
 {
@@ -77,13 +77,13 @@ public enum LinkRefusal
     BadSignature,
 }
 
-/// <summary>Counts refused handshake messages. Thread-safe.</summary>
+/// <summary>Counts rejected handshake messages. Thread-safe.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LinkCounters
 {
     private readonly long[] _refused = new long[Enum.GetValues<LinkRefusal>().Length];
 
-    /// <summary>Number of refusals for a reason.</summary>
+    /// <summary>Number of rejections for a reason.</summary>
     public long Refused(LinkRefusal reason) => Interlocked.Read(ref _refused[(int)reason]);
 
     internal void Count(LinkRefusal reason) => Interlocked.Increment(ref _refused[(int)reason]);

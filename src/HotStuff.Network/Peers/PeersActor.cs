@@ -35,7 +35,7 @@ public sealed partial class PeersActor : UntypedActor, IWithTimers
     private long _ticks;
     private int _reminders;
 
-    /// <summary>Made by <see cref="Props"/>.</summary>
+    /// <summary>Created by <see cref="Props"/>.</summary>
     public PeersActor(Setup setup)
     {
         _setup = setup;
@@ -131,7 +131,8 @@ public sealed partial class PeersActor : UntypedActor, IWithTimers
     }
 
     /// <summary>
-    /// Has our certificates resent to each peer in turn. An idle protocol neither resends nor requests lost certificates.
+    /// Triggers resending this replica's certificates to one peer after another. An idle protocol neither resends nor requests lost
+    /// certificates.
     /// </summary>
     private void RemindNext()
     {

@@ -45,7 +45,7 @@ public sealed class PeersSnapshot
     /// <summary>Finds a link; null for non-peers.</summary>
     public PeerLink? Find(ReplicaId replica) => _links.GetValueOrDefault(replica);
 
-    /// <summary>The connected peers, and how each takes blocks.</summary>
+    /// <summary>The connected peers, and whether each supports lanes or needs full blocks.</summary>
     internal IReadOnlyDictionary<ReplicaId, PeerLanes> Connected => _links.Values
         .Where(link => link is { Proven: true, IsLost: false })
         .ToDictionary(link => link.Address.Replica, link => link.Features.HasFlag(LinkFeatures.Lanes) ? PeerLanes.Reads : PeerLanes.Whole);
@@ -65,7 +65,7 @@ public sealed class PeersSnapshot
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeersChanged(PeersSnapshot Peers)
 {
-    /// <summary>The peer due for our certificates; null on a link change.</summary>
+    /// <summary>The peer that is next to be resent this replica's certificates; null on a link change.</summary>
     internal ReplicaId? InTurn { get; init; }
 
     /// <summary>Authenticated peers that may lack certificates.</summary>

@@ -23,9 +23,9 @@ public sealed class OpsGateProvider : ITransportAdapterProvider
 }
 
 /// <summary>
-/// Runs actors on the sender's thread to avoid a wake-up. It suits short, non-blocking turns, as in Akka.Remote's outbound actors.
+/// Runs actors on the sender's thread to avoid a wake-up. It suits short, non-blocking actor runs, as in Akka.Remote's outbound actors.
 /// </summary>
-/// <remarks>Nested turns are queued, so the stack does not grow. An actor still runs on one thread at a time.</remarks>
+/// <remarks>Nested actor runs are queued, so the stack does not grow. An actor still runs on one thread at a time.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CallerRunsExecutor(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
@@ -43,7 +43,7 @@ public sealed class ReaderRunsExecutor(Config config, IDispatcherPrerequisites p
     public override ExecutorService Produce(string id) => new InlineTurns.Executor(id, InlineTurns.RunOnReader);
 }
 
-/// <summary>Runs actors on the pool, except for turns that <see cref="InlineTurns.TellLast"/> causes.</summary>
+/// <summary>Runs actors on the pool, except for actor runs that <see cref="InlineTurns.TellLast"/> causes.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PoolRunsExecutor(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)

@@ -27,7 +27,9 @@ public sealed class ConsensusMailbox(Settings settings, Config config)
     /// <summary>Multi-producer, single-consumer queue, bounded by message counts and <see cref="IPeerTraffic.Size"/>.</summary>
     public sealed class Queue(int maxPeer, long maxPeerBytes, int maxClient, MailboxDrops drops) : IMessageQueue
     {
-        /// <summary>The most peer messages that a local message waits for, and that clients wait for between two of theirs.</summary>
+        /// <summary>
+        /// The maximum number of peer messages that are served ahead of a waiting local message, or between two client messages.
+        /// </summary>
         internal const int MaxPeerRun = 16;
 
         private readonly Lock _lock = new();
@@ -96,7 +98,7 @@ public sealed class ConsensusMailbox(Settings settings, Config config)
         /// <summary>The queue of the actor that is running; null if it has another kind of mailbox.</summary>
         internal static Queue? Of(IActorContext context) => (context as ActorCell)?.Mailbox?.MessageQueue as Queue;
 
-        /// <summary>Counts time that the actor has spent on a message against its sender's share.</summary>
+        /// <summary>Charges time that the actor has spent on a message to its sender's share.</summary>
         internal void Charge(TrafficOwner owner, TimeSpan time)
         {
             lock (_lock)

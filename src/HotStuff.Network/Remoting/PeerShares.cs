@@ -6,11 +6,11 @@ namespace HotStuff.Network;
 
 /// <summary>
 /// The peer messages of one mailbox: a FIFO queue per peer, with max-min fair shares of the capacity and of the actor's time. All
-/// unauthenticated connections together count as one peer, and take turns within that share. Not thread-safe.
+/// unauthenticated connections together count as one peer, and are served round-robin within that share. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// When full, it drops from the longest queue, so a peer may use capacity that others leave free. Messages leave in order of arrival,
-/// except that a peer is skipped while it has used <see cref="Slack"/> more time than another peer that waits.
+/// except that a peer is skipped while it has used <see cref="Slack"/> more time than another peer with waiting messages.
 /// </remarks>
 internal sealed class PeerShares(int maxMessages, long maxBytes)
 {
@@ -20,7 +20,9 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
     /// <summary>Longer than the usual backlog, so that honest load keeps its order across peers.</summary>
     public static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>The most time that a quiet peer saves up. It exceeds the slack, so such a peer overtakes a flooder at once.</summary>
+    /// <summary>
+    /// The maximum time credit that a quiet peer accumulates. It exceeds the slack, so such a peer overtakes a flooding peer at once.
+    /// </summary>
     private static readonly TimeSpan MaxCredit = 4 * Slack;
 
     private readonly Dictionary<ReplicaId, Share> _peers = [];
@@ -28,7 +30,7 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
     private readonly List<Share> _waiting = [];
     private long _bytes;
 
-    // A share that begins to wait counts as having used at least _floor. _mostUsed is the maximum over all shares.
+    // A share whose queue becomes non-empty counts as having used at least _floor. _mostUsed is the maximum over all shares.
     private TimeSpan _floor;
     private TimeSpan _mostUsed;
 
@@ -37,7 +39,7 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
     /// <summary>Queues a message. Returns the number of messages dropped: this one, or those of longer queues.</summary>
     public int Add(TrafficOwner owner, Entry entry)
     {
-        // Without a backlog nobody has waited for anybody, so earlier use is forgotten.
+        // Without a backlog no peer has delayed another, so past usage is forgotten.
         if (Count == 0)
             _floor = _mostUsed;
         var share = ShareOf(owner.Peer);
@@ -61,7 +63,7 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
         return dropped;
     }
 
-    /// <summary>Takes the message whose turn it is, unless it arrived after <paramref name="arrivedBefore"/>.</summary>
+    /// <summary>Takes the next message in fair order, unless it arrived after <paramref name="arrivedBefore"/>.</summary>
     public bool TryTake(long arrivedBefore, out Envelope envelope)
     {
         envelope = default;
@@ -87,7 +89,7 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
         return true;
     }
 
-    /// <summary>Adds measured work to the estimate by size that every message is charged.</summary>
+    /// <summary>Charges measured time, in addition to the size-based estimate that every message is charged.</summary>
     public void Charge(TrafficOwner owner, TimeSpan time) => Charge(ShareOf(owner.Peer), time);
 
     private static TimeSpan EstimatedCost(int bytes) => TimeSpan.FromMicroseconds(20 + (bytes / 1024));
@@ -170,7 +172,9 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
 
     private sealed class Share
     {
-        /// <summary>One queue for a peer. For strangers, one per connection, in the order of their turns.</summary>
+        /// <summary>
+        /// One queue for an authenticated peer. For unauthenticated senders, one queue per connection, in round-robin order.
+        /// </summary>
         public List<Backlog> Queues { get; } = [];
 
         public TimeSpan Used { get; set; }
@@ -208,7 +212,9 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
 }
 
 /// <summary>The peer whose share of a mailbox a message uses.</summary>
-/// <param name="Peer">The authenticated sender, which need not be the signer of a replayed message; null for a stranger.</param>
+/// <param name="Peer">
+/// The authenticated sender, which need not be the signer of a replayed message; null if the sender is not authenticated.
+/// </param>
 /// <param name="Connection">Keeps the order of a connection's messages while it becomes authenticated.</param>
 internal readonly record struct TrafficOwner(ReplicaId? Peer, IFrameSource? Connection = null)
 {

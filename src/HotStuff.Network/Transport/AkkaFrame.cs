@@ -100,7 +100,7 @@ internal readonly record struct AkkaFrame
     {
         var reader = new ProtobufReader(bytes);
         var origin = reader.TryBytes(1, out var address) ? ParseAddress(address) : null;
-        // The uid is self-declared, and so of no use.
+        // The uid is self-declared, so it is ignored.
         reader.Fixed64(2);
         return reader.IsAtEnd && origin is not null ? new AkkaFrame { Kind = AkkaFrameKind.Associate, Origin = origin } : null;
     }

@@ -45,7 +45,7 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
         {
             case InboundPayload when _isOver:
                 break;
-            // Another epoch may allow this length, so it is no strike.
+            // Another epoch may allow this length, so it does not count as a violation.
             case InboundPayload payload when payload.Payload.Length > gate.Setup.MaxFrameBytes():
                 gate.Log.Refuse(TransportRefusal.FrameLength, connection.RemoteAddress);
                 break;
@@ -153,7 +153,7 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
     {
         if (Known(Fragments.ManifestOf(fragment)) is not { } manifest || manifest == Manifests.Fragment)
             return TransportRefusal.Payload;
-        // Strangers must not make this replica hold memory.
+        // Unauthenticated senders must not be able to make this replica buffer fragments.
         if (_isProven && _fragments.Add(fragment, gate.Setup.MaxFrameBytes()) is { } message)
             gate.Deliver(new InboundFrame(manifest, message) { Source = this });
         return null;

@@ -5,12 +5,12 @@ using Akka.Dispatch;
 namespace HotStuff.Network;
 
 /// <summary>
-/// Actor turns that a thread runs itself to avoid wake-ups; see <see cref="ReaderRunsExecutor"/>, <see cref="PoolRunsExecutor"/> and
-/// <see cref="CallerRunsExecutor"/>.
+/// Actor runs that the current thread executes itself to avoid wake-ups; see <see cref="ReaderRunsExecutor"/>,
+/// <see cref="PoolRunsExecutor"/> and <see cref="CallerRunsExecutor"/>.
 /// </summary>
 internal sealed class InlineTurns(int maxTurns)
 {
-    /// <summary>Enough turns to answer a message. The pool runs the rest, so a busy actor cannot stall a connection.</summary>
+    /// <summary>Enough actor runs to answer a message. The pool runs the rest, so a busy actor cannot stall a connection.</summary>
     private const int MaxReaderTurns = 12;
 
     [ThreadStatic]
@@ -24,7 +24,7 @@ internal sealed class InlineTurns(int maxTurns)
     private bool _isRunning;
     private bool _takesLast;
 
-    /// <summary>Delivers received messages, then runs the turns that follow from them.</summary>
+    /// <summary>Delivers received messages, then executes the actor runs that they trigger.</summary>
     public static void Read(Action deliver) => (_ofReader ??= new InlineTurns(MaxReaderTurns)).Run(deliver);
 
     public static void RunOnReader(IRunnable turn)
@@ -35,7 +35,9 @@ internal sealed class InlineTurns(int maxTurns)
             ThreadPool.UnsafeQueueUserWorkItem(turn, preferLocal: false);
     }
 
-    /// <summary>Sends a message that may block its actor briefly. A reader runs that turn last, so it holds up no other.</summary>
+    /// <summary>
+    /// Sends a message that may block its actor briefly. A reader thread runs that actor last, so it does not delay the others.
+    /// </summary>
     public static void TellLast(IActorRef actor, object message)
     {
         var reader = _ofReader is { _isRunning: true } running ? running : null;
@@ -72,7 +74,7 @@ internal sealed class InlineTurns(int maxTurns)
         finally
         {
             _isRunning = false;
-            // Queued turns must still run, also after an unexpected exception.
+            // Queued actor runs must still execute, even after an unexpected exception.
             while (TryTake(out var turn))
                 ThreadPool.UnsafeQueueUserWorkItem(turn, preferLocal: false);
         }

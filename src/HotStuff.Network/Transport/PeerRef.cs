@@ -5,7 +5,7 @@ namespace HotStuff.Network;
 
 /// <summary>Reference to a peer's entry actor that writes directly to the connection, on the sender's thread.</summary>
 /// <remarks>
-/// Without a connection, messages go to Akka.Remote, which buffers without bound while connecting. It therefore gets at most
+/// Without a connection, messages go to Akka.Remote, which buffers without bound while connecting. Akka.Remote therefore gets at most
 /// <paramref name="maxBytes"/> per <paramref name="window"/>, but always one frame to make it connect. The rest is dropped.
 /// </remarks>
 internal sealed class PeerRef(IInternalActorRef remote, OutboundConnections links, TimeProvider time, TimeSpan window, long maxBytes)
@@ -20,7 +20,7 @@ internal sealed class PeerRef(IInternalActorRef remote, OutboundConnections link
     private long _windowStart;
     private long _handed;
 
-    /// <summary>Whether the peer has announced it since it last disconnected.</summary>
+    /// <summary>Whether the peer has announced support for fragments since it last disconnected.</summary>
     public bool ReadsFragments { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <inheritdoc/>

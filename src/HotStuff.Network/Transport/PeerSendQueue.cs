@@ -4,10 +4,10 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Network;
 
-/// <summary>The order in which waiting frames leave a connection.</summary>
+/// <summary>The priority with which queued frames are sent on a connection.</summary>
 internal enum Urgency
 {
-    /// <summary>Votes, proposals and all else that a view waits for.</summary>
+    /// <summary>Votes, proposals and everything else that a view waits for.</summary>
     Protocol,
 
     /// <summary>Blocks and snapshots for a peer that is behind.</summary>
@@ -30,17 +30,17 @@ internal sealed class CatchUpClock(TimeProvider time)
 }
 
 /// <summary>
-/// The sending side of a connection to a replica. Frames that are not urgent leave only when nothing else waits, in fragments. So a vote
-/// waits for one fragment at most. Thread-safe.
+/// The sending side of a connection to a replica. Low-priority frames are sent in fragments, and only when nothing else is queued. So a
+/// vote waits for one fragment at most. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Equal shares of a full link would keep a peer as far behind as it is. So while one catches up, the connections to the others rest for
-/// three fifths of their time.
+/// With equal shares of a saturated link, a lagging peer would never catch up. So while a peer is catching up, low-priority traffic to the
+/// other peers is throttled to 40% of the time.
 /// </remarks>
 internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCounters counters, CatchUpClock anyPeer, TimeProvider time)
     : SendQueue(maxBytes, pieceBytes)
 {
-    // With its envelope, the least fills two packets.
+    // The smallest fragment, with its envelope, fills two packets.
     private const int LeastFragment = 2_700;
     private const int MostFragment = 256 * 1024;
 
@@ -48,12 +48,12 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
     private static readonly TimeSpan Quick = TimeSpan.FromMilliseconds(4);
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(16);
 
-    // A longer write met a peer that did not read, and earns no longer rest.
+    // Caps the throttling pause: a slower write means a stalled peer.
     private static readonly TimeSpan LongestWrite = TimeSpan.FromMilliseconds(100);
 
     private readonly int _maxBytes = maxBytes;
 
-    // By urgency.
+    // Indexed by urgency.
     private readonly Queue<Waiting>[] _queues = [new(), new(), new()];
     private readonly long[] _bytes = new long[3];
     private readonly CatchUpClock _thisPeer = new(time);
@@ -63,7 +63,10 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
     private int _fragmentBytes = 4 * LeastFragment;
     private (long At, bool IsFull)? _last;
 
-    /// <summary>Queues a frame behind all more urgent ones, also later ones. Each urgency has the connection's limit of bytes.</summary>
+    /// <summary>
+    /// Queues a frame behind all more urgent frames, including ones queued later. The connection's byte limit applies to each urgency
+    /// separately.
+    /// </summary>
     public void SendLater(AkkaFrameWriter envelope, OutboundFrame frame, Urgency urgency, bool mayCut)
     {
         lock (Gate)
@@ -89,7 +92,7 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
         if (_isResting)
             return;
         var room = _fragmentBytes;
-        // Joining costs the peer two copies, so a frame is cut only if it does not fit an empty write.
+        // Reassembly costs the peer two copies, so a frame is fragmented only if it does not fit into an empty write.
         while (room > 0 && (_present ??= Next()) is { } waiting && (room == _fragmentBytes || waiting.Frame.Shared.Length <= room))
             room -= Write(waiting, room);
         _last = room == _fragmentBytes ? null : (time.GetTimestamp(), IsFull: room <= 0 || _present is not null);
@@ -159,7 +162,7 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
     private sealed record Waiting(AkkaFrameWriter Envelope, OutboundFrame Frame, Urgency Urgency, bool MayCut);
 }
 
-/// <summary>A frame with its length.</summary>
+/// <summary>A frame with its length prefix.</summary>
 internal readonly ref struct Outgoing(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body, ReadOnlySpan<byte> tail) : IOutgoingFrame
 {
     private readonly ReadOnlySpan<byte> _head = head, _body = body, _tail = tail;
@@ -177,7 +180,10 @@ internal readonly ref struct Outgoing(ReadOnlySpan<byte> head, ReadOnlySpan<byte
     }
 }
 
-/// <summary>Joins the fragments of one connection. Each has flags (1 first, 2 last), its message's manifest (2), and bytes of it.</summary>
+/// <summary>
+/// Reassembles the fragments of one connection. Each fragment has a flags byte (1 first, 2 last), the message's manifest (2 bytes), and a
+/// part of the message.
+/// </summary>
 internal sealed class Fragments
 {
     public const int PrefixBytes = 3;
@@ -193,7 +199,7 @@ internal sealed class Fragments
     public static ReadOnlySpan<byte> ManifestOf(ReadOnlySpan<byte> fragment) =>
         fragment.Length > PrefixBytes ? fragment[1..PrefixBytes] : [];
 
-    /// <summary>Returns the message after its last fragment. It drops one that lacks its beginning, or exceeds the limit.</summary>
+    /// <summary>Returns the message after its last fragment. Drops a message that lacks its first fragment or exceeds the limit.</summary>
     public ReadOnlyMemory<byte>? Add(ReadOnlySpan<byte> fragment, int maxBytes)
     {
         var message = (fragment[0] & First) != 0 ? new ArrayBufferWriter<byte>() : _message;
@@ -201,7 +207,7 @@ internal sealed class Fragments
         message = message?.WrittenCount + bytes <= maxBytes ? message : null;
         message?.Write(fragment[PrefixBytes..]);
         _message = isLast ? null : message;
-        // Lanes and mempool count only the bytes, so no larger buffer may stay behind them.
+        // Copy to the exact size: lanes and the mempool count only the message's bytes, so it must not keep a larger buffer alive.
         return isLast && message is not null ? message.WrittenSpan.ToArray() : default(ReadOnlyMemory<byte>?);
     }
 }

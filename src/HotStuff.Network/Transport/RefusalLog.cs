@@ -3,7 +3,7 @@ using Akka.Event;
 
 namespace HotStuff.Network;
 
-/// <summary>Counts refusals and logs each reason at most once per <see cref="Interval"/>, against log flooding. Thread-safe.</summary>
+/// <summary>Counts rejections and logs each reason at most once per <see cref="Interval"/>, to prevent log flooding. Thread-safe.</summary>
 internal sealed class RefusalLog(ActorSystem system, TimeProvider time)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
@@ -12,7 +12,7 @@ internal sealed class RefusalLog(ActorSystem system, TimeProvider time)
     private readonly TransportCounters _counters = TransportCounters.Of(system);
     private readonly long[] _written = new long[Enum.GetValues<TransportRefusal>().Length];
 
-    /// <summary>Counts a refusal. In the log, <paramref name="problem"/> follows the remote address.</summary>
+    /// <summary>Counts a rejection. In the log, <paramref name="problem"/> follows the remote address.</summary>
     public void Refuse(TransportRefusal reason, Address remote, string? problem = null)
     {
         _counters.Count(reason);

@@ -9,7 +9,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Network;
 
 /// <summary>Result of securing a connection.</summary>
-/// <param name="Stream">Null if refused.</param>
+/// <param name="Stream">Null if rejected.</param>
 /// <param name="Peer">The replica authenticated by certificate, if any.</param>
 /// <param name="Refusal">The reason to count.</param>
 /// <param name="Problem">Log text to follow the remote address.</param>
@@ -33,7 +33,7 @@ internal sealed class ReplicaSecurity(
 {
     private readonly ConcurrentDictionary<Address, long> _plain = new();
 
-    /// <summary>Whether the chain may have first-release programs, which lack TLS.</summary>
+    /// <summary>Whether the chain may include binaries of data format 1, which lack TLS.</summary>
     public bool MayKnowNoTls { get; init; }
 
     /// <summary>Whether other machines need a replica's key or the secret.</summary>

@@ -4,8 +4,9 @@ using HotStuff.Crypto;
 namespace HotStuff.Network;
 
 /// <summary>
-/// A slow network for measurements. The connections of one replica take turns at its bandwidth, and their bytes then travel for the delay
-/// to their peer. Times are rounded up to milliseconds, or to a twelfth of the shortest delay, which saves wake-ups. Thread-safe.
+/// Simulates a slow network for measurements. One replica's connections share its bandwidth round-robin, and their bytes are then delayed
+/// by the latency to the peer. Times are rounded up to milliseconds, or to a twelfth of the shortest delay, which saves wake-ups.
+/// Thread-safe.
 /// </summary>
 /// <param name="bytesPerSecond">0 for no limit.</param>
 /// <param name="time">The clock.</param>
@@ -14,13 +15,13 @@ internal sealed class SlowUplink(long bytesPerSecond, TimeProvider time)
     // About two packets.
     private const int TurnBytes = 3 * 1024;
 
-    // Bytes of a long write that travel together.
+    // Bytes of a long write that are delivered together.
     private const int ParcelBytes = 16 * 1024;
 
-    // A peer that does not read loses its connection beyond this.
+    // The connection of a peer with more unread bytes than this is closed.
     private const int MostUnread = 256 * 1024 * 1024;
 
-    // The thread wakes late, and must make up for it. An idle link saves no more than this.
+    // Lets the thread catch up after waking late. An idle link accumulates no more credit than this.
     private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(2);
 
     private readonly Queue<Flow> _sending = new();
@@ -34,7 +35,7 @@ internal sealed class SlowUplink(long bytesPerSecond, TimeProvider time)
 
     private TimeSpan Now => time.GetElapsedTime(_start);
 
-    /// <summary>Sends a stream's writes through this uplink. The caller keeps owning that stream.</summary>
+    /// <summary>Sends a stream's writes through this uplink. The caller retains ownership of the stream.</summary>
     public Stream Connect(Stream below, TimeSpan delay)
     {
         lock (_sending)
@@ -42,7 +43,7 @@ internal sealed class SlowUplink(long bytesPerSecond, TimeProvider time)
         return new Flow(this, below, delay);
     }
 
-    /// <summary>Runs <see cref="Advance"/> on a thread of its own, until <see cref="Stop"/>.</summary>
+    /// <summary>Runs <see cref="Advance"/> on a dedicated thread, until <see cref="Stop"/>.</summary>
     public void Start() => new Thread(Run) { IsBackground = true, Name = "uplink" }.Start();
 
     public void Stop()
@@ -54,13 +55,15 @@ internal sealed class SlowUplink(long bytesPerSecond, TimeProvider time)
         }
     }
 
-    /// <summary>Sends and delivers all that is due. Returns the time until more is; null if nothing waits.</summary>
+    /// <summary>
+    /// Sends and delivers everything that is due. Returns the time until the next item is due; null if nothing is queued.
+    /// </summary>
     public TimeSpan? Advance()
     {
         var now = Now;
         while (TakeTurn(now) is var (flow, isWritten))
         {
-            // The writer goes on at once, on this thread, and so keeps the link busy.
+            // The writer continues at once on this thread, which keeps the link busy.
             if (isWritten)
                 flow.EndWrite();
         }
@@ -133,7 +136,7 @@ internal sealed class SlowUplink(long bytesPerSecond, TimeProvider time)
         }
     }
 
-    /// <summary>One connection. It takes one write at a time.</summary>
+    /// <summary>One connection. It accepts one write at a time.</summary>
     private sealed class Flow : Stream
     {
         private readonly SlowUplink _uplink;
@@ -151,7 +154,7 @@ internal sealed class SlowUplink(long bytesPerSecond, TimeProvider time)
 
         public ReadOnlyMemory<byte> Unsent { get; set; }
 
-        /// <summary>The bytes of <see cref="Unsent"/> that have had their turn.</summary>
+        /// <summary>The bytes of <see cref="Unsent"/> that have already been allotted bandwidth.</summary>
         public int Loaded { get; set; }
 
         public override bool CanRead => false;

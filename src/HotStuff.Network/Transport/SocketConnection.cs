@@ -12,7 +12,7 @@ internal sealed class SocketConnection : ConnectionHandle
 {
     public const int HeaderSize = sizeof(int);
 
-    // Most blocks leave in one write.
+    // Large enough that most blocks are sent in one write.
     private const int PieceBytes = 1024 * 1024;
 
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(200);
@@ -52,7 +52,7 @@ internal sealed class SocketConnection : ConnectionHandle
 
     public bool IsStranger { get; }
 
-    /// <summary>Whether it is exempt from eviction: outbound or authenticated.</summary>
+    /// <summary>Whether the connection is exempt from eviction: outbound or authenticated.</summary>
     public bool IsTrusted => _isTrusted;
 
     public bool IsClosing => Volatile.Read(ref _isClosing) != 0;
@@ -68,7 +68,7 @@ internal sealed class SocketConnection : ConnectionHandle
 
     public bool Write(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body, ReadOnlySpan<byte> tail) => Send(new Outgoing(head, body, tail));
 
-    /// <summary>Sends a frame that urgent ones overtake; in fragments if <paramref name="mayCut"/>.</summary>
+    /// <summary>Sends a low-priority frame, which urgent frames overtake; in fragments if <paramref name="mayCut"/>.</summary>
     public void WriteLater(AkkaFrameWriter envelope, OutboundFrame frame, Urgency urgency, bool mayCut)
     {
         if (!_keepsLittleUnsent && Socket is not null)
@@ -147,7 +147,7 @@ internal sealed class SocketConnection : ConnectionHandle
     private async Task EndAsync()
     {
         _sender.Complete();
-        // It times out if the peer is not reading.
+        // The wait times out if the peer is not reading.
         if (WaitingBytes > 0)
             await _sending.WaitAsync(Linger).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _stream.DisposeAsync();

@@ -27,7 +27,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     private readonly ConnectionLimit<Socket> _securing;
     private readonly CancellationTokenSource _stopping = new();
 
-    // For measurements. The delays to the places are milliseconds, and replica i is at place i modulo their number.
+    // For measurements. The delays to the locations are in milliseconds. Replica i is at location i modulo the number of locations.
     private readonly SlowUplink? _uplink;
     private readonly TimeSpan _delay;
     private readonly int[] _placeDelays;
@@ -176,7 +176,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
         }
         catch (Exception exception)
         {
-            // Unhandled on a dedicated thread, this would let an attacker end the process.
+            // An unhandled exception on a dedicated thread would let an attacker crash the process.
             System.Log.Error(exception, "the connection from {0} ended", remote);
         }
         finally

@@ -3,7 +3,7 @@ using Akka.Actor;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Why network input was refused.</summary>
+/// <summary>Why network input was rejected.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum TransportRefusal
 {
@@ -82,7 +82,7 @@ public sealed class TransportCounters : IExtension
     /// <summary>The counts of a system.</summary>
     public static TransportCounters Of(ActorSystem system) => system.WithExtension<TransportCounters, Provider>();
 
-    /// <summary>Number of refusals for a reason.</summary>
+    /// <summary>Number of rejections for a reason.</summary>
     public long Refused(TransportRefusal reason) => Interlocked.Read(ref _refused[(int)reason]);
 
     internal void Count(TransportRefusal reason) => Interlocked.Increment(ref _refused[(int)reason]);

@@ -56,7 +56,7 @@ internal abstract class ConnectionHandle(Address local, Address remote) : Associ
 
     public override int GetHashCode() => System.Runtime.CompilerServices.RuntimeHelpers.GetHashCode(this);
 
-#pragma warning disable CS0672 // Akka wants callers to give a reason, not implementations.
+#pragma warning disable CS0672 // Obsolete only because Akka wants callers to give a reason; overriding it is fine.
     public sealed override void Disassociate() => Close();
 #pragma warning restore CS0672
 
@@ -89,7 +89,7 @@ internal abstract class FilteredConnection : ConnectionHandle, IHandleEventListe
     /// <summary>Whether Akka.Remote may see a frame.</summary>
     protected abstract bool Admits(ReadOnlyMemory<byte> bytes);
 
-    /// <summary>Takes the ended connection off its filter's list.</summary>
+    /// <summary>Removes the closed connection from its filter's list.</summary>
     protected abstract void Forget();
 
     protected override void Close() => Below.Disassociate("it is over", Akka.Event.NoLogger.Instance);

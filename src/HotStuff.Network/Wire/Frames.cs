@@ -32,16 +32,16 @@ public sealed class OutboundFrame(string manifest, byte[] bytes) : IWireMessage
     /// <summary>The beginning of <see cref="Bytes"/>, which frames to several peers can share.</summary>
     internal byte[] Shared { get; } = bytes;
 
-    /// <summary>The few bytes that follow it.</summary>
+    /// <summary>The few bytes that follow the shared part.</summary>
     internal byte[] Suffix { get; init; } = [];
 
     internal Urgency Urgency { get; init; } =
         manifest is Manifests.BlockResponse or Manifests.RangeResponse or Manifests.SnapshotResponse ? Urgency.CatchUp : Urgency.Protocol;
 
-    /// <summary>Whether a frame that has waited need not be sent any more.</summary>
+    /// <summary>Whether the queued frame no longer needs to be sent.</summary>
     internal Func<bool>? IsObsolete { get; init; }
 
-    /// <summary>The same frame, to wait behind votes and proposals as a lane does.</summary>
+    /// <summary>Returns the same frame with lane priority, so it is queued behind votes and proposals.</summary>
     internal OutboundFrame InLane(Func<bool>? isObsolete = null) =>
         new(Manifest, Shared) { Suffix = Suffix, Urgency = Urgency.Lane, IsObsolete = isObsolete };
 

@@ -73,14 +73,14 @@ public static class Manifests
     /// <summary>A part of a long frame, for peers that announce <see cref="LinkFeatures.Fragments"/>.</summary>
     internal const string Fragment = "F1";
 
-    /// <summary>A message of dissemination, for peers that announce <see cref="LinkFeatures.Lanes"/>.</summary>
+    /// <summary>A dissemination message, for peers that announce <see cref="LinkFeatures.Lanes"/>.</summary>
     internal const string Spread = "D1";
 
     /// <summary>Whether the frame carries client commands or application state.</summary>
     internal static bool HasCommands(string manifest) =>
         manifest is Proposal or ForwardedProposal or PassOn or BlockResponse or RangeResponse or SnapshotResponse or Spread;
 
-    /// <summary>The manifests that need no announcement.</summary>
+    /// <summary>The manifests that every peer supports without announcing a feature.</summary>
     public static IReadOnlyList<string> All { get; } =
     [
         .. Enum.GetValues<MessageType>().Select(WireCodec.ManifestOf),
@@ -92,8 +92,8 @@ public static class Manifests
 }
 
 /// <summary>
-/// Abilities that a replica announces in its handshake proof. Earlier releases skip the field, and close a connection that brings unknown
-/// manifests.
+/// Features that a replica announces in its handshake proof. Binaries of data formats 1 and 2 skip the field, and close a connection on
+/// which they receive unknown manifests.
 /// </summary>
 [Flags]
 internal enum LinkFeatures : uint

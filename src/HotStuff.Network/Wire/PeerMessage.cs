@@ -13,7 +13,7 @@ public abstract record PeerMessage : IPeerTraffic, IOwnedTraffic
     /// <summary>The claimed sender; always a known replica.</summary>
     public abstract ReplicaId From { get; }
 
-    /// <summary>The token that must match the sender's link; null for a message that proves itself.</summary>
+    /// <summary>The token that must match the sender's link; null for a message that is self-authenticating.</summary>
     internal virtual UInt128? LinkToken => null;
 
     // Handshake messages are queued before their sender is verified.
@@ -163,7 +163,7 @@ public sealed record CheckpointNotice(UInt128 Token, ReplicaId From, Unverified<
 public sealed record SnapshotRequest(UInt128 Token, ReplicaId From, long Request, Digest Snapshot, bool OfManifest, int Piece)
     : TokenMessage(Token, From)
 {
-    /// <summary>An untrusted request for entries of a checkpoint of pages, in place of a piece; usually empty.</summary>
+    /// <summary>An untrusted request for entries of an incremental snapshot, in place of a piece; usually empty.</summary>
     internal ReadOnlyMemory<byte> Pages { get; init; }
 }
 
@@ -221,5 +221,5 @@ public sealed record LinkProof(ReplicaId From, ReplicaId To, UInt128 Nonce, UInt
     internal IFrameSource? Source { get; init; }
 }
 
-/// <summary>A message of dissemination. Its batches are unverified.</summary>
+/// <summary>A dissemination message. Its batches are unverified.</summary>
 internal sealed record SpreadFrame(UInt128 Token, ReplicaId From, SpreadMessage Message) : TokenMessage(Token, From);

@@ -7,7 +7,7 @@ namespace HotStuff.Network;
 /// <content>Messages that the node's actors handle: handshake, forwarded commands and catch-up.</content>
 internal partial struct WireCodec
 {
-    // Lanes, mempool and stores count only a batch's own bytes.
+    // Limits the ratio of a retained buffer to its batch, because lanes, mempool and stores count only the batch's own bytes.
     private const double MaxBufferPerBatch = 1.125;
 
     public PeerMessage? ReadNodeMessage(string manifest, ReadOnlyMemory<byte> frame) => manifest switch
@@ -97,7 +97,7 @@ internal partial struct WireCodec
     private PassOn? Read(Wire.PassOn wire)
     {
         var (token, from, bytes) = (Token(wire.Token), Replica(wire.From), wire.Segments.Memory);
-        // A block may keep one batch for long, and with it all others of the message.
+        // Copy each batch: a block may retain one for a long time, which would keep the whole message in memory.
         return Failure is null && !bytes.IsEmpty && bytes.Length <= largest.MaxBlockBytes
             && CommandSegment.TryReadAll(bytes, largest) is { } segments
             ? new PassOn(token, from, [.. segments.Select(segment => segments.Count == 1 ? segment : segment.Copy())])
@@ -190,7 +190,7 @@ internal partial struct WireCodec
         Pages = Wrap(request.Pages),
     };
 
-    // Requests wait in a queue that counts them, so their size needs a bound: 64 keys of 1 KiB.
+    // Requests wait in a queue that limits only their number, so their size needs a bound: 64 keys of 1 KiB.
     private SnapshotRequest? Read(Wire.SnapshotRequest wire) => wire.Pages.Length > 72 * 1024
         ? null
         : new(Token(wire.Token), Replica(wire.From), Number(wire.Request), Digest(wire.Snapshot), wire.Manifest, NonNegative(wire.Piece))

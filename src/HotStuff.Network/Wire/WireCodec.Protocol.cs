@@ -33,7 +33,9 @@ internal partial struct WireCodec
         MessageType.EpochEnd => Manifests.EpochEnd,
     };
 
-    /// <summary>Whether a message carries its link's token. The others prove themselves, and are encoded once for all peers.</summary>
+    /// <summary>
+    /// Whether a message carries its link's token. The other messages are self-authenticating, and are encoded once for all peers.
+    /// </summary>
     public static bool HasToken(MessageType type) => type is not (MessageType.Proposal or MessageType.NextView or MessageType.EpochEnd);
 
     public static IMessage WriteMessage(ConsensusMessage message, UInt128 token) => message.Type switch

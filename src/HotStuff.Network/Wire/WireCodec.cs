@@ -6,7 +6,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Network;
 
 /// <summary>
-/// Converts between messages and protobuf; each <c>Write</c> stands beside its <c>Read</c>. Reading checks all bounds, and notes the first
+/// Converts between messages and protobuf; each <c>Write</c> is next to its <c>Read</c>. Reading checks all bounds, and records the first
 /// violation in <see cref="Failure"/>. The result must then be discarded. This file has the values that messages share.
 /// </summary>
 internal partial struct WireCodec(
@@ -14,7 +14,7 @@ internal partial struct WireCodec(
 {
     private const int TokenSize = 16;
 
-    // Field 1, with a length.
+    // The protobuf tag of field 1, length-delimited.
     private const byte FirstTag = (1 << 3) | (int)WireFormat.WireType.LengthDelimited;
 
     public Refusal? Failure { get; private set; }
@@ -24,8 +24,8 @@ internal partial struct WireCodec(
         where T : IMessage<T> => (Discarding<T>.Parser ??= parser.WithDiscardUnknownFields(true)).ParseFrom(bytes);
 
     /// <summary>
-    /// Slices field 1 off the beginning of a frame, to avoid the parser's copy. It copies from a buffer of more than
-    /// <paramref name="maxBufferRatio"/> times the field's length, or a peer's uncounted padding would stay in memory.
+    /// Slices field 1 off the beginning of a frame, to avoid the parser's copy. It does copy if the buffer is more than
+    /// <paramref name="maxBufferRatio"/> times the field's length; otherwise a peer's padding, which no limit counts, would stay in memory.
     /// </summary>
     private static bool TrySliceFirst(
         ReadOnlyMemory<byte> frame, double maxBufferRatio, out ReadOnlyMemory<byte> first, out ReadOnlySpan<byte> rest)

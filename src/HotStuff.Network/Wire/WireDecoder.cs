@@ -15,7 +15,7 @@ public sealed class WireDecoder
     private static readonly Dictionary<string, MessageType> Types =
         Enum.GetValues<MessageType>().ToDictionary(WireCodec.ManifestOf, StringComparer.Ordinal);
 
-    // Each frame is read by a copy.
+    // The codec is a mutable struct, so each frame is read with its own copy.
     private readonly WireCodec _codec;
 
     /// <summary>Creates a decoder for one committee.</summary>
@@ -38,7 +38,7 @@ public sealed class WireDecoder
         return message is not null;
     }
 
-    /// <summary>Decodes a frame; null if refused. Every message of the protocol is a <see cref="ProtocolMessage"/>.</summary>
+    /// <summary>Decodes a frame; null if rejected. Every message of the protocol is a <see cref="ProtocolMessage"/>.</summary>
     internal PeerMessage? Decode(InboundFrame frame, out Refusal refusal)
     {
         var codec = _codec;
@@ -59,14 +59,17 @@ public sealed class WireDecoder
         return codec.Failure is null ? message : null;
     }
 
-    /// <summary>Decodes the block of a short proposal; null if its batches are not those of its header.</summary>
+    /// <summary>Decodes a compact block; null if its batches do not match its header.</summary>
     internal Proposal? Decode(AssembledProposal assembled)
     {
         var codec = _codec;
         return codec.Read(assembled);
     }
 
-    /// <summary>Wraps a message in its released public type. The node does not use these types, so new messages get none.</summary>
+    /// <summary>
+    /// Wraps a message in its public type from the API of data formats 1 and 2. The node does not use these types, so new messages get
+    /// none.
+    /// </summary>
     private static PeerMessage Released(ProtocolMessage inbound) => inbound.Message switch
     {
         Proposal proposal => new InboundProposal(new(proposal)),
