@@ -3,12 +3,13 @@ using HotStuff.Consensus;
 namespace HotStuff.Client;
 
 /// <summary>
-/// Repeats a query as the chain grows. The query names the highest block that it is about, so all replicas that have it answer alike.
-/// Replicas hold a query for the next block back until they have executed it.
+/// Repeats a query as the chain grows. The query names the highest block that it covers, so all replicas that have executed that block give
+/// the same response. Replicas hold a query for the next block until they have executed it.
 /// </summary>
 internal sealed class BlockFollower(IHotStuffClient client)
 {
-    // A liar among the f+1 can report the lowest allowed height, and so hold the reader to one block a round. The status ends that.
+    // A faulty replica among the f+1 can report the lowest allowed height, and so limit the reader to one block per query. After this many
+    // single steps, the reader takes the height from a status request instead.
     private const int MostSingleSteps = 32;
 
     private static readonly TimeSpan StatusBound = TimeSpan.FromMilliseconds(100);
@@ -21,7 +22,9 @@ internal sealed class BlockFollower(IHotStuffClient client)
     /// <summary>The height of the last query.</summary>
     public Height UpTo { get; private set; }
 
-    /// <summary>Asks about later blocks, or the same ones if <paramref name="hasMore"/>. It waits out outages and idle times.</summary>
+    /// <summary>
+    /// Queries later blocks, or the same ones if <paramref name="hasMore"/>. It keeps retrying while the chain is unavailable or idle.
+    /// </summary>
     public async Task<ReadOnlyMemory<byte>> NextAsync(Func<Height, byte[]> query, bool hasMore, CancellationToken cancellation)
     {
         while (true)
@@ -29,7 +32,7 @@ internal sealed class BlockFollower(IHotStuffClient client)
             try
             {
                 UpTo = _reached is not { } reached ? Height.Genesis : hasMore ? UpTo : await NextHeightAsync(reached, cancellation);
-                // Chains with unsigned commands answer below the height.
+                // On chains with unsigned commands, replicas may respond from below the requested height.
                 if (await client.QueryAsync(query(UpTo), UpTo, cancellation) is var answer && answer.Height >= UpTo)
                 {
                     _reached = answer.Height;
@@ -38,7 +41,7 @@ internal sealed class BlockFollower(IHotStuffClient client)
             }
             catch (HotStuffClientException failure) when (failure.Reason is ClientFailure.TimedOut or ClientFailure.NoQuorumReachable)
             {
-                // The chain is idle or away.
+                // The chain is idle or unavailable.
             }
 
             // A salvage may have lowered the height.

@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client;
 
 /// <summary>Status of a chain, as its replicas report it.</summary>
-/// <param name="Configuration">The latest proven epoch, with its validators and their addresses.</param>
+/// <param name="Configuration">The latest verified epoch, with its validators and their addresses.</param>
 /// <param name="Replicas">One status per validator, in order; null if it did not answer in time.</param>
 public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList<NodeStatus?> Replicas)
 {
@@ -16,7 +16,7 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
     /// </summary>
     public IReadOnlyList<Follower> Followers { get; init; } = [];
 
-    /// <summary>Replicas of the first release, which lacks epochs. No epoch may be proposed while one is connected.</summary>
+    /// <summary>Replicas that run data format 1, which lacks epochs. No epoch may be proposed while one is connected.</summary>
     public IReadOnlyList<ReplicaId> WithoutEpochs { get; init; } = [];
 
     /// <summary>Why no epoch may be proposed yet, in one line; null when one may.</summary>
@@ -40,10 +40,10 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
     public Height Height => Replicas.OfType<NodeStatus>().Select(replica => replica.Executed).OrderDescending()
         .Take(Configuration.Committee.OneHonest).LastOrDefault(Height.Genesis);
 
-    /// <summary>Why <see cref="Configuration"/> must not be taken for the current epoch, in one line; otherwise null.</summary>
+    /// <summary>Why <see cref="Configuration"/> must not be treated as the current epoch, in one line; otherwise null.</summary>
     internal string? WhyOutdated { get; init; }
 
-    /// <summary>Why the chain stands in its latest epoch, in one line; null if a quorum runs in it.</summary>
+    /// <summary>Why the chain is halted in its latest epoch, in one line; null if a quorum of replicas is running in that epoch.</summary>
     internal string? WhyItStands => Missing.Count <= Configuration.Committee.MaxFaulty
         ? null
         : $"the chain stands: {Configuration.Committee.Quorum} replicas must run in the epoch; missing: {string.Join(", ", Missing)}";
@@ -54,7 +54,8 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
     /// <summary>Why a running chain would stop in the next epoch; null if it would not. New replicas may be started afterwards.</summary>
     internal string? WhyItWouldStop(EpochConfiguration next)
     {
-        // Both releases without pages call themselves 0.1.0. They would stop, and could not start again with their data.
+        // Binaries of data formats 1 and 2 both report version 0.1.0 and lack incremental snapshots. They would stop, and could not restart
+        // with their data.
         var old = Configuration.Committee.Members
             .Where((_, i) => Replicas.ElementAtOrDefault(i)?.Version.StartsWith("0.1.", StringComparison.Ordinal) == true)
             .Intersect(next.Committee.Members).ToList();

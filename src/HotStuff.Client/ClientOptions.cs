@@ -7,7 +7,10 @@ namespace HotStuff.Client;
 /// <summary>Policy for choosing the first recipient of a command batch.</summary>
 public enum GatewayChoice
 {
-    /// <summary>Connected replicas take turns. A lone batch goes to the next proposer, if f+1 replicas have named it.</summary>
+    /// <summary>
+    /// Batches go to the connected replicas in rotation. A batch that is the only one in flight goes to the next proposer, if f+1 replicas
+    /// have named it.
+    /// </summary>
     /// <remarks>A replica whose batches take twice as long as those of the others is skipped for a while.</remarks>
     RoundRobin,
 
@@ -27,8 +30,8 @@ public sealed record ClientOptions
 
     /// <summary>Optional file of a later epoch (<see cref="NextEpoch.Save"/>), for starting when no genesis replica is reachable.</summary>
     /// <remarks>
-    /// It only locates replicas: they must still prove the current epoch from the genesis file. A connected client follows all replacements
-    /// without it.
+    /// The file only locates replicas: they must still prove the current epoch from the genesis file. A connected client follows all
+    /// replica replacements without the file.
     /// </remarks>
     public string? EpochFile { get; init; }
 
@@ -64,7 +67,9 @@ public sealed record ClientOptions
     public TimeSpan ResendAfter { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Time after which an unanswered command or query fails.</summary>
-    /// <remarks>Before it is sent, a command may wait as long again for room in the window, or for its session.</remarks>
+    /// <remarks>
+    /// Before it is sent, a command may wait up to the same time again for capacity in the window, or for its session to open.
+    /// </remarks>
     public TimeSpan OverallTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long <see cref="HotStuffClient.ConnectAsync(ClientOptions, CancellationToken)"/> waits for f+1 replicas.</summary>
@@ -73,7 +78,7 @@ public sealed record ClientOptions
     /// <summary>Which replica receives a batch first.</summary>
     public GatewayChoice Gateways { get; init; } = GatewayChoice.RoundRobin;
 
-    /// <summary>Where <see cref="GatewayChoice.Sticky"/> begins, 0 to n-1.</summary>
+    /// <summary>The replica that <see cref="GatewayChoice.Sticky"/> starts with, 0 to n-1.</summary>
     public int PreferredGateway { get; init; }
 
     /// <summary>Sockets and threads; simulations replace them.</summary>
@@ -93,6 +98,6 @@ public sealed record ClientOptions
         _ => null,
     };
 
-    /// <summary>Timers accept 49 days at most.</summary>
+    /// <summary>Timers accept at most 49 days.</summary>
     internal static TimeSpan ForTimer(TimeSpan bound) => bound.TotalDays < 49 ? bound : TimeSpan.FromDays(49);
 }

@@ -7,7 +7,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client;
 
-// Released parameter names must stay: callers use named arguments.
+// The parameter names of data formats 1 and 2 must stay, because callers use named arguments.
 #pragma warning disable CA1725
 
 /// <summary>A thread-safe client session. It accepts a result once f+1 replicas agree, since at least one of them is honest.</summary>
@@ -15,7 +15,7 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
 {
     private const int MaxReads = 16;
 
-    // The results of one block share a size limit. This many of the longest always fit.
+    // The results of one block share a size limit. This many results of the maximum size always fit.
     private const int MaxLongReads = 4;
 
     private readonly Session _session;
@@ -77,7 +77,8 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
 
     /// <summary>Requests each replica's status. It needs neither a session nor a quorum.</summary>
     /// <returns>
-    /// One entry per validator of the latest epoch that a reachable replica proves, in order; null if it did not answer in time.
+    /// One entry per validator of the latest epoch for which a reachable replica has a valid proof, in order; null if it did not answer in
+    /// time.
     /// </returns>
     /// <exception cref="HotStuffClientException">f+1 replicas have another chain or protocol version.</exception>
     public static async Task<IReadOnlyList<NodeStatus?>> AskStatusAsync(
@@ -97,8 +98,8 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
     /// <param name="options">The genesis file, and optionally an <see cref="ClientOptions.EpochFile"/>.</param>
     /// <param name="includeDigest">Requests state digests, which are costly.</param>
     /// <param name="timeout">
-    /// How long to wait for the answers. If the replicas report a later epoch than is proven, the client waits as long again for the proof,
-    /// and then repeats the request.
+    /// How long to wait for the responses. If the replicas report a later epoch than the client has verified, it waits up to the same time
+    /// again for that epoch's proof, and then repeats the request.
     /// </param>
     /// <param name="includeEvidence">Requests evidence of misbehaviour.</param>
     /// <param name="cancellation">Stops waiting.</param>
@@ -233,11 +234,11 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
     }
 
     /// <summary>Submits commands without an allocation for each. They execute in any order.</summary>
-    /// <remarks>It completes when all are in flight, waiting for room below <see cref="ClientOptions.MaxOutstanding"/>.</remarks>
+    /// <remarks>It completes when all are in flight, and waits for capacity below <see cref="ClientOptions.MaxOutstanding"/>.</remarks>
     /// <param name="commands">Must not change before the task completes.</param>
     /// <param name="sink">Receives exactly one outcome per command, unless the call fails before accepting any.</param>
     /// <param name="tag">Returned with each outcome.</param>
-    /// <param name="cancellation">Stops waiting for room. Waiting commands get <see cref="ClientFailure.Canceled"/>.</param>
+    /// <param name="cancellation">Stops waiting for capacity. Waiting commands get <see cref="ClientFailure.Canceled"/>.</param>
     /// <exception cref="HotStuffClientException">
     /// No command was accepted, because one is too long or the session has ended; or the client was disposed while commands waited.
     /// </exception>

@@ -31,7 +31,7 @@ public enum ClientFailure
     SessionExpired,
 
     /// <summary>The command was rejected and not executed.</summary>
-    /// <remarks><see cref="HotStuffClient"/> cannot know this of a sent command, and reports <see cref="SessionExpired"/>.</remarks>
+    /// <remarks><see cref="HotStuffClient"/> cannot know this about a sent command, and reports <see cref="SessionExpired"/>.</remarks>
     Rejected,
 
     /// <summary>The caller canceled before the command was sent. It was not executed.</summary>
@@ -81,7 +81,7 @@ public sealed class HotStuffClientException : HotStuffException
     /// <summary>Whether the command has run or may still run. If false, it never will, and sending it again is safe.</summary>
     public bool MayHaveRun { get; internal init; }
 
-    /// <summary>Whether all replicas answered, and no f+1 alike. Sending the command again cannot help.</summary>
+    /// <summary>Whether all replicas responded, but no f+1 results matched. Sending the command again cannot help.</summary>
     internal bool ResultsDiffer { get; init; }
 
     private static bool MayHaveRunAfter(ClientFailure reason) => reason is ClientFailure.TimedOut or ClientFailure.Overloaded

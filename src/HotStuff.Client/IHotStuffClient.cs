@@ -43,7 +43,7 @@ public interface IHotStuffClient : IAsyncDisposable
     /// <param name="commands">Must not change before the task completes.</param>
     /// <param name="sink">Receives exactly one outcome per command, unless the call fails before accepting any.</param>
     /// <param name="tag">Returned with each outcome.</param>
-    /// <param name="cancellationToken">Stops waiting for room. Waiting commands get <see cref="ClientFailure.Canceled"/>.</param>
+    /// <param name="cancellationToken">Stops waiting for capacity. Waiting commands get <see cref="ClientFailure.Canceled"/>.</param>
     /// <exception cref="HotStuffClientException">A command is too long or the session has ended.</exception>
     ValueTask SubmitManyAsync(
         ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink, long tag = 0, CancellationToken cancellationToken = default);

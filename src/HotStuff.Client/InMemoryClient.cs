@@ -39,8 +39,11 @@ public sealed class InMemoryClient : IHotStuffClient, ICommandSizeHistory
         _clients = new ClientTable(_limits);
     }
 
-    /// <summary>The version of the rules for the next commands, at first 1. Raise it as operators do with an epoch.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">It is lower than before, or above the state machine's latest.</exception>
+    /// <summary>
+    /// The state machine version for the next commands, initially 1. Raising it simulates an upgrade that operators make with an epoch
+    /// change.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The value is lower than before, or above the state machine's latest.</exception>
     public int Version
     {
         get;
@@ -94,7 +97,7 @@ public sealed class InMemoryClient : IHotStuffClient, ICommandSizeHistory
                     outcomes[i] = new CommandOutcome(result.Sequence, tag, i, result.Status, result.Result, ClientFailure.None);
                 }
 
-                // Asynchronously, because a sink that submits would recurse without end.
+                // Deliver asynchronously, because a sink that submits more commands would otherwise recurse forever.
                 _delivered = _delivered.ContinueWith(
                     _ => sink.OnResults(outcomes), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
                 return true;
@@ -128,7 +131,7 @@ public sealed class InMemoryClient : IHotStuffClient, ICommandSizeHistory
         cancellationToken);
 
     /// <inheritdoc/>
-    /// <remarks>There is one replica, this client.</remarks>
+    /// <remarks>Reports a single replica, which this client simulates.</remarks>
     public Task<IReadOnlyList<NodeStatus?>> StatusAsync(
         bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) => Run(
         () => (IReadOnlyList<NodeStatus?>)

@@ -3,10 +3,10 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client;
 
-/// <summary>Follows the changes of the keys with a prefix in a <see cref="KeyValueStore"/>. f+1 replicas agree on each.</summary>
+/// <summary>Reads the change feed of a <see cref="KeyValueStore"/> for the keys with a prefix. f+1 replicas agree on each change.</summary>
 internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Height after)
 {
-    // Restarted and older replicas may be the first to answer, while f+1 others have the changes.
+    // Retry limit. Restarted replicas, and those of data format 1 or 2, may respond first although f+1 others have the changes.
     private const int MostRefusals = 20;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
@@ -15,7 +15,7 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Heigh
     private bool _hasMore;
     private bool _hasBegun;
 
-    /// <summary>The place up to which all changes have been returned.</summary>
+    /// <summary>The position up to which all changes have been returned.</summary>
     public ChangePlace Place { get; private set; } = ChangePlace.EndOf(after);
 
     /// <summary>A height that includes all commands that were answered before the call.</summary>
@@ -27,7 +27,7 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Heigh
     }
 
     /// <summary>The changes of the next blocks, possibly none; null if the replicas no longer have them.</summary>
-    /// <exception cref="HotStuffClientException">The replicas keep no changes, or deny them.</exception>
+    /// <exception cref="HotStuffClientException">The replicas have no change feed, or deny access to it.</exception>
     public async Task<IReadOnlyList<KeyValueChange>?> NextAsync(CancellationToken cancellation)
     {
         for (var (refusals, isGone) = (1, false); ; refusals++)
@@ -42,7 +42,7 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Heigh
             }
 
             isGone |= answer.Span is [KeyValueChanges.Gone];
-            // During an upgrade, the replicas that keep changes may be away for a while.
+            // During an upgrade, the replicas that have the change feed may be unavailable for a while.
             if (refusals >= MostRefusals && (isGone || !_hasBegun))
             {
                 return isGone ? null : throw new HotStuffClientException(

@@ -3,17 +3,17 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client;
 
-/// <summary>Asks validators for their new keys before an epoch begins, because a validator without them stops.</summary>
+/// <summary>Checks that validators have their new keys before an epoch begins, because a validator without them stops.</summary>
 internal static class NewKeysCheck
 {
-    // Part of the answer to a proposal. Programs of other versions look for these words.
+    // Part of the response to a proposal. Binaries of other versions search for this exact text.
     private const string Marker = "cannot load its new keys";
 
     public static string ProblemOf(ReplicaId replica) =>
         $"{replica} {Marker}: the .next file beside its key file is missing, of another draft, "
         + "or unusable (see the log of its node or signer)";
 
-    /// <summary>Names the validators without their new keys, in one line; null if none reports that.</summary>
+    /// <summary>Lists, in one line, the validators that lack their new keys; null if none reports missing keys.</summary>
     public static async Task<string?> AskAsync(
         ClientOptions options, EpochConfiguration present, NextEpoch next, TimeSpan timeout, CancellationToken cancellation)
     {
@@ -21,7 +21,7 @@ internal static class NewKeysCheck
             .Where(old => next.Configuration.Find(old.Replica) is { } now && PublicKeys.Of(now) != PublicKeys.Of(old))
             .Select(old => old.Replica)
             .ToList();
-        // An invitation could begin the epoch of a single validator, and that validator checks the proposal itself.
+        // With a single validator, an invitation could already begin the epoch. That validator checks the proposal itself.
         if (renewed.Count == 0 || present.Committee.Quorum == 1)
             return null;
         var answers = await HotStuffClient.ProposeEpochAsync(options, next.ToInvitation(present), timeout, cancellation);

@@ -3,10 +3,12 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client;
 
-/// <summary>The checks that receipts and proofs of values share.</summary>
+/// <summary>The checks that receipts and state proofs share.</summary>
 internal static class ProofChecks
 {
-    /// <summary>Follows the handovers from the genesis file to the epoch's configuration; null with a one-line problem.</summary>
+    /// <summary>
+    /// Follows the handovers from the genesis file to the epoch's configuration; on failure, returns null and a one-line problem.
+    /// </summary>
     public static EpochConfiguration? FindEpoch(
         Genesis genesis, ChainId chain, Epoch epoch, IReadOnlyList<Handover> handovers, out string problem)
     {
@@ -38,7 +40,7 @@ internal static class ProofChecks
         return known.Latest;
     }
 
-    /// <summary>Checks that f+1 replicas signed, so that one is honest.</summary>
+    /// <summary>Checks that f+1 replicas signed, so that at least one signer is honest.</summary>
     /// <returns>A one-line problem, or empty. <paramref name="signed"/> names the signed fields for that message.</returns>
     public static string SignersProblem(
         EpochConfiguration epoch, IReadOnlyList<(ReplicaId Replica, byte[] Statement, Signature Signature)> signatures, string signed)

@@ -22,7 +22,7 @@ public sealed class Receipt
     public static Receipt Load(string path) => new(ReceiptFile.Decode(path, ConfigurationFile.Read(path, ProofFile.MaxBytes)));
 
     /// <summary>Parses JSON from a file or the HTTP gateway.</summary>
-    /// <exception cref="ConfigurationProblemException">It is not a receipt.</exception>
+    /// <exception cref="ConfigurationProblemException">The JSON is not a receipt.</exception>
     public static Receipt Read(ReadOnlyMemory<byte> json) => new(ReceiptFile.Decode("the receipt", json));
 
     /// <summary>Writes or replaces the file.</summary>
@@ -33,7 +33,7 @@ public sealed class Receipt
     public byte[] ToJson() => ReceiptFile.Encode(Content);
 
     /// <summary>Verifies all signatures, starting from the genesis file.</summary>
-    /// <returns>The proven command and an empty <paramref name="problem"/>, or null and a one-line reason.</returns>
+    /// <returns>The verified command and an empty <paramref name="problem"/>, or null and a one-line reason.</returns>
     public ProvenCommand? Verify(Genesis genesis, out string problem)
     {
         ArgumentNullException.ThrowIfNull(genesis);

@@ -21,7 +21,7 @@ public sealed class StateProof
     public static StateProof Load(string path) => new(StateProofFile.Decode(path, ConfigurationFile.Read(path, ProofFile.MaxBytes)));
 
     /// <summary>Parses a file's content.</summary>
-    /// <exception cref="ConfigurationProblemException">It is not a state proof.</exception>
+    /// <exception cref="ConfigurationProblemException">The content is not a state proof.</exception>
     public static StateProof Read(ReadOnlyMemory<byte> json) => new(StateProofFile.Decode("the proof", json));
 
     /// <summary>Writes or replaces the file.</summary>
@@ -32,7 +32,7 @@ public sealed class StateProof
     public byte[] ToJson() => StateProofFile.Encode(Content);
 
     /// <summary>Verifies the entries and all signatures, starting from the genesis file.</summary>
-    /// <returns>The proven value and an empty <paramref name="problem"/>, or null and a one-line reason.</returns>
+    /// <returns>The verified value and an empty <paramref name="problem"/>, or null and a one-line reason.</returns>
     public ProvenValue? Verify(Genesis genesis, out string problem)
     {
         ArgumentNullException.ThrowIfNull(genesis);
@@ -81,7 +81,7 @@ internal static class StateProofFile
 {
     public const string Proves = "value";
 
-    // The neighbours of an absent key.
+    // An absent key needs its two neighbours.
     private const int MaxEntries = 2;
 
     // Depth of the largest possible tree.

@@ -33,7 +33,9 @@ internal sealed class ChainHeights(Committee committee)
             _reported[position] = Math.Max(_reported[position], height.Number);
     }
 
-    /// <summary>Enters an epoch at its proven start. Earlier reports are void: a salvage may have rolled the chain back.</summary>
+    /// <summary>
+    /// Enters an epoch at its certified start height. Earlier reports are void: a salvage may have rolled the chain back.
+    /// </summary>
     public void Enter(Committee next, Height start)
     {
         lock (_lock)

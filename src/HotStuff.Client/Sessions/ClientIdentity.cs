@@ -11,8 +11,8 @@ namespace HotStuff.Client.Sessions;
 internal sealed class ClientIdentity(ChainId chain, ChainHeights heights, ClientId number, Lazy<ClientSigner>? key) : IDisposable
 {
     /// <summary>
-    /// Validity of a batch in blocks, so that replicas eventually drop abandoned commands. At a few thousand blocks a second it lasts five
-    /// minutes, ten times the default timeout.
+    /// Validity of a batch in blocks, so that replicas eventually drop abandoned commands. At a few thousand blocks per second it lasts
+    /// five minutes, ten times the default timeout.
     /// </summary>
     internal const long Lifetime = 1_000_000;
 
@@ -26,7 +26,10 @@ internal sealed class ClientIdentity(ChainId chain, ChainHeights heights, Client
     public static ClientIdentity Unsigned(ChainId chain, ChainHeights heights, ClientId? client) =>
         new(chain, heights, client ?? RandomId(), null);
 
-    /// <summary>Creates a session born at the height of its first use: replicas reject new sessions born before an evicted one.</summary>
+    /// <summary>
+    /// Creates a session whose birth height is the height at its first use, because replicas reject new sessions with a birth height below
+    /// that of an evicted one.
+    /// </summary>
     public static ClientIdentity Signed(ChainId chain, ChainHeights heights) => new(chain, heights, default, new Lazy<ClientSigner>(
         () => ClientSigner.Create(chain, new Height(Math.Min(heights.Known.Number, ClientId.MaxBirth)))));
 
@@ -113,7 +116,7 @@ internal sealed class SegmentBuilder(ClientIdentity identity)
     {
         var segment = identity.Seal(_buffer.AsMemory(0, _length), _firstSequence, Count, now);
 
-        // The next batch is probably as long.
+        // The next batch will probably have a similar size.
         _buffer = new byte[Math.Max(InitialBytes, _length)];
         Count = 0;
         return segment;

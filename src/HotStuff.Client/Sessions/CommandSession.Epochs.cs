@@ -6,15 +6,15 @@ namespace HotStuff.Client.Sessions;
 /// <content>Epoch changes.</content>
 internal sealed partial class CommandSession
 {
-    // Replies from a later epoch are buffered. They could be requested again, but replicas soon forget long results.
-    // This limit is for the f+1 replicas that decide a result. Each has its own share, which a faulty one cannot fill.
+    // Replies from a later epoch are buffered. They could be requested again, but replicas soon forget long results. Each replica may use
+    // 1/(f+1) of this limit, since f+1 replicas decide a result. A faulty replica cannot fill another's share.
     private const int MaxEarlyBytes = 8 * 1024 * 1024;
 
     private List<(ReplicaLink Link, Replies Replies)> _early = [];
     private readonly Dictionary<ReplicaLink, int> _earlyBytes = [];
 
     /// <summary>
-    /// Enters a later epoch and resends commands in flight, since votes of two epochs do not add up. Replicas deduplicate.
+    /// Enters a later epoch and resends commands in flight, since votes from different epochs cannot be combined. Replicas deduplicate.
     /// </summary>
     public void Enter(EpochLinks next)
     {

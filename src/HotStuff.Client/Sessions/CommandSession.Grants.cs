@@ -40,7 +40,7 @@ internal sealed partial class CommandSession
         return true;
     }
 
-    /// <summary>Bounds the wait for <see cref="Begun"/>, because each attempt to present the grant has a whole timeout.</summary>
+    /// <summary>Bounds the wait for <see cref="Begun"/>, because each attempt to present the grant may take a full timeout.</summary>
     public async Task WaitForSessionAsync(Task begun, CancellationToken cancellation)
     {
         try

@@ -46,7 +46,7 @@ internal sealed partial class CommandSession
     {
         if (_identity is not { } identity || BufferIfEarly(link, replies))
             return;
-        // Taken before verification, during which the command may be decided and the client become idle.
+        // Read the time before verification, during which the command may be decided and the client become idle.
         var received = _time.GetTimestamp();
         var present = _links.Present;
         var position = present.PositionOf(link);
@@ -141,7 +141,10 @@ internal sealed partial class CommandSession
         _identity!.Refresh(segment, height);
     }
 
-    /// <summary>Ends the session once f+1 replicas reject a batch: replicas execute at most one window of commands beyond a gap.</summary>
+    /// <summary>
+    /// Ends the session once f+1 replicas reject a batch: replicas execute at most one window of commands beyond a gap in the sequence
+    /// numbers.
+    /// </summary>
     /// <remarks>
     /// The outcome of the batch stays unknown. A rejection concerns one copy under the current limits. An earlier copy may have run, and a
     /// faulty gateway can keep its copy until an epoch allows it.

@@ -6,7 +6,7 @@ namespace HotStuff.Client.Sessions;
 /// <content>Opening and renewing sessions.</content>
 internal sealed partial class CommandSession
 {
-    // By default replicas keep the 10,000 most recent sessions, so 10 s is safe at 1,000 new sessions a second.
+    // By default replicas keep the 10,000 most recent sessions, so 10 s is safe at 1,000 new sessions per second.
     private static readonly TimeSpan LongestIdle = TimeSpan.FromSeconds(10);
 
     private long _usedAt;
@@ -41,8 +41,8 @@ internal sealed partial class CommandSession
     }
 
     /// <summary>
-    /// Opens the session on a new connection and updates the batch limits. They are capped by the options and, if possible, lie between
-    /// honest replicas' values.
+    /// Opens the session on a new connection and updates the batch limits. They are capped by the options and, if possible, lie within the
+    /// range of the values that honest replicas report.
     /// </summary>
     public void LinkUp(ReplicaLink up)
     {
@@ -165,7 +165,7 @@ internal sealed partial class CommandSession
         BeginNextSession();
     }
 
-    /// <summary>Requires the lock, and all commands decided.</summary>
+    /// <summary>Requires the lock, and that all commands are decided.</summary>
     private void BeginNextSession()
     {
         _window.Restart();

@@ -97,7 +97,7 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
                 Append(command, completion, tag: 0, index: 0);
             else
                 _waiting.Enqueue(new Submission(completion, new[] { command }, tag: 0, _time.GetTimestamp()));
-            // A lone command leaves at once; concurrent ones are batched.
+            // A single command is sent at once; concurrent commands are batched.
             if (_window.IsAlone)
                 Flush();
             else
@@ -245,7 +245,7 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
         if (!_isOpen)
             Open();
 
-        // A command with a receipt is sent alone, so that the receipt reveals no other.
+        // A command with a receipt is sent alone, so that the receipt reveals no other command.
         var receipt = owner as ReceiptRequest;
         if (_builder is { Count: > 0 }
             && (receipt is not null || _builder.Count >= _maxBatchCommands || _builder.SizeWith(command) > _maxBatchBytes))
@@ -301,7 +301,7 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
     }
 }
 
-/// <summary>Commands that wait for room in the window.</summary>
+/// <summary>Commands that wait for capacity in the window.</summary>
 internal sealed class Submission(object owner, ReadOnlyMemory<ReadOnlyMemory<byte>> commands, long tag, long createdAt)
 {
     /// <summary>Recipient of the outcomes.</summary>

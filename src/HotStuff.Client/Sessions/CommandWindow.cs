@@ -14,7 +14,7 @@ internal sealed class CommandWindow(int capacity, int needed)
     private int _needed = needed;
     private int _undecided;
 
-    // Results that differ from a command's first. Empty unless a replica lies or has forgotten a result.
+    // Results that differ from the first result received for a command. Empty unless a replica lies or has forgotten a result.
     private readonly Dictionary<long, List<Rival>> _rivals = [];
 
     /// <summary>The lowest undecided sequence number.</summary>
@@ -28,7 +28,9 @@ internal sealed class CommandWindow(int capacity, int needed)
     /// <summary>Called when the last command of a batch is decided.</summary>
     public Action<PendingSegment>? Decided { get; init; }
 
-    /// <summary>How many commands may be added. A delayed batch occupies only its own room, until the span is used up.</summary>
+    /// <summary>
+    /// How many commands may be added. A delayed batch uses only the capacity of its own commands, until the span limit is reached.
+    /// </summary>
     public int Room => Math.Max(0, Math.Min(capacity - _undecided, MaxSpan - (int)(Next - Oldest)));
 
     public bool IsEmpty => Next == Oldest;
@@ -46,7 +48,7 @@ internal sealed class CommandWindow(int capacity, int needed)
     /// <summary>Whether replicas reject this session's sequence numbers, or executed other commands under them.</summary>
     public bool IsSpent { get; private set; }
 
-    /// <summary>Returns the new command's sequence number. There must be room.</summary>
+    /// <summary>Returns the new command's sequence number. The window must have capacity.</summary>
     public long Add(object owner, long tag, int index)
     {
         if (Next - Oldest == _slots.Length)
@@ -72,10 +74,10 @@ internal sealed class CommandWindow(int capacity, int needed)
         IsSpent = false;
     }
 
-    /// <summary>Lowers <see cref="Executed"/>, so that reads do not wait for blocks that a salvage gave up.</summary>
+    /// <summary>Lowers <see cref="Executed"/>, so that reads do not wait for blocks that a salvage discarded.</summary>
     public void RollBackTo(Height height) => Executed = height < Executed ? height : Executed;
 
-    /// <summary>Enters an epoch and discards all votes: votes of two epochs do not add up.</summary>
+    /// <summary>Enters an epoch and discards all votes: votes from different epochs cannot be combined.</summary>
     public void Enter(int needed)
     {
         _needed = needed;
@@ -211,7 +213,9 @@ internal sealed class CommandWindow(int capacity, int needed)
         return _needed == 1;
     }
 
-    /// <summary>Fails the caller if so many replicas have given results, not all alike. The command stays in flight.</summary>
+    /// <summary>
+    /// Fails the caller's task if at least leastVotes replicas have sent results and they differ. The command stays in flight.
+    /// </summary>
     private void ReportDifference(ref Slot slot, long sequence, int leastVotes)
     {
         if (slot.Owner is not TaskCompletionSource<CommandResult> caller || !_rivals.TryGetValue(sequence, out var rivals))

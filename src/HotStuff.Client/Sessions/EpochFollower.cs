@@ -5,7 +5,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>
-/// Follows the epochs from the genesis file by fetching handovers. These are certified, so any replica may supply them. Thread-safe.
+/// Follows the epochs from the genesis file by fetching handovers. Handovers are certified, so any replica may supply them. Thread-safe.
 /// </summary>
 internal sealed class EpochFollower(EpochChain chain, Links links, TimeProvider time)
 {
@@ -20,7 +20,7 @@ internal sealed class EpochFollower(EpochChain chain, Links links, TimeProvider 
 
     public EpochChain Chain => _chain;
 
-    /// <summary>The epochs up to one that the client has entered.</summary>
+    /// <summary>The epochs up to and including one that the client has entered.</summary>
     public EpochChain UpTo(Epoch epoch)
     {
         // The client may enter an epoch just before _chain is updated.
@@ -33,7 +33,7 @@ internal sealed class EpochFollower(EpochChain chain, Links links, TimeProvider 
     /// <summary>Asks the next replica that claims a later epoch, unless a recent request is pending. Also called periodically.</summary>
     public void Ask()
     {
-        // The lock's holder asks, or a later call does.
+        // If the lock is taken, its holder or a later call sends the request.
         if (IsUpToDate || !_lock.TryEnter())
             return;
         try
@@ -57,7 +57,8 @@ internal sealed class EpochFollower(EpochChain chain, Links links, TimeProvider 
     }
 
     /// <summary>
-    /// Applies handovers. Returns false unless an epoch after <paramref name="since"/> is proven, as an honest answer ensures.
+    /// Applies handovers. Returns false unless an epoch after <paramref name="since"/> is now verified, which an honest response
+    /// guarantees.
     /// </summary>
     public bool Take(Epoch since, Handovers handovers)
     {
@@ -68,7 +69,7 @@ internal sealed class EpochFollower(EpochChain chain, Links links, TimeProvider 
             {
                 if (HandoverCodec.TryDecode(encoded.Memory) is not { } handover || handover.End.Epoch > known.Latest.Epoch)
                     break;
-                // Others may have answered meanwhile.
+                // Other replicas may have responded meanwhile.
                 if (handover.End.Epoch < known.Latest.Epoch)
                     continue;
                 if (known.Follow(handover) is not { } longer)
@@ -78,7 +79,7 @@ internal sealed class EpochFollower(EpochChain chain, Links links, TimeProvider 
 
             if (known != _chain)
             {
-                // Links first: a thread that sees IsUpToDate must find them.
+                // Update the links first: a thread that sees IsUpToDate must find them.
                 links.Follow(known);
                 _chain = known;
             }

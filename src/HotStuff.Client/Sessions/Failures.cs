@@ -60,7 +60,7 @@ internal static class Failures
     public static HotStuffClientException Forgotten() => new(
         ClientFailure.ResultForgotten, "the read was executed, again and again, but its result was never kept: it is too long");
 
-    /// <summary>Failure of a quorum to prove a value. A null lack means that the request was not understood.</summary>
+    /// <summary>Failure when a quorum has no proof of a value. A null lack argument means that the request was not understood.</summary>
     public static HotStuffClientException NoProof(KeyProofs.Types.Lack? lack, ProtocolLimits limits) => new(
         lack == KeyProofs.Types.Lack.Checkpoint ? ClientFailure.NoCheckpoint : ClientFailure.NoProof, lack switch
         {

@@ -15,7 +15,7 @@ internal sealed class GatewayLatency
         return assignment;
     }
 
-    /// <summary>Records the batch's latency. The sample stays valid for <paramref name="validity"/> times its length.</summary>
+    /// <summary>Records the batch's latency. The sample stays valid for <paramref name="validity"/> times that latency.</summary>
     public void End(Assignment assignment, long now, int validity)
     {
         assignment.HasEnded = true;
@@ -26,11 +26,13 @@ internal sealed class GatewayLatency
     }
 
     /// <summary>The latest valid sample, or the age of the oldest batch in flight if that is larger. In timestamp units.</summary>
-    /// <remarks>A sample expires with the gateway's first reply after its validity, so a hung gateway gets no new chance.</remarks>
+    /// <remarks>
+    /// A sample expires only with the gateway's first reply after the validity period, so a hung gateway stays marked as slow.
+    /// </remarks>
     public long Current(long now, long repliedAt) =>
         Math.Max(repliedAt < _validUntil ? _latest : 0, _assigned.TryPeek(out var oldest) ? now - oldest.Since : 0);
 
-    /// <summary>The time for which the gateway is responsible for one batch.</summary>
+    /// <summary>The period during which the gateway is responsible for one batch.</summary>
     public sealed class Assignment(long since)
     {
         public long Since => since;

@@ -8,7 +8,7 @@ namespace HotStuff.Client.Sessions;
 /// <summary>Keeps links to the validators of the client's current and upcoming epochs, and chooses recipients.</summary>
 internal sealed class Links : IAsyncDisposable
 {
-    // Latencies below this fraction of ResendAfter are jitter, and make no gateway slow.
+    // Latencies below this fraction of ResendAfter are jitter, and do not mark a gateway as slow.
     private const int JitterDivisor = 100;
 
     private static readonly TimeSpan AddressPause = TimeSpan.FromSeconds(2);
@@ -57,7 +57,7 @@ internal sealed class Links : IAsyncDisposable
     /// <summary>Links of the client's epoch. Only their answers in that epoch count.</summary>
     public EpochLinks Present => _present;
 
-    /// <summary>Links of the latest proven epoch. The client enters it once f+1 of its validators have.</summary>
+    /// <summary>Links of the latest verified epoch. The client enters that epoch once f+1 of its validators have.</summary>
     public EpochLinks Latest => _latest;
 
     /// <summary>Links of the epoch file, until that epoch begins.</summary>
@@ -148,8 +148,8 @@ internal sealed class Links : IAsyncDisposable
     }
 
     /// <summary>
-    /// Records a hint about the next proposer. The latest f+1 hints must agree, so that a liar cannot attract all commands. Must not run
-    /// concurrently with itself or Send.
+    /// Records a hint about the next proposer. The latest f+1 hints must agree, so that a faulty replica cannot attract all commands. Must
+    /// not run concurrently with itself or Send.
     /// </summary>
     public void Suggest(ReplicaId from, uint? proposer)
     {
@@ -163,9 +163,9 @@ internal sealed class Links : IAsyncDisposable
 
     /// <summary>Sends a batch to up to <paramref name="copies"/> replicas. Returns the last recipient or null. Not thread-safe.</summary>
     /// <remarks>
-    /// One copy goes to the next replica in turn or, if requested and known, the next proposer. Several go to random replicas, since
-    /// neighbours may fail together. Slow replicas follow the others, as do those in an earlier epoch, which accept no commands.
-    /// <paramref name="avoid"/> comes last.
+    /// One copy goes to the next replica in rotation or, if requested and known, the next proposer. Several go to random replicas, since
+    /// neighbours may fail together. Slow replicas are tried after the others, as are replicas in an earlier epoch, which accept no
+    /// commands. <paramref name="avoid"/> comes last.
     /// </remarks>
     public ReplicaLink? Send(Submit message, int copies, ReplicaLink? avoid, bool toProposer)
     {
@@ -191,7 +191,7 @@ internal sealed class Links : IAsyncDisposable
         if (last < 0)
             return null;
 
-        // A stall of the chain must not move a client away from its near gateway for good.
+        // A stall of the chain must not move a client away from its nearby gateway permanently.
         if (copies == 1 && !(sticks && IsSlow(all[_last % all.Length], now)))
             _last = last;
         return all[last];
@@ -213,8 +213,8 @@ internal sealed class Links : IAsyncDisposable
 
     /// <summary>Whether a gateway takes at least twice as long as all but f replicas.</summary>
     /// <remarks>
-    /// So a gateway that drops, delays or rejects batches loses its turn, even if it answers. At most f gateways are slow. An honest one
-    /// returns as soon as its share has made the others as slow.
+    /// So a gateway that drops, delays or rejects batches is skipped, even if it responds. At most f gateways count as slow. An honest
+    /// gateway is used again as soon as its share of the load has made the others equally slow.
     /// </remarks>
     private bool IsSlow(ReplicaLink gateway, long now)
     {
@@ -278,7 +278,7 @@ internal sealed class EpochLinks(EpochConfiguration configuration, ImmutableArra
 
     public ImmutableArray<ReplicaLink> All => all;
 
-    /// <summary>Proven height of the previous epoch's closing block. After a salvage it may be below heights seen before.</summary>
+    /// <summary>Certified height of the previous epoch's closing block. After a salvage it may be below heights seen before.</summary>
     public Height Start => start;
 
     /// <summary>Number of connected replicas that claim this epoch.</summary>

@@ -13,7 +13,7 @@ internal sealed class Questions(ClientOptions options, Links links)
     // Round.Answer of each open request, by request id.
     private readonly ConcurrentDictionary<ulong, Delegate> _open = new();
 
-    // Requests that outlast ResendAfter, for links that come up meanwhile.
+    // Requests that wait longer than ResendAfter. They are also sent on links that connect meanwhile.
     private readonly ConcurrentDictionary<ulong, (FrameType Type, IMessage Request)> _prolonged = new();
     private readonly TimeProvider _time = options.TimeProvider;
     private readonly RetryTimer _timer = new(options);
@@ -44,8 +44,8 @@ internal sealed class Questions(ClientOptions options, Links links)
     }
 
     /// <summary>
-    /// Retries until f+1 replicas prove the same checkpoint: they take checkpoints at slightly different times, and must load the state
-    /// first. Denials below <paramref name="atLeast"/> are ignored. The proof lacks handovers.
+    /// Retries until f+1 replicas send proofs for the same checkpoint: they take checkpoints at slightly different times, and must load the
+    /// state first. Denials below <paramref name="atLeast"/> are ignored. The proof lacks handovers.
     /// </summary>
     public async Task<StateProofContent> ProveAsync(ReadOnlyMemory<byte> key, Height atLeast, CancellationToken cancellation)
     {
@@ -75,7 +75,9 @@ internal sealed class Questions(ClientOptions options, Links links)
         return AskEachAsync<NodeStatus>(new(replicas), FrameType.StatusRequest, request.Id, request, timeout, cancellation);
     }
 
-    /// <summary>Requests a quorum's heights until <paramref name="take"/> is satisfied, possibly by fewer. Throws on timeout.</summary>
+    /// <summary>
+    /// Requests the heights of a quorum until <paramref name="take"/> is satisfied, which fewer responses may achieve. Throws on timeout.
+    /// </summary>
     public Task AskHeightsAsync(Func<EpochLinks, IReadOnlyList<NodeStatus?>, bool> take) => RepeatAsync(
         async timeout =>
         {
@@ -148,11 +150,11 @@ internal sealed class Questions(ClientOptions options, Links links)
                 return;
             }
 
-            // Late answers do not count. With a fixed wait, slow replicas would be asked forever, and get slower by that.
+            // Late responses do not count. With a fixed timeout, slow replicas would be retried forever, which would slow them further.
             if (_time.GetElapsedTime(asked) > wait / 2)
                 timeouts++;
 
-            // The wait for answers counts as a pause, so a query for the next block is always with the replicas.
+            // Time spent waiting for responses counts towards the pause, so a query for the next block is always pending at the replicas.
             left = Shorter(options.OverallTimeout - _time.GetElapsedTime(start), pause - _time.GetElapsedTime(asked));
             if (left > TimeSpan.Zero)
                 await Task.Delay(left, _time, cancellation);
@@ -167,7 +169,7 @@ internal sealed class Questions(ClientOptions options, Links links)
         return round.Answers();
     }
 
-    /// <summary>One round of <see cref="RepeatAsync"/>. It outlasts ResendAfter only while a quorum has not answered.</summary>
+    /// <summary>One round of <see cref="RepeatAsync"/>. It waits longer than ResendAfter only while a quorum has not answered.</summary>
     private async Task<TResult?> AskPatientlyAsync<TReply, TResult>(
         Round<TReply, TResult> round, FrameType type, ulong id, IMessage request, TimeSpan timeout, CancellationToken cancellation)
     {

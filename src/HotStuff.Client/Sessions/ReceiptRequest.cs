@@ -10,7 +10,7 @@ namespace HotStuff.Client.Sessions;
 /// </summary>
 internal sealed class ReceiptRequest() : TaskCompletionSource<CommandResult>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
-    // Each replica's latest, as with votes.
+    // Each replica's latest signature, as with votes.
     private readonly Dictionary<ReplicaId, (SegmentResults Results, ReceiptSignature Signature)> _signed = [];
 
     /// <summary>The signers' epoch.</summary>
@@ -32,7 +32,7 @@ internal sealed class ReceiptRequest() : TaskCompletionSource<CommandResult>(Tas
     /// <summary>Builds the receipt after completion. The chain must end at <see cref="Epoch"/>.</summary>
     public ProvenCommand Prove(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> result, EpochChain chain)
     {
-        // Only one answer has f+1 signatures, or the result would have come before.
+        // Only one answer has f+1 signatures, or the command would have been decided earlier.
         var same = _signed.Values
             .Where(signed => signed.Results.Find(signed.Results.FirstSequence).Result.Span.SequenceEqual(result.Span))
             .GroupBy(signed => signed.Results.Execution!.Value.Height)

@@ -47,7 +47,7 @@ internal sealed class ReplicaLink(Validator validator, ClientOptions options, Cl
     /// </summary>
     public Epoch ClaimedEpoch => new(Volatile.Read(ref _claimedEpoch));
 
-    /// <summary>The timestamp of its last results, or 0. Every working replica sends those of every batch.</summary>
+    /// <summary>The timestamp of the replica's last results, or 0. Every working replica sends the results of every batch.</summary>
     public long RepliedAt => Volatile.Read(ref _repliedAt);
 
     /// <summary>Guarded by the lock of the command session.</summary>
@@ -66,7 +66,7 @@ internal sealed class ReplicaLink(Validator validator, ClientOptions options, Cl
 
     public Welcome? Welcome => _connection?.Welcome;
 
-    /// <summary>The last attempt's refusal, or null.</summary>
+    /// <summary>The last attempt's rejection, or null.</summary>
     public Refused? Refusal { get; private set; }
 
     /// <summary>Why the link is down.</summary>
@@ -226,8 +226,8 @@ internal sealed class ReplicaLink(Validator validator, ClientOptions options, Cl
 
     /// <summary>Requires the replica's signature on chains with signed commands.</summary>
     /// <remarks>
-    /// Results, epochs and addresses are exempt, since they have their own proofs. Postponements only cause delay. A refused connection
-    /// equals a failed one.
+    /// Results, epochs and addresses are exempt, since they have their own proofs. Postponements only cause delay. A rejected connection
+    /// has the same effect as a failed one.
     /// </remarks>
     private bool Handle(FrameType type, ReadOnlySequence<byte> bytes, FrameSender sender)
     {
@@ -340,14 +340,14 @@ internal sealed class ReplicaDialer(TlsMode mode, Genesis genesis, IIdentityKeys
 {
     private long? _plainSince;
 
-    /// <summary>Why TLS did not authenticate the peer, as the end of a sentence; null if it did, or without TLS.</summary>
+    /// <summary>Why TLS did not authenticate the peer, phrased to follow "it" in a message; null if it did, or without TLS.</summary>
     public string? Doubt { get; private set; }
 
-    /// <summary>Whether the replica refused an unencrypted connection. Later ones use TLS, if allowed.</summary>
+    /// <summary>Whether the replica rejected an unencrypted connection. Later ones use TLS, if allowed.</summary>
     public bool IsTlsRequired { get; set; }
 
     /// <exception cref="SocketException">The replica is unreachable.</exception>
-    /// <exception cref="IOException">The connection ended or was refused.</exception>
+    /// <exception cref="IOException">The connection was closed or rejected.</exception>
     public async Task<Stream> ConnectAsync(Validator validator, CancellationToken cancellation)
     {
         Doubt = null;
@@ -370,7 +370,7 @@ internal sealed class ReplicaDialer(TlsMode mode, Genesis genesis, IIdentityKeys
         }
         catch (IOException exception) when (mode == TlsMode.Auto && !genesis.Limits.SignedCommands)
         {
-            // Replicas of the first release mistake the handshake for an oversized frame.
+            // Replicas of data format 1 mistake the handshake for an oversized frame.
             _plainSince = time.GetTimestamp();
             throw new IOException("it seems to know no TLS", exception);
         }

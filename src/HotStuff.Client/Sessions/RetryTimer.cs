@@ -29,7 +29,7 @@ internal sealed class RetryTimer(ClientOptions options)
         }
     }
 
-    /// <summary>The timeout of a request that has timed out so many times before.</summary>
+    /// <summary>The timeout of a request, given how many times it has already timed out.</summary>
     public TimeSpan TimeoutAfter(int timeouts)
     {
         // However slow the chain was, a request is retried before its caller gives up.

@@ -6,7 +6,7 @@ namespace HotStuff.Client.Sessions;
 
 /// <summary>Collects the replies to one request. Only the first reply of each validator counts. Thread-safe.</summary>
 /// <param name="replicas">The recipients.</param>
-/// <param name="enough">The number of replies that ends an undecided round, if more replicas were asked.</param>
+/// <param name="enough">The number of replies that ends an undecided round, even if more replicas were asked.</param>
 internal abstract class Round<TReply, TResult>(EpochLinks replicas, int enough = int.MaxValue)
 {
     private ReplicaSet _answered;
@@ -99,8 +99,8 @@ internal sealed class QueryRound(EpochLinks replicas, Height atLeast) : Round<Qu
 }
 
 /// <summary>
-/// One request for a key's proof. It succeeds when f+1 replicas prove the same checkpoint, and fails if a quorum has no proof. The result
-/// lacks handovers.
+/// One request for a key's proof. It succeeds when f+1 replicas send proofs for the same checkpoint, and fails if a quorum has no proof.
+/// The result lacks handovers.
 /// </summary>
 internal sealed class ProofRound(EpochLinks replicas, ReadOnlyMemory<byte> key, Height atLeast)
     : Round<QueryReply, StateProofContent>(replicas)
@@ -109,7 +109,7 @@ internal sealed class ProofRound(EpochLinks replicas, ReadOnlyMemory<byte> key, 
     private int _lacking;
     private int _denied;
 
-    /// <summary>Whether f+1 replicas proved the key at some checkpoint.</summary>
+    /// <summary>Whether f+1 replicas sent a valid proof for the key, at any checkpoint.</summary>
     public bool IsProven()
     {
         lock (Gate)

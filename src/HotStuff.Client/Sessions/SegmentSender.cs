@@ -6,16 +6,16 @@ namespace HotStuff.Client.Sessions;
 /// <summary>Sends batches, and retries them until they are answered. Not thread-safe.</summary>
 /// <remarks>
 /// One replica, the batch's gateway, is responsible for disseminating it. All other copies are marked as retries, which replicas answer
-/// from their client table or hold back. So a retry costs the chain's links little. The rules:
+/// from their client table or delay. So a retry uses little bandwidth between replicas. The rules:
 /// <list type="bullet">
-/// <item>On a timeout, the wait and the number of recipients double.</item>
+/// <item>Each timeout doubles the next timeout and the number of recipients.</item>
 /// <item>If the gateway disconnects, another takes over at once. In a new epoch, every replica gets a retry at once.</item>
 /// <item>If the gateway rejects the batch, another takes over after the wait that the rejection asks for.</item>
 /// </list>
 /// </remarks>
 internal sealed class SegmentSender(ClientOptions options, Links links)
 {
-    // Keeps a batch that all replicas reject from circling at network speed.
+    // Keeps a batch that all replicas reject from being resent in a tight loop.
     private static readonly TimeSpan MinPostponement = TimeSpan.FromMilliseconds(10);
 
     private readonly TimeProvider _time = options.TimeProvider;
@@ -41,7 +41,7 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
     {
         foreach (var segment in _new)
         {
-            // SendDue may have come first.
+            // SendDue may have sent it already.
             if (segment.Gateway is null)
                 SendToGateway(segment);
         }
@@ -76,7 +76,7 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
             SendToGateway(segment);
     }
 
-    /// <summary>Schedules a batch for another gateway if its own has rejected it. Only the first rejection counts.</summary>
+    /// <summary>Schedules a batch for another gateway if its current gateway has rejected it. Only the first rejection counts.</summary>
     public bool TryPostpone(PendingSegment segment, ReplicaLink from, TimeSpan retryAfter)
     {
         if (segment.Gateway != from || segment.NeedsGatewayAt is not null)
@@ -196,7 +196,7 @@ internal sealed class PendingSegment(long firstSequence, int count, Submit messa
 
     public long CreatedAt { get; } = createdAt;
 
-    /// <summary>The replica that got the latest unmarked copy; null before the first send.</summary>
+    /// <summary>The replica that received the latest copy not marked as a retry; null before the first send.</summary>
     public ReplicaLink? Gateway { get; set; }
 
     public GatewayLatency.Assignment? Assignment { get; set; }
@@ -207,18 +207,18 @@ internal sealed class PendingSegment(long firstSequence, int count, Submit messa
     /// <summary>Start of the current wait for an answer.</summary>
     public long SentAt { get; set; }
 
-    /// <summary>How many waits have expired.</summary>
+    /// <summary>How many times the batch has timed out.</summary>
     public int Timeouts { get; set; }
 
     public bool WasOverloaded { get; set; }
 
-    /// <summary>Whether it exceeded the overall timeout. Retries continue, to avoid a sequence gap.</summary>
+    /// <summary>Whether the batch exceeded the overall timeout. Retries continue, to avoid a sequence gap.</summary>
     public bool HasTimedOut { get; set; }
 
     /// <summary>The client's epoch at the first send.</summary>
     public Epoch SentIn { get; set; }
 
-    /// <summary>Committee positions that rejected it permanently.</summary>
+    /// <summary>Committee positions that rejected the batch permanently.</summary>
     public ReplicaSet RefusedBy;
 
     public Submit AsRetry() => new() { Segment = Message.Segment, Retry = true };

@@ -85,7 +85,7 @@ internal sealed class Session : IAsyncDisposable
         var start = _options.TimeProvider.GetTimestamp();
         // Leave half of the time for the request, even if a connection hangs.
         await WaitForAllAsync(timeout / 2, cancellation);
-        // On a busy machine all handshakes are slow. A quorum is worth most of the time, and a first connection all of it.
+        // On a busy machine all handshakes are slow. Wait up to 80% of the timeout for a quorum, and all of it for a first connection.
         for (var tenths = 5; tenths < 10 && Hopeless is null; tenths++)
         {
             var replicas = Links.Latest;
@@ -100,10 +100,10 @@ internal sealed class Session : IAsyncDisposable
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 
-    /// <summary>Why an epoch must not be taken for the current one, in one line; otherwise null.</summary>
+    /// <summary>Why an epoch must not be treated as the current one, in one line; otherwise null.</summary>
     /// <remarks>
-    /// Claims are not proofs. They count if f+1 validators make them, so that one is honest, or if no connected validator contradicts
-    /// them. A liar therefore achieves no more than by staying silent. An epoch with a proven successor is always outdated.
+    /// Claims are not proofs. They count if f+1 validators make them, so that one is honest, or if no connected validator contradicts them.
+    /// A faulty validator therefore gains no more by lying than by staying silent. An epoch with a verified successor is always outdated.
     /// </remarks>
     public string? WhyOutdated(EpochLinks epoch)
     {
@@ -119,7 +119,7 @@ internal sealed class Session : IAsyncDisposable
             : null;
     }
 
-    /// <summary>Waits until the latest proven epoch is not outdated. Returns false on timeout.</summary>
+    /// <summary>Waits until the latest verified epoch is not outdated. Returns false on timeout.</summary>
     public async Task<bool> WaitForProofAsync(TimeSpan timeout, CancellationToken cancellation)
     {
         var start = _options.TimeProvider.GetTimestamp();
@@ -245,7 +245,7 @@ internal sealed class Session : IAsyncDisposable
             _quorum.TrySetResult();
     }
 
-    // Requires f+1 refusals for this reason, so that one is honest.
+    // Requires f+1 rejections for this reason, so that one is honest.
     private string? Refused(Refused.Types.Reason reason)
     {
         var present = Links.Present;
