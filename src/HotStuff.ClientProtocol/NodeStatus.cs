@@ -37,13 +37,15 @@ public sealed record NodeStatus
     /// </summary>
     public View? Floor { get; init; }
 
-    /// <summary>Whether it abstains after a start, while recovering its votes from peers. If it lost any, n-f peers must answer.</summary>
+    /// <summary>
+    /// Whether the replica abstains after a start, while recovering its votes from peers. If it lost any votes, n-f peers must answer.
+    /// </summary>
     public bool IsRemembering { get; init; }
 
-    /// <summary>Whether it is about to stop. It answers until then.</summary>
+    /// <summary>Whether the replica is about to stop. It keeps responding until then.</summary>
     public bool IsStopping { get; init; }
 
-    /// <summary>The unverified certificate of its highest certified block.</summary>
+    /// <summary>The unverified certificate of the replica's highest certified block.</summary>
     public QuorumCertificate? HighestCertified { get; init; }
 
     /// <summary>Connected, authenticated peers, 0 to n-1.</summary>
@@ -107,7 +109,7 @@ public sealed record NodeStatus
     public NodeResources Resources { get; init; } = new();
 }
 
-/// <summary>A node's resource usage since process start. CPU, memory and GC figures cover the whole process.</summary>
+/// <summary>A node's resource usage since process start. CPU, memory and GC metrics cover the whole process.</summary>
 public sealed record NodeResources
 {
     /// <summary>The user-mode part of <see cref="NodeStatus.CpuSeconds"/>, in seconds.</summary>
@@ -137,6 +139,8 @@ public sealed record NodeResources
     /// <summary>Bytes received on the client port.</summary>
     public long ClientBytesReceived { get; init; }
 
-    /// <summary>Disk flushes for safety records and their blocks. Each serves all pending writes. 0 unless durability is fsync.</summary>
+    /// <summary>
+    /// Number of fsyncs of safety records and their blocks. Each covers all pending writes. 0 unless durability is fsync.
+    /// </summary>
     public long Flushes { get; init; }
 }

@@ -25,7 +25,7 @@ internal sealed record StateProofContent
     /// <summary>The key's entry, or its neighbours if absent.</summary>
     public ImmutableArray<EntryProof> Entries { get; init; } = [];
 
-    /// <summary>Whether the replicas sign the value itself, as for checkpoints of pages. There are no entries then.</summary>
+    /// <summary>Whether the replicas sign the value itself, as for incremental snapshots. There are no entries then.</summary>
     public bool IsValueSigned { get; init; }
 
     /// <summary>The value if <see cref="IsValueSigned"/>; null for an absent key.</summary>

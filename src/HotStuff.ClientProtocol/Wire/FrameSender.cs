@@ -7,7 +7,7 @@ namespace HotStuff.ClientProtocol;
 /// <summary>The send queue of a client connection, on either side. <paramref name="taken"/> runs after each written piece.</summary>
 internal sealed class FrameSender(int maxQueuedBytes, Traffic? traffic = null, Action? taken = null) : SendQueue(maxQueuedBytes, PieceBytes)
 {
-    // Writing in pieces shows whether the peer still reads.
+    // Writing in pieces shows whether the peer is still reading.
     private const int PieceBytes = 128 * 1024;
 
     /// <summary>Sends or queues a frame; false if full or closed.</summary>

@@ -22,7 +22,7 @@ internal static class KeyProofValues
             Signature = UnsafeByteOperations.UnsafeWrap(signature.Bytes),
         };
 
-    /// <summary>Signs a value of a checkpoint of pages.</summary>
+    /// <summary>Signs a value from an incremental snapshot.</summary>
     public static KeyProof ToWire(StateProofContent value, IReplicaSigner signer)
     {
         var wire = ToWire(value.Epoch, value.Height, value.Block, 0, [], signer.Sign(value.FindStatement(out _)));
