@@ -5,12 +5,12 @@ using Microsoft.AspNetCore.Http;
 namespace HotStuff.Web;
 
 /// <summary>
-/// Keeps the port available in a connection flood by evicting the longest idle connection. Health has reserved capacity, so probes succeed
-/// under full load.
+/// Keeps the port available in a connection flood by evicting the longest idle connection. The health endpoints have reserved capacity, so
+/// probes succeed under full load.
 /// </summary>
 internal sealed class HttpConnections(TimeProvider time)
 {
-    /// <summary>Maximum concurrent requests, excluding health.</summary>
+    /// <summary>Maximum concurrent requests, excluding health checks.</summary>
     public const int Most = 256;
 
     /// <summary>Maximum connections, excluding closing ones.</summary>

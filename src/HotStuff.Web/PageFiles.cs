@@ -7,7 +7,7 @@ using Microsoft.Net.Http.Headers;
 
 namespace HotStuff.Web;
 
-/// <summary>The page's embedded files.</summary>
+/// <summary>The live page's embedded files.</summary>
 public static class PageFiles
 {
     private const string Prefix = "page/";
@@ -20,7 +20,7 @@ public static class PageFiles
             .Order(StringComparer.Ordinal)];
 
     /// <summary>The text of a file.</summary>
-    /// <exception cref="FileNotFoundException">There is none of that name.</exception>
+    /// <exception cref="FileNotFoundException">There is no file of that name.</exception>
     public static string Read(string name)
     {
         using var reader = new StreamReader(Open(name));

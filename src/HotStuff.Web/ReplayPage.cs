@@ -3,7 +3,7 @@ namespace HotStuff.Web;
 /// <summary>The live page as one standalone file that replays a finished run.</summary>
 public static class ReplayPage
 {
-    /// <summary>Makes the page.</summary>
+    /// <summary>Creates the page.</summary>
     /// <param name="trace">JSON for <c>Page/replay.js</c>, with &lt; escaped as by the default encoder.</param>
     /// <exception cref="ArgumentException">The trace could close its script element.</exception>
     public static string Create(string trace)

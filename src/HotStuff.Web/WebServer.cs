@@ -44,13 +44,13 @@ public sealed class WebServer : IAsyncDisposable
         Address = address;
     }
 
-    /// <summary>The page's URL.</summary>
+    /// <summary>The live page's URL.</summary>
     public Uri Address { get; }
 
     internal NodeMetrics Metrics => _metrics.Metrics;
 
     /// <summary>Starts the server, and returns once it listens.</summary>
-    /// <exception cref="SettingsException">The address cannot be listened on.</exception>
+    /// <exception cref="SettingsException">The address cannot be bound.</exception>
     /// <exception cref="ConfigurationProblemException">The token or the certificate cannot be read.</exception>
     public static Task<WebServer> StartAsync(HttpSettings settings, IOperatedNode node, CancellationToken cancellation = default) =>
         StartAsync(settings, HttpFiles.Load(settings), node, cancellation);
@@ -200,7 +200,9 @@ public sealed class WebServer : IAsyncDisposable
         return next(context);
     }
 
-    /// <summary>Declares that a status has all its values. OpenAPI takes properties without setters for optional and nullable.</summary>
+    /// <summary>
+    /// Declares all properties of the node status as required. OpenAPI treats properties without setters as optional and nullable.
+    /// </summary>
     private static Task RequireAll(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken cancellation)
     {
         if (context.JsonTypeInfo.Type == typeof(NodeDescription))
@@ -225,7 +227,7 @@ public sealed class WebServer : IAsyncDisposable
         document.Security = [new OpenApiSecurityRequirement { [new OpenApiSecuritySchemeReference(Token, document)] = [] }, []];
     }
 
-    /// <summary>Leaves signals to the node.</summary>
+    /// <summary>Leaves signal handling to the node.</summary>
     private sealed class NodeLifetime : IHostLifetime
     {
         public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -9,11 +9,11 @@ internal readonly record struct AccessVerdict(int Status, string Reason = "", bo
     public bool IsAllowed => Status == 0;
 }
 
-/// <summary>Access control of the HTTP port. Remote callers without the token may only read health.</summary>
+/// <summary>Access control of the HTTP port. Remote callers without the token may only read the health endpoints.</summary>
 /// <remarks>
 /// Local callers have full access, but only under a local name or the configured host: DNS rebinding also arrives locally, under a foreign
-/// name. Cross-site requests are refused, except reads of the page and of health. Cookies ignore ports, so each replica has its own cookie
-/// name.
+/// name. Cross-site requests are rejected, except reads of the live page and the health endpoints. Cookies ignore ports, so each replica
+/// has its own cookie name.
 /// </remarks>
 internal sealed class AccessRule(AccessToken? token, string host, string cookie)
 {

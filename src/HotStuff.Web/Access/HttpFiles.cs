@@ -5,7 +5,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Web;
 
 /// <summary>The HTTP port's files, read before the node starts so that errors surface early. The server takes ownership.</summary>
-/// <param name="Token">Null restricts remote callers to health.</param>
+/// <param name="Token">Null restricts remote callers to the health endpoints.</param>
 /// <param name="Certificate">Null means plain HTTP.</param>
 /// <param name="Credentials">The gateway's optional key and grant.</param>
 internal sealed record HttpFiles(AccessToken? Token, CertificateFile? Certificate, ClientCredentials? Credentials)

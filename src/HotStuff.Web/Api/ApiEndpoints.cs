@@ -61,7 +61,7 @@ internal static class ApiEndpoints
         : Problems.Of(StatusCodes.Status400BadRequest, $"n is {most}; allowed are 1 to {IOperatedNode.MaxBlocks}");
 }
 
-/// <summary>Errors as RFC 9457 describes them.</summary>
+/// <summary>Error responses in the format of RFC 9457.</summary>
 internal static class Problems
 {
     /// <summary>Takes a status of 400 to 599, which supplies the title, and a one-line detail.</summary>

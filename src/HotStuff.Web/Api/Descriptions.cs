@@ -108,7 +108,7 @@ internal sealed class NodeDescription
     /// <summary>Process uptime, in seconds.</summary>
     public double UptimeS => Math.Round(_status.Uptime.TotalSeconds, 1);
 
-    /// <summary>Processor time, in seconds.</summary>
+    /// <summary>CPU time, in seconds.</summary>
     public double CpuS => Math.Round(_status.CpuSeconds, 2);
 
     /// <summary>Resident memory, in MiB.</summary>
@@ -123,16 +123,16 @@ internal sealed class NodeDescription
     /// <summary>Stored pieces of evidence.</summary>
     public int Evidence => _status.EvidenceCount;
 
-    /// <summary>Whether an operator paused it.</summary>
+    /// <summary>Whether an operator paused the replica.</summary>
     public bool Paused => _node.IsPaused;
 
-    /// <summary>Whether it has caught up.</summary>
+    /// <summary>Whether the replica is ready, as the readiness endpoint reports.</summary>
     public bool Ready => _isReady;
 
     /// <summary>Management cluster members, one line each.</summary>
     public IReadOnlyList<string> Members => [.. (_node.Ops?.Members ?? []).Select(member => member.ToString())];
 
-    /// <summary>Nonzero refusal counts since the start, by reason.</summary>
+    /// <summary>Nonzero rejection counts since the start, by reason.</summary>
     public IReadOnlyDictionary<string, long> Refusals => _node.Counters.Refusals.ToDictionary(
         refusal => Names.Of(refusal.Key), refusal => refusal.Value, StringComparer.Ordinal);
 }

@@ -8,8 +8,8 @@ using Microsoft.AspNetCore.Http;
 namespace HotStuff.Web;
 
 /// <summary>
-/// Server-sent events of the live page: <c>frame</c> for every replica's frames, <c>node</c> every second, and <c>blocks</c> twice a second
-/// if changed. Slow readers miss frames.
+/// Server-sent events of the live page: <c>frame</c> for every replica's frames, <c>node</c> every second, and <c>blocks</c> twice per
+/// second if changed. Slow readers miss frames.
 /// </summary>
 internal sealed class LiveFeed(IOperatedNode node, NodeObserver observer, TimeProvider time, CancellationToken stopping)
 {
@@ -18,7 +18,7 @@ internal sealed class LiveFeed(IOperatedNode node, NodeObserver observer, TimePr
     private const int BeatsPerSecond = 2;
     private const int BeatsPerHeartbeat = 10 * BeatsPerSecond;
 
-    // More would delay the periodic events.
+    // Writing more frames in a row would delay the periodic events.
     private const int MaxFramesAtOnce = 64;
 
     private int _watchers;

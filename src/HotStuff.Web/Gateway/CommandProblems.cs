@@ -10,7 +10,7 @@ internal static class CommandProblems
     public static ProblemHttpResult Of(int status, HotStuffClientException failure) =>
         Of(status, failure.Reason.ToString(), failure.Message, failure.MayHaveRun);
 
-    /// <summary>A 4xx becomes 503 if the command may have run: callers take 4xx as proof that sending it again is safe.</summary>
+    /// <summary>A 4xx becomes 503 if the command may have run: callers treat 4xx as a guarantee that a retry is safe.</summary>
     public static ProblemHttpResult Of(int status, string code, string detail, bool mayHaveRun = false) => TypedResults.Problem(
         detail,
         statusCode: mayHaveRun && status < StatusCodes.Status500InternalServerError ? StatusCodes.Status503ServiceUnavailable : status,

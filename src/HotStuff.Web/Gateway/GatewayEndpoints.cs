@@ -19,7 +19,7 @@ namespace HotStuff.Web;
 /// </summary>
 internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfiguration> present)
 {
-    /// <summary>Further concurrent requests are refused.</summary>
+    /// <summary>Further concurrent requests are rejected.</summary>
     public const int MaxUnderWay = 1024;
 
     private const string Bytes = "application/octet-stream";

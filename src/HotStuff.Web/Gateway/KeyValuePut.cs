@@ -11,8 +11,8 @@ internal readonly record struct PutOutcome(CommandResult Result, bool HadValue, 
 
 /// <summary>Sets a key's value, and finds out whether the key had one.</summary>
 /// <remarks>
-/// The store's put does not tell, and its result cannot change: results are replicated state. A new operation would split a chain whose
-/// replicas run different releases. So the write is a compare-and-swap, whose success proves the previous state.
+/// The store's put does not report this, and its result format cannot change, because results are replicated state. A new operation would
+/// split a chain whose replicas run different versions. So the write is a compare-and-swap, whose success confirms the previous state.
 /// </remarks>
 internal static class KeyValuePut
 {
@@ -43,7 +43,7 @@ internal static class KeyValuePut
         _ => null,
     };
 
-    /// <summary>Returns null if the value is too long for a result, or the answer is not one of a key-value store.</summary>
+    /// <summary>Returns null if the value is too long for a result, or the answer does not come from a key-value store.</summary>
     /// <remarks>The read is ordered, because replicas may never agree on a stale read of a key that keeps changing.</remarks>
     private static async Task<KeyValueResult?> TryReadAsync(IHotStuffClient client, byte[] key, CancellationToken cancellation)
     {

@@ -10,7 +10,8 @@ namespace HotStuff.Web;
 /// <summary>Serves the meters <c>HotStuff</c> and <c>System.Runtime</c> in the text format of Prometheus.</summary>
 internal sealed class MetricsExport(NodeMetrics metrics) : IDisposable
 {
-    // Slightly above any instrument's label combinations. Series are preallocated, so the default of 2000 would take megabytes.
+    // Slightly above the number of label combinations of any instrument. Series are preallocated, so the default of 2000 would take
+    // megabytes.
     private const int MaxSeries = 64;
 
     private readonly MeterProvider _provider = Sdk.CreateMeterProviderBuilder()

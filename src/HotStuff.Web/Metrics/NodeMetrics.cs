@@ -39,7 +39,7 @@ internal sealed class NodeMetrics : IDisposable
         Counter("hotstuff.snapshots_fetched", "{snapshot}", "Snapshots fetched from other replicas", () => node.Counters.SnapshotsFetched);
     }
 
-    /// <summary>Whether a collector listens.</summary>
+    /// <summary>Whether a collector is listening.</summary>
     public bool IsObserved => _answering.Enabled;
 
     public bool IsOfAnotherNode(Instrument instrument) =>
