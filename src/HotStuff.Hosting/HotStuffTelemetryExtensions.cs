@@ -20,7 +20,7 @@ public static class HotStuffTelemetryExtensions
 
     /// <summary>
     /// Collects the source <c>HotStuff</c> (<see cref="CommandTraces.SourceName"/>), and makes <c>hotstuff.traces.enabled</c> default to
-    /// on. <c>hotstuff.traces.sample</c> sets the share of commands traced.
+    /// on. <c>hotstuff.traces.sample</c> sets the fraction of commands traced.
     /// </summary>
     public static TracerProviderBuilder AddHotStuffInstrumentation(this TracerProviderBuilder builder)
     {

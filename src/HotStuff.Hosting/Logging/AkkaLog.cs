@@ -18,7 +18,7 @@ internal static class AkkaLog
     {
         var logger = loggers.CreateLogger(CategoryOf(entry.LogClass));
         var level = LevelOf(entry.LogLevel());
-        // The text already says what the operator must mend.
+        // The text already says what the operator must fix.
         var cause = entry.Cause is ConfigurationProblemException ? null : entry.Cause;
         if (logger.IsEnabled(level))
             logger.Log(level, default, new Entry(entry, PlainText.Of(text)), cause, static (entry, _) => entry.ToString());

@@ -49,7 +49,7 @@ internal sealed class LogLevelOverride : IPostConfigureOptions<LoggerFilterOptio
 
     private static void Replace(LoggerFilterOptions options, string[] categories, LogLevel level)
     {
-        // Provider-specific rules take precedence, so each such provider needs its own.
+        // Provider-specific rules take precedence, so each such provider needs its own rule.
         var providers = options.Rules.Select(rule => rule.ProviderName).Append(null).Distinct(StringComparer.Ordinal).ToList();
         foreach (var rule in options.Rules.Where(IsReplaced).ToList())
             options.Rules.Remove(rule);

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace HotStuff.Hosting;
 
-/// <summary>Under <c>hotstuff rehearse</c>, runs the state machine and ends the process before the host makes another service.</summary>
+/// <summary>Under <c>hotstuff rehearse</c>, runs the state machine and exits the process before the host creates another service.</summary>
 internal static class HostRehearsal
 {
     public static void AddIfAsked(IServiceCollection services)

@@ -36,7 +36,7 @@ internal sealed class HostedReplica(ReplicaNode node, NodeServices services) : I
         try
         {
             var services = await NodeServices.StartAsync(node, setup, log, cancellationToken);
-            // A long replay of blocks must not hold up the host's health checks.
+            // A long replay of blocks must not delay the host's health checks.
             await SayReadyAsync(node, log).WaitAsync(ReadyBound, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return new HostedReplica(node, services);
         }
@@ -61,7 +61,7 @@ internal sealed class HostedReplica(ReplicaNode node, NodeServices services) : I
     public async ValueTask DisposeAsync()
     {
         await services.DisposeAsync();
-        // Do not wait again after StopAsync gave up.
+        // Do not wait again after StopAsync timed out.
         if (!_isGivenUp)
             await Node.StopAsync();
     }

@@ -20,7 +20,7 @@ internal sealed class NodeServices(IDisposable? traces) : IAsyncDisposable
     public NodeMetrics? Metrics => _web?.Metrics;
 
     /// <summary>Finds unusable addresses before the replica joins consensus.</summary>
-    /// <exception cref="SettingsException">An address cannot be listened on, or needs authentication.</exception>
+    /// <exception cref="SettingsException">An address cannot be bound, or needs authentication.</exception>
     public static void CheckPorts(ReplicaSetup setup, ReplicaAddress own)
     {
         var ports = own.Ports;

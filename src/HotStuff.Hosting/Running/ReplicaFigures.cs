@@ -34,7 +34,7 @@ internal sealed class ReplicaFigures : IAsyncDisposable
         using var timer = new PeriodicTimer(Interval);
         do
         {
-            // A failed replica's closed store ends this loop.
+            // If the replica has failed, its closed store throws, which ends this loop.
             if (metrics.IsObserved)
                 await metrics.RefreshAsync();
         }

@@ -80,7 +80,7 @@ internal sealed class ReplicaService(
         }
         catch (OperationCanceledException) when (host.ApplicationStopping.IsCancellationRequested)
         {
-            // Stopping during startup is no failure.
+            // Stopping during startup is not a failure.
             return;
         }
 

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Options;
 
 namespace HotStuff.Hosting;
 
-/// <summary>Makes the options of a host's client.</summary>
+/// <summary>Creates the options of a host's client.</summary>
 internal sealed class ClientConfiguration(
     IOptions<HotStuffClientOptions> options, ReplicaConfiguration replica, IHostEnvironment environment, StartFailure failure)
 {

@@ -24,7 +24,9 @@ internal static class ClientSection
         }
     }
 
-    /// <summary>Durations without a unit. .NET reads them as days, and released hosts keep that meaning.</summary>
+    /// <summary>
+    /// Durations without a unit. .NET reads them as days. That meaning is kept for compatibility with hosts of data format 2.
+    /// </summary>
     public static IEnumerable<IConfigurationSection> DurationsInDays(IConfiguration configuration) =>
         configuration.GetSection(Name).GetChildren().Where(setting => int.TryParse(setting.Value, provider: null, out _)
             && EnvironmentKeys.Find(setting.Key, Properties.Keys) is { } name && Properties[name].PropertyType == typeof(TimeSpan?));

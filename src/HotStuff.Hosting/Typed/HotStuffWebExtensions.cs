@@ -19,8 +19,8 @@ namespace HotStuff.Hosting;
 public static class HotStuffWebExtensions
 {
     /// <summary>
-    /// Lets all endpoints of the host read JSON as the replicas do: unknown, missing or null members are refused, and enums are names.
-    /// Otherwise an old program silently drops a new member, and a missing price is 0.
+    /// Makes all endpoints of the host read JSON as the replicas do: unknown, missing or null members are rejected, and enums are names.
+    /// Otherwise an old binary would silently drop a new member, and a missing number, such as a price, would be read as 0.
     /// </summary>
     public static IServiceCollection AddStrictJson(this IServiceCollection services) => services
         .Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true)
@@ -32,9 +32,9 @@ public static class HotStuffWebExtensions
             json.Converters.Add(new JsonStringEnumConverter());
         });
 
-    /// <summary>Answers the client's exceptions as problem details (RFC 9457), with <c>code</c> and <c>mayHaveRun</c>.</summary>
+    /// <summary>Returns the client's exceptions as problem details (RFC 9457), with <c>code</c> and <c>mayHaveRun</c>.</summary>
     /// <remarks>A failure after which the command may have run is never a 4xx.</remarks>
-    /// <typeparam name="TCode">The enum that the rules give to <c>Refuse</c>. Codes with other names get 409.</typeparam>
+    /// <typeparam name="TCode">The enum that the state machine passes to <c>Refuse</c>. Codes with other names get 409.</typeparam>
     /// <param name="app">The application.</param>
     /// <param name="status">The HTTP status of each code.</param>
     public static IApplicationBuilder UseRefusals<TCode>(this IApplicationBuilder app, Func<TCode, int> status)
@@ -60,10 +60,11 @@ public static class HotStuffWebExtensions
     }
 
     /// <summary>
-    /// Serves the changes as server-sent events: <c>id</c> is the number, <c>event</c> the command's name, and <c>data</c> has height,
-    /// time, command and answer. They begin after the header <c>Last-Event-ID</c> or the parameter <c>after</c>, or else now.
+    /// Serves the change feed as server-sent events: <c>id</c> is the number, <c>event</c> the command's name, and <c>data</c> has height,
+    /// time, command and answer. The stream starts after the change named by the header <c>Last-Event-ID</c> or the parameter <c>after</c>,
+    /// or else with the next change.
     /// </summary>
-    /// <remarks>Changes show all commands. Restrict the endpoint, for example with <c>RequireAuthorization</c>.</remarks>
+    /// <remarks>The change feed exposes all commands. Restrict the endpoint, for example with <c>RequireAuthorization</c>.</remarks>
     public static IEndpointConventionBuilder MapChanges(this IEndpointRouteBuilder routes, string pattern) =>
         routes.MapGet(pattern, ServeChangesAsync);
 
@@ -77,7 +78,7 @@ public static class HotStuffWebExtensions
             return;
         }
 
-        // An open stream would hold the host's shutdown up.
+        // An open stream would delay the host's shutdown.
         var stopping = http.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
         try
@@ -91,13 +92,13 @@ public static class HotStuffWebExtensions
         }
         catch (HotStuffException exception)
         {
-            // After the first event the reader connects again, and then learns the reason.
+            // Once the stream has started, no error can be sent. The subscriber reconnects and then gets the reason.
             if (!http.Response.HasStarted)
                 await ProblemOf<RefusalKind>(exception, _ => 409)!.ExecuteAsync(http);
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
-            // The reader has left, or the host stops.
+            // The subscriber has disconnected, or the host is stopping.
         }
     }
 

@@ -5,10 +5,12 @@ using Microsoft.Extensions.Logging;
 
 namespace HotStuff.Hosting;
 
-/// <summary>An idle chain has no blocks, so each host sends a command when a timer or a version is due. One honest host suffices.</summary>
+/// <summary>
+/// An idle chain has no blocks, so each host submits a command when a timer or a version upgrade is due. One honest host suffices.
+/// </summary>
 internal sealed class Ticker(ReplicaService service, TypedClient client, ILoggerFactory loggers) : BackgroundService
 {
-    // Random pauses let the first host's command serve the others.
+    // Random pauses usually let one host submit first, so the others do not need to.
     private const int ShortestPauseMs = 50;
     private const int LongestPauseMs = 300;
 
@@ -22,7 +24,7 @@ internal sealed class Ticker(ReplicaService service, TypedClient client, ILogger
         }
         catch (Exception problem) when (problem is OperationCanceledException or ObjectDisposedException)
         {
-            // A host that is disposed without a stop would log this as a failure.
+            // A host that is disposed without being stopped would otherwise log this as a failure.
         }
     }
 
@@ -54,7 +56,7 @@ internal sealed class Ticker(ReplicaService service, TypedClient client, ILogger
     }
 }
 
-/// <summary>Logs the exceptions of commands and queries. Any client can cause them, so their rate is bounded.</summary>
+/// <summary>Logs the exceptions of commands and queries. Any client can cause them, so logging is rate-limited.</summary>
 internal sealed class TypedFailures(ILogger log)
 {
     private const int MostInMinute = 10;
