@@ -97,7 +97,7 @@ public sealed class CommandClient : IAsyncDisposable
 
     /// <summary>Runs a command. Streamed lines go to <paramref name="onLine"/>. Cancellation leaves the connection unusable.</summary>
     /// <returns>The result; null when a stream ends.</returns>
-    /// <exception cref="CommandProblemException">The node refused the command, or it failed.</exception>
+    /// <exception cref="CommandProblemException">The node rejected the command, or it failed.</exception>
     /// <exception cref="CommandConnectionException">The connection broke.</exception>
     public async Task<CommandResult?> RunAsync(IReadOnlyList<string> words, Action<string> onLine, CancellationToken cancellation = default)
     {

@@ -103,7 +103,7 @@ public sealed class CommandHost : IAsyncDisposable
         }
         catch (Exception exception)
         {
-            // A bug costs only this connection.
+            // A bug closes only this connection.
             _context.Log.Note($"a connection of an operator failed: {exception.Message.ReplaceLineEndings(" ")}");
         }
         finally

@@ -16,10 +16,12 @@ public sealed record CommandHostOptions
     /// <summary>The required access token, or null.</summary>
     public string? Token { get; init; }
 
-    /// <summary>The certificates; null: no TLS. Belongs to the <see cref="CommandHost"/>.</summary>
+    /// <summary>The certificates; null: no TLS. Owned by the <see cref="CommandHost"/>.</summary>
     public CommandSecurity? Security { get; init; }
 
-    /// <summary>Maximum connections. A further one replaces the longest idle, or is refused if all are busy.</summary>
+    /// <summary>
+    /// Maximum connections. A further connection replaces the one that has been idle longest, or is rejected if all are busy.
+    /// </summary>
     public int MaxConnections { get; init; } = 32;
 
     /// <summary>Timeout for the TLS handshake, the first message, and the rest of a started message.</summary>

@@ -31,7 +31,7 @@ internal sealed class CommandSession(
                     is CallerMessage.Run run
                 && await AnswerAsync(frames, run.Words, stop))
             {
-                // The condition serves each command.
+                // The loop condition serves each command.
             }
         }
         catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException or AuthenticationException

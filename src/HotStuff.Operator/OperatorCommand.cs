@@ -33,7 +33,7 @@ public sealed record OperatorCommand
     /// <summary>The syntax after the palette's name: <c>down -a ADDRESS</c>, <c>level [LEVEL]</c>.</summary>
     public string Usage => string.Join(' ', [Name, .. WrittenOptions, .. WrittenOperand]);
 
-    // More would not fit a line; help for the palette lists them.
+    // More than four options would not fit on a line; the palette's help lists them.
     private IEnumerable<string> WrittenOptions => Options.Count > 4 ? ["[OPTION...]"] : Options.Select(option => option.Usage);
 
     private string[] WrittenOperand => Operand is null ? [] : NeedsOperand ? [Operand] : [$"[{Operand}]"];
@@ -53,6 +53,6 @@ public sealed record CommandOption(string Name, string LongName, string? Value, 
     /// <summary>The syntax without brackets.</summary>
     public string Written => Value is null ? Name : $"{Name} {Value}";
 
-    /// <summary>Whether a word is its name.</summary>
+    /// <summary>Whether a word is the option's short or long name.</summary>
     public bool IsNamed(string word) => word == Name || word == LongName;
 }

@@ -5,7 +5,7 @@ namespace HotStuff.Operator;
 /// <summary>The commands' access to the process.</summary>
 /// <param name="Member">The process, with or without a replica.</param>
 /// <param name="Log">The process's log.</param>
-/// <param name="Kill">Ends the process without cleanup.</param>
+/// <param name="Kill">Kills the process without cleanup.</param>
 public sealed record OperatorContext(IOpsMember Member, ILogControl Log, Action Kill)
 {
     /// <summary>The replica's name, or <c>seed</c>.</summary>

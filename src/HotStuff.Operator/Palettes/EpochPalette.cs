@@ -68,7 +68,7 @@ internal sealed class EpochPalette : ICommandPalette
         var epoch = node.Configuration;
         var neighbours = node.Neighbours;
         var joining = neighbours.Next?.Committee.Members.Except(epoch.Committee.Members).ToList() ?? [];
-        // Once a quorum of this epoch has signed a snapshot, it can serve it without the departed replicas.
+        // Once a quorum of this epoch has signed a snapshot, the epoch's replicas can serve that snapshot without the departed replicas.
         var areNeeded = status.Checkpoint <= neighbours.End;
         var left = string.Join(", ", neighbours.Left);
         return CommandResult.Fields(
@@ -148,7 +148,7 @@ internal sealed class EpochPalette : ICommandPalette
             throw new CommandProblemException(withoutKeys);
         if (chain.Behind is { } behind)
         {
-            // If it started before it was announced, its peers reject it.
+            // If the new replica started before it was announced, its peers reject it.
             await node.AnnounceAsync(next, file, cancellation);
             throw new CommandProblemException(
                 $"{behind.Replica.Replica} has executed height {behind.Status!.Executed.Number} of {chain.Height.Number}: "
