@@ -7,7 +7,7 @@ namespace HotStuff.Host;
 
 internal static class Program
 {
-    /// <summary>The program, with the commands that this build has.</summary>
+    /// <summary>The command line, with the commands that this build includes.</summary>
     public static HostCommandLine CommandLine { get; } = new(
 #if LABORATORY
         [.. LaboratoryCommands.All, .. OperatingCommands.Of(new NodeFaults())]);
