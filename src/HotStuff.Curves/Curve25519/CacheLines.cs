@@ -19,7 +19,7 @@ internal static class CacheLines
         return array;
     }
 
-    /// <summary>Begins to load a word of an array from <see cref="Allocate"/>. An unused read does not do that.</summary>
+    /// <summary>Prefetches a word of an array from <see cref="Allocate"/>. A plain read whose result is unused would not do that.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static unsafe void Prefetch(ref ulong word)
     {

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 namespace HotStuff.Curves;
 
 /// <summary>
-/// Verifies one key's Ed25519 signatures with precomputed tables, several times as fast as without. Immutable and thread-safe.
+/// Verifies one key's Ed25519 signatures with precomputed tables, several times as fast as without tables. Immutable and thread-safe.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -19,8 +19,8 @@ internal sealed class Ed25519Verifier
     public const int KeySize = EdwardsPoint.Size;
     public const int SignatureSize = EdwardsPoint.Size + Scalar.Size;
 
-    // The base table costs 512 KiB and 5 ms once; each key costs 52 KiB and 0.25 ms. Wider digits save at most a tenth while cached, and
-    // are slower otherwise.
+    // The base table costs 512 KiB and 5 ms once; each key costs 52 KiB and 0.25 ms. Wider digits save at most 10% while the tables are in
+    // the CPU cache, and are slower otherwise.
     private const int BaseWidth = 8;
     private const int KeyWidth = 5;
     private const int KeySpacing = 2;
@@ -30,7 +30,7 @@ internal sealed class Ed25519Verifier
     private readonly byte[] _key;
     private readonly Lazy<WindowTable?> _table;
 
-    /// <summary>Takes a 32-byte key; an invalid one verifies nothing. The table is built on first use.</summary>
+    /// <summary>Takes a 32-byte key. With an invalid key, every verification fails. The table is built on first use.</summary>
     public Ed25519Verifier(ReadOnlySpan<byte> key)
     {
         _key = key.ToArray();

@@ -52,7 +52,7 @@ internal struct EdwardsPoint
         return isPoint;
     }
 
-    /// <summary>1/Z of several points by one inversion.</summary>
+    /// <summary>Computes 1/Z of several points with a single inversion.</summary>
     public static void InvertZ(ReadOnlySpan<EdwardsPoint> points, Span<FieldElement> inverses)
     {
         // Montgomery's trick (1987): store prefix products, invert the total, then remove the factors in reverse.
@@ -71,7 +71,7 @@ internal struct EdwardsPoint
         }
     }
 
-    /// <summary>Compares the point's encoding, given its 1/Z.</summary>
+    /// <summary>Whether the given bytes are the point's encoding. The caller supplies 1/Z.</summary>
     public static bool IsEncodedBy(in EdwardsPoint p, in FieldElement inverseZ, ReadOnlySpan<byte> encoding)
     {
         FieldElement.Mul(p.X, inverseZ, out var x);
@@ -84,7 +84,7 @@ internal struct EdwardsPoint
     }
 
     /// <summary>Whether eight times the point is neutral.</summary>
-    /// <remarks>x = 0 for orders 1 and 2, y = 0 for order 4, and x^2 = -y^2 for order 8, of which the double has y = 0.</remarks>
+    /// <remarks>x = 0 for orders 1 and 2, and y = 0 for order 4. For order 8, x^2 = -y^2, because twice such a point has y = 0.</remarks>
     public static bool HasSmallOrder(in EdwardsPoint p)
     {
         FieldElement.Sqr(p.X, out var product);
@@ -105,7 +105,7 @@ internal struct EdwardsPoint
         FieldElement.Normalize(t, out r.T);
     }
 
-    /// <summary>r = p + q. r may be p or q.</summary>
+    /// <summary>r = p + q. r may alias p or q.</summary>
     public static void Add(in EdwardsPoint p, in EdwardsPoint q, out EdwardsPoint r)
     {
         FieldElement.Sub(q.Y, q.X, out var minus);
@@ -130,7 +130,7 @@ internal struct EdwardsPoint
         }
     }
 
-    /// <summary>r = 2p. r may be p.</summary>
+    /// <summary>r = 2p. r may alias p.</summary>
     public static void Double(in EdwardsPoint p, out EdwardsPoint r)
     {
         FieldElement.Sqr(p.X, out var a);

@@ -1,6 +1,6 @@
 namespace HotStuff.Curves;
 
-/// <summary>The inverse.</summary>
+/// <summary>Inversion.</summary>
 internal readonly partial struct FieldElement
 {
     // 9 * 30 bits hold twice p with a sign.

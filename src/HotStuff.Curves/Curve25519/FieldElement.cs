@@ -10,7 +10,7 @@ namespace HotStuff.Curves;
 /// </remarks>
 internal readonly partial struct FieldElement
 {
-    /// <summary>Length of the encoding: little-endian.</summary>
+    /// <summary>Length of the little-endian encoding, in bytes.</summary>
     public const int Size = 32;
 
     internal const int LimbBits = 51;

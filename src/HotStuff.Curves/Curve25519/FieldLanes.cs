@@ -4,7 +4,7 @@ using System.Runtime.Intrinsics.X86;
 
 namespace HotStuff.Curves;
 
-/// <summary>Eight numbers modulo p = 2^255 - 19 side by side, for AVX-512.</summary>
+/// <summary>Eight numbers modulo p = 2^255 - 19, one per SIMD lane, for AVX-512.</summary>
 /// <remarks>
 /// Five signed 51-bit limbs, as integers in doubles. Sums and differences are exact and need no carry. A <em>reduced</em> number has limb
 /// magnitudes of at most 2^50 + 2^14. Multiplication requires every limb product below 2^103, and returns reduced numbers.
@@ -133,7 +133,7 @@ internal readonly struct FieldLanes
             a.L4 - c4 + (c3 * scale));
     }
 
-    /// <summary>The number with the reduced limbs of one lane.</summary>
+    /// <summary>Converts the reduced limbs of one lane to a field element.</summary>
     public static FieldElement ToElement(double l0, double l1, double l2, double l3, double l4)
     {
         // Adding 4p makes every limb non-negative.

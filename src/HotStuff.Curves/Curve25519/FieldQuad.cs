@@ -4,20 +4,21 @@ using System.Runtime.Intrinsics.X86;
 
 namespace HotStuff.Curves;
 
-/// <summary>Four numbers side by side, for AVX2. Limbs, bounds and method are those of <see cref="FieldLanes"/>.</summary>
-/// <remarks>That type takes eight times as long without AVX-512, since the compiler keeps its halves in memory.</remarks>
+/// <summary>Four numbers, one per SIMD lane, for AVX2. Limbs, bounds and method are those of <see cref="FieldLanes"/>.</summary>
+/// <remarks>Without AVX-512, that type takes eight times as long, since the compiler keeps the halves of its vectors in memory.</remarks>
 [method: MethodImpl(MethodImplOptions.AggressiveInlining)]
 internal readonly struct FieldQuad(
     Vector256<double> l0, Vector256<double> l1, Vector256<double> l2, Vector256<double> l3, Vector256<double> l4)
 {
-    // AVX2 converts no doubles to integers. Adding 1.5 * 2^52 puts one of at most 2^51 in magnitude into the mantissa bits.
+    // AVX2 cannot convert doubles to 64-bit integers. Adding 1.5 * 2^52 puts an integer of at most 2^51 in magnitude into the mantissa
+    // bits.
     private const double LowBias = 1.5 * (1UL << 52);
 
     internal readonly Vector256<double> L0 = l0, L1 = l1, L2 = l2, L3 = l3, L4 = l4;
 
     public static bool IsSupported => Avx2.IsSupported && Fma.IsSupported;
 
-    /// <summary>a * b lane by lane, reduced. Low parts are summed as integers, as the high parts are. r may be a or b.</summary>
+    /// <summary>a * b lane by lane, reduced. Low parts are summed as integers, as the high parts are. r may alias a or b.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static void Mul(in FieldQuad a, in FieldQuad b, out FieldQuad r)
     {
@@ -91,7 +92,7 @@ internal readonly struct FieldQuad(
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static long Bias(int k) => unchecked(FieldLanes.Bias(k) - ((k + 1 + (19 * (4 - k))) * BitConverter.DoubleToInt64Bits(LowBias)));
 
-    // AVX2 multiplies no 64-bit integers.
+    // AVX2 has no 64-bit integer multiplication.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector256<long> Nineteen(Vector256<long> v) => (v << 4) + v + v + v;
 

@@ -18,8 +18,8 @@ internal readonly struct LaneSum : IPointSum
     private const int LaneDoubles = 40;
     private const int MemorySize = 3 * LaneDoubles;
 
-    // Cache-aligned sums and factors. On the stack they could straddle cache lines and would be cleared on every call, which takes a fifth
-    // more time.
+    // Cache-aligned sums and factors. On the stack they could straddle cache lines and would be zeroed on every call, which takes 20% more
+    // time.
     [ThreadStatic]
     private static double[]? s_memory;
 
@@ -29,7 +29,7 @@ internal readonly struct LaneSum : IPointSum
     private readonly double[] _memory;
     private readonly int _start;
 
-    /// <summary>The neutral point. A thread has one sum at a time.</summary>
+    /// <summary>Starts at the neutral point. Each thread can use only one sum at a time.</summary>
     public LaneSum()
     {
         _memory = s_memory ??= CacheLines.Allocate<double>(MemorySize, out s_start);
@@ -62,7 +62,7 @@ internal readonly struct LaneSum : IPointSum
         left = new FieldLanes(Spread(point.L0), Spread(point.L1), Spread(point.L2), Spread(point.L3), Spread(point.L4));
         FieldLanes.Mul(left, right, out left);
 
-        // E = B - A, H = B + A, F = D - C, G = D + C: 51.
+        // E = B - A, H = B + A, F = D - C, G = D + C: 51 bits.
         Finish(
             new FieldLanes(Cross(left.L0), Cross(left.L1), Cross(left.L2), Cross(left.L3), Cross(left.L4)), ref left, ref right, out point);
     }
@@ -86,7 +86,7 @@ internal readonly struct LaneSum : IPointSum
             Permute(point.L4, 0b11_01_01_00));
         FieldLanes.Mul(left, right, out left);
 
-        // E = 2 XY, H = -XX - YY, F = YY - XX - 2 ZZ, G = YY - XX: 52, and so carried.
+        // E = 2 XY, H = -XX - YY, F = YY - XX - 2 ZZ, G = YY - XX: 52 bits, so they need a carry.
         Finish(
             FieldLanes.Carry(new FieldLanes(Combine(left.L0), Combine(left.L1), Combine(left.L2), Combine(left.L3), Combine(left.L4))),
             ref left, ref right, out point);

@@ -11,7 +11,7 @@ internal struct QuadSum : IPointSum
     // X, Y, T, Z.
     private FieldQuad _point;
 
-    /// <summary>The neutral point.</summary>
+    /// <summary>Starts at the neutral point.</summary>
     public QuadSum() => _point = new FieldQuad(Vector256.Create(0.0, 1, 0, 1), default, default, default, default);
 
     public static bool IsSupported => FieldQuad.IsSupported;

@@ -7,10 +7,10 @@ namespace HotStuff.Curves;
 /// </summary>
 internal readonly struct Scalar
 {
-    /// <summary>Length of the encoding: little-endian.</summary>
+    /// <summary>Length of the little-endian encoding, in bytes.</summary>
     public const int Size = 32;
 
-    /// <summary>Input bytes of <see cref="Reduce"/>.</summary>
+    /// <summary>Input size of <see cref="Reduce"/>, in bytes.</summary>
     public const int WideSize = 64;
 
     /// <summary>Maximum bit length.</summary>
@@ -54,7 +54,7 @@ internal readonly struct Scalar
         return r._w3 < L3 || (r._w3 == L3 && r._w2 == 0 && (r._w1 < C1 || (r._w1 == C1 && r._w0 < C0)));
     }
 
-    /// <summary>64 bytes modulo L.</summary>
+    /// <summary>Reduces a 64-byte number modulo L.</summary>
     public static Scalar Reduce(ReadOnlySpan<byte> source)
     {
         // Add each upper word times its weight modulo L to the lower four. The sum is below 2^256 + 4 * 2^64 * 2^252.

@@ -54,7 +54,7 @@ internal sealed class WindowTable
     public void AddTo<T>(ref T sum, in Scalar scalar)
         where T : struct, IPointSum
     {
-        // A sum takes two entries at a time: zeros complete the last pair of each round.
+        // A sum adds two entries at a time, so zero digits pad the last pair of each round.
         var pair = 2 * _spacing;
         Span<int> digits = stackalloc int[(_digits + pair - 1) / pair * pair];
         digits.Clear();

@@ -87,7 +87,7 @@ internal struct Point<T>
         return IsInfinity(difference);
     }
 
-    /// <summary>The affine coordinates; false for infinity.</summary>
+    /// <summary>Converts to affine coordinates; false for the point at infinity.</summary>
     public static bool TryToAffine(in Point<T> p, out Affine<T> r)
     {
         T.Invert(p.Z, out var inverse);

@@ -150,7 +150,7 @@ internal static class SecretMultiplication
         }
     }
 
-    /// <summary>1 if a - b = difference went below zero.</summary>
+    /// <summary>The borrow of the subtraction a - b = difference: 1 if it went below zero, otherwise 0.</summary>
     private static ulong Borrow(ulong a, ulong b, ulong difference) => ((~a & b) | ((~a | b) & difference)) >> 63;
 
     private static void FillTable<T>(in Point<T> p, Span<Point<T>> table)

@@ -13,7 +13,9 @@ internal static class DivisionSteps
     private const long StepMask = (1L << StepBits) - 1;
     private const int MaxLimbs = 13;
 
-    /// <summary>Inverts a number below p, destroying it. The result is from p to 5p, and a multiple of p for 0.</summary>
+    /// <summary>
+    /// Inverts a number below p, overwriting the input. The result is from p to 5p, and is a multiple of p if the number is 0.
+    /// </summary>
     /// <remarks><paramref name="modulusInverse"/> is 1/p modulo 2^30. All spans have equal length.</remarks>
     public static void Invert(ReadOnlySpan<long> modulus, long modulusInverse, Span<long> number, Span<long> inverse)
     {
@@ -37,7 +39,7 @@ internal static class DivisionSteps
             Apply(matrix, f, g);
         }
 
-        // d takes the sign of f. It is from -2p to p; adding 3p gives p to 5p.
+        // Multiply d by the sign of f. It is from -2p to p; adding 3p gives p to 5p.
         var sign = f[^1] < 0 ? -1 : 1;
         var carry = 0L;
         for (var i = 0; i < d.Length; i++)

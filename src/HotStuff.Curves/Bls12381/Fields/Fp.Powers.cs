@@ -26,7 +26,7 @@ internal readonly partial struct Fp
     /// <summary>1 / a, and 0 for 0.</summary>
     public static void Invert(in Fp a, out Fp r) => Power(a, InverseExponent, out r);
 
-    /// <summary>A square root; false if there is none. a at most (8, 1).</summary>
+    /// <summary>Computes a square root; false if there is none. Requires a at most (8, 1).</summary>
     /// <remarks>a^((p - 3) / 4) is 1 / sqrt(a) for a square a.</remarks>
     public static bool TrySqrt(in Fp a, out Fp r)
     {
@@ -36,7 +36,10 @@ internal readonly partial struct Fp
         return Equal(square, a);
     }
 
-    /// <summary>True with r = sqrt(u / v) if that exists, else false with r = sqrt(z u / v). v is nonzero, z a non-square.</summary>
+    /// <summary>
+    /// Returns true with r = sqrt(u / v) if that root exists, otherwise false with r = sqrt(z u / v). v must be nonzero. z must be the
+    /// non-square 11, because sqrt(-z) is hard-coded.
+    /// </summary>
     /// <remarks>
     /// RFC 9380, F.2.1.2. u v (u v^3)^((p - 3) / 4) is sqrt(u / v) or sqrt(-u / v). Multiplying the latter by sqrt(-z) gives sqrt(z u / v).
     /// </remarks>

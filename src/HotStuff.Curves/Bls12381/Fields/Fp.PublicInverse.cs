@@ -1,6 +1,6 @@
 namespace HotStuff.Curves;
 
-/// <summary>The inverse of a public number.</summary>
+/// <summary>Variable-time inversion, for non-secret numbers.</summary>
 internal readonly partial struct Fp
 {
     // 13 * 30 bits hold twice p with a sign.

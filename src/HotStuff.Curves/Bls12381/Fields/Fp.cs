@@ -12,7 +12,7 @@ namespace HotStuff.Curves;
 /// </remarks>
 internal readonly partial struct Fp : IField<Fp>
 {
-    /// <summary>Length of the encoding: big-endian.</summary>
+    /// <summary>Length of the big-endian encoding, in bytes.</summary>
     public const int Size = 48;
 
     internal readonly ulong L0, L1, L2, L3, L4, L5, L6;
@@ -106,7 +106,7 @@ internal readonly partial struct Fp : IField<Fp>
     /// <inheritdoc/>
     public static void TimesThreeB(in Fp a, out Fp r) => Times(a, 12, out r);
 
-    /// <summary>b for an all-ones mask, a for zero.</summary>
+    /// <summary>Returns b for an all-ones mask, and a for a zero mask.</summary>
     public static void Select(in Fp a, in Fp b, ulong mask, out Fp r) =>
         r = new Fp(
             Choose(a.L0, b.L0, mask), Choose(a.L1, b.L1, mask), Choose(a.L2, b.L2, mask),
@@ -120,14 +120,14 @@ internal readonly partial struct Fp : IField<Fp>
         return (plain.L0 | plain.L1 | plain.L2 | plain.L3 | plain.L4 | plain.L5 | plain.L6) == 0;
     }
 
-    /// <summary>Equality modulo p. b at most (8, any).</summary>
+    /// <summary>Equality modulo p. Requires b at most (8, any).</summary>
     public static bool Equal(in Fp a, in Fp b)
     {
         Sub(a, b, out var difference);
         return IsZero(difference);
     }
 
-    /// <summary>The sign of RFC 9380, sgn0.</summary>
+    /// <summary>The sign function sgn0 of RFC 9380.</summary>
     public static bool IsOdd(in Fp a)
     {
         a.ToPlain(out var plain);
@@ -170,7 +170,7 @@ internal readonly partial struct Fp : IField<Fp>
         return r;
     }
 
-    /// <summary>high * 2^256 + low modulo p, from 64 bytes, big-endian: uniform numbers from uniform bytes.</summary>
+    /// <summary>Computes high * 2^256 + low modulo p from 64 big-endian bytes. Uniform bytes give a uniform number.</summary>
     public static void FromUniform(ReadOnlySpan<byte> source, out Fp r)
     {
         Span<byte> padded = stackalloc byte[Size];

@@ -62,7 +62,7 @@ internal partial struct Fp12
         Fp6.AddLowered(r.C1, other, out r.C1);
     }
 
-    /// <summary>r = a^(p^6): the inverse, where a is of order dividing p^6 + 1. C1 becomes (2, 1).</summary>
+    /// <summary>r = a^(p^6), which is the inverse if the order of a divides p^6 + 1. The bound of C1 becomes (2, 1).</summary>
     public static void Conjugate(in Fp12 a, out Fp12 r)
     {
         r.C0 = a.C0;
@@ -70,7 +70,7 @@ internal partial struct Fp12
         Fp6.Lower(r.C1, out r.C1);
     }
 
-    /// <summary>r = 1 / a, of a public number.</summary>
+    /// <summary>r = 1 / a. Variable-time, so a must not be secret.</summary>
     public static void Invert(in Fp12 a, out Fp12 r)
     {
         Fp6Wide.Mul(a.C0, a.C0, out var norm);

@@ -115,7 +115,7 @@ internal struct Fp2 : IField<Fp2>
         Conjugate(r, out r);
     }
 
-    /// <summary>r = 1 / a, and 0 for 0, of a public number.</summary>
+    /// <summary>r = 1 / a, and 0 for 0. Variable-time, so a must not be secret.</summary>
     public static void InvertPublic(in Fp2 a, out Fp2 r)
     {
         Norm(a, out var norm);
@@ -130,10 +130,10 @@ internal struct Fp2 : IField<Fp2>
     /// <summary>Requires b at most (8, any).</summary>
     public static bool Equal(in Fp2 a, in Fp2 b) => Fp.Equal(a.C0, b.C0) & Fp.Equal(a.C1, b.C1);
 
-    /// <summary>The sign of the point encoding: that of c1, or of c0 where c1 is zero.</summary>
+    /// <summary>The sign in the point encoding: the sign of c1, or of c0 if c1 is zero.</summary>
     public static bool IsLarge(in Fp2 a) => Fp.IsLarge(a.C1) | (Fp.IsZero(a.C1) & Fp.IsLarge(a.C0));
 
-    /// <summary>A square root of a public number; false if there is none.</summary>
+    /// <summary>Computes a square root; false if there is none. Variable-time, so the input must not be secret.</summary>
     /// <remarks>
     /// Let s = sqrt(c0^2 + c1^2). Then x^2 = (c0 + s) / 2 or (c0 - s) / 2, whichever is a square, and y = c1 / 2x. If x = 0, then c1 = 0
     /// and -c0 is a square.

@@ -8,7 +8,7 @@ internal struct Fp2Wide
 {
     internal FpWide C0, C1;
 
-    /// <summary>r = a * b: three products. The limbs' bounds of a and b multiply to at most 8.</summary>
+    /// <summary>r = a * b, with three multiplications. The limb bounds of a and b must multiply to at most 8.</summary>
     public static void Mul(in Fp2 a, in Fp2 b, out Fp2Wide r)
     {
         Fp.Add(a.C0, a.C1, out var sumA);
@@ -26,7 +26,7 @@ internal struct Fp2Wide
             (t2 - t0 - t1).StoreUnsafe(ref r.C1.Limbs[0], (nuint)i);
         }
 
-        // c1 = a0 b1 + a1 b0 is non-negative, which subtracting bounds cannot show.
+        // c1 = a0 b1 + a1 b0 is non-negative. Subtracting the tracked bounds would lose that fact, so its bound is set directly.
         r.C0.Bound = WideBound.OfDifference(v0.Bound, v1.Bound);
         r.C1.Bound = new WideBound(
             0,
@@ -34,7 +34,7 @@ internal struct Fp2Wide
             v0.Bound.Limb + v1.Bound.Limb + v2.Bound.Limb);
     }
 
-    /// <summary>r = a * a: (a0 + a1)(a0 - a1) + 2 a0 a1 u. a at most (8, 4).</summary>
+    /// <summary>r = a * a: (a0 + a1)(a0 - a1) + 2 a0 a1 u. Requires a at most (8, 4).</summary>
     public static void Sqr(in Fp2 a, out Fp2Wide r)
     {
         Fp.Add(a.C0, a.C1, out var sum);

@@ -65,7 +65,7 @@ internal struct Fp6
         r.C0 = c0;
     }
 
-    /// <summary>r = 1 / a, of a public number.</summary>
+    /// <summary>r = 1 / a. Variable-time, so a must not be secret.</summary>
     public static void Invert(in Fp6 a, out Fp6 r)
     {
         // With t0 = a0^2 - xi a1 a2, t1 = xi a2^2 - a0 a1, t2 = a1^2 - a0 a2: 1 / a = (t0 + t1 v + t2 v^2) / (a0 t0 + xi (a2 t1 + a1 t2)).

@@ -5,7 +5,9 @@ internal struct Fp6Wide
 {
     internal Fp2Wide C0, C1, C2;
 
-    /// <summary>r = a * b: six products in Fp2 (Devegili, O hEigeartaigh, Scott, Dahab, 2006). Limbs' bounds at most 1 and 2.</summary>
+    /// <summary>
+    /// r = a * b: six products in Fp2 (Devegili, O hEigeartaigh, Scott, Dahab, 2006). Requires limb bounds of at most 1 and 2.
+    /// </summary>
     public static void Mul(in Fp6 a, in Fp6 b, out Fp6Wide r)
     {
         Fp2Wide.Mul(a.C0, b.C0, out var v0);
@@ -34,7 +36,7 @@ internal struct Fp6Wide
         KnowProduct(a.MaxBound * b.MaxBound, ref r);
     }
 
-    /// <summary>r = a * (b0 + b1 v): five products in Fp2. Limbs' bounds at most 1 and 2.</summary>
+    /// <summary>r = a * (b0 + b1 v): five products in Fp2. Requires limb bounds of at most 1 and 2.</summary>
     public static void MulBySparse(in Fp6 a, in Fp2 b0, in Fp2 b1, out Fp6Wide r)
     {
         Fp2Wide.Mul(a.C0, b0, out var v0);

@@ -4,7 +4,7 @@ namespace HotStuff.Curves;
 
 /// <summary>
 /// Worst-case bound: value below <see cref="Value"/> * p, limbs below <see cref="Limb"/> * 2^56. Only debug builds track and check it. It
-/// is independent of the actual values, so one run of a formula proves its bounds for all inputs.
+/// is independent of the actual values, so one run of a formula checks its bounds for all inputs.
 /// </summary>
 internal readonly record struct FpBound(int Value, int Limb)
 {

@@ -6,7 +6,7 @@ namespace HotStuff.Curves;
 /// <summary>Multiplication and reduction, by columns as in <see cref="Fp"/>.</summary>
 internal partial struct FpWide
 {
-    /// <summary>r = a * b with limbs below 2^56, when the bounds of the operands' limbs multiply to at most 33.</summary>
+    /// <summary>r = a * b, with limbs below 2^56. The operands' limb bounds must multiply to at most 33.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static void Mul(in Fp a, in Fp b, out FpWide r)
     {

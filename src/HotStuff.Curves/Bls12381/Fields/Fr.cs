@@ -11,7 +11,7 @@ namespace HotStuff.Curves;
 /// </remarks>
 internal readonly struct Fr : IEquatable<Fr>
 {
-    /// <summary>Length of the encoding: big-endian.</summary>
+    /// <summary>Length of the big-endian encoding, in bytes.</summary>
     public const int Size = 32;
 
     private const ulong R0 = 0xffffffff00000001, R1 = 0x53bda402fffe5bfe, R2 = 0x3339d80809a1d805, R3 = 0x73eda753299d7d48;
@@ -142,7 +142,7 @@ internal readonly struct Fr : IEquatable<Fr>
     /// <summary>1 / a, and 0 for 0.</summary>
     public Fr Invert() => Power(InverseExponent);
 
-    /// <summary>a to a public exponent of 64-bit limbs, the least significant first.</summary>
+    /// <summary>Raises this number to a public exponent, given as 64-bit limbs, least significant first.</summary>
     public Fr Power(ReadOnlySpan<ulong> exponent)
     {
         var result = One;
@@ -173,7 +173,7 @@ internal readonly struct Fr : IEquatable<Fr>
 
     private Fr ToPlain() => this * new Fr(1, 0, 0, 0);
 
-    /// <summary>The low half of t + a * b + carry; returns the high half.</summary>
+    /// <summary>Computes t + a * b + carry: outputs the low half, and returns the high half.</summary>
     private static ulong Step(ulong t, ulong a, ulong b, ulong carry, out ulong low)
     {
         var sum = Math.BigMul(a, b) + t + carry;

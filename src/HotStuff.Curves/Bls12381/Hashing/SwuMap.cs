@@ -5,8 +5,8 @@ namespace HotStuff.Curves;
 /// and denominators apart to avoid inversions.
 /// </summary>
 /// <remarks>
-/// Branches on hashes, which is safe because messages are public. Coefficients come in ascending order. The x numerator's degree exceeds
-/// its denominator's by one; the y degrees are equal.
+/// The code branches on hash values, which is safe because messages are public. Coefficients come in ascending order. The x numerator's
+/// degree exceeds its denominator's by one; the y degrees are equal.
 /// </remarks>
 internal sealed class SwuMap(Fp a, Fp b, Fp z, Fp[] xNumerator, Fp[] xDenominator, Fp[] yNumerator, Fp[] yDenominator)
 {

@@ -26,7 +26,7 @@ public sealed class BlsPublicKey : IEquatable<BlsPublicKey>
         G2.TryReadCompressed(source, out var point) && G2.IsInSubgroup(point) ? new BlsPublicKey(point) : null;
 
     /// <summary>Sums keys to verify a <see cref="BlsSignature.TryAggregate"/> result. Sound only with proofs of possession.</summary>
-    /// <exception cref="ArgumentException">There is no key, or they cancel each other.</exception>
+    /// <exception cref="ArgumentException">There are no keys, or the keys cancel each other.</exception>
     public static BlsPublicKey Aggregate(IEnumerable<BlsPublicKey> keys)
     {
         var sum = Point<Fp2>.Infinity;

@@ -6,7 +6,7 @@ namespace HotStuff.Bls12381;
 /// <summary>A secret key or key share, from 1 to r - 1, in pinned memory. Thread-safe, except during <see cref="Dispose"/>.</summary>
 public sealed class BlsSecretKey : IDisposable
 {
-    /// <summary>Bytes of the encoding: big-endian.</summary>
+    /// <summary>Length of the big-endian encoding, in bytes.</summary>
     public const int Size = Fr.Size;
 
     private readonly Fr[] _scalar = GC.AllocateArray<Fr>(1, pinned: true);

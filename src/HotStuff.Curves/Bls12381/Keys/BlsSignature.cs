@@ -3,10 +3,10 @@ namespace HotStuff.Bls12381;
 /// <summary>Signatures are G1 points: 48 bytes compressed, or 96 uncompressed, which saves the reader a square root.</summary>
 public static class BlsSignature
 {
-    /// <summary>Bytes of a compressed signature.</summary>
+    /// <summary>Size of a compressed signature in bytes.</summary>
     public const int CompressedSize = G1.CompressedSize;
 
-    /// <summary>Bytes of an uncompressed signature.</summary>
+    /// <summary>Size of an uncompressed signature in bytes.</summary>
     public const int UncompressedSize = G1.UncompressedSize;
 
     /// <summary>
@@ -31,7 +31,7 @@ public static class BlsSignature
     internal static bool TryRead(ReadOnlySpan<byte> signature, out Affine<Fp> point) =>
         signature.Length == CompressedSize ? G1.TryReadCompressed(signature, out point) : G1.TryReadUncompressed(signature, out point);
 
-    /// <summary>Writes the form that fits the length; false for infinity.</summary>
+    /// <summary>Writes the compressed or uncompressed form, depending on the destination's length; false for infinity.</summary>
     internal static bool TryWrite(in Point<Fp> point, Span<byte> signature)
     {
         if (!Point<Fp>.TryToAffine(point, out var affine))

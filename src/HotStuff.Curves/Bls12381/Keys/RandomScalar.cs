@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 
 namespace HotStuff.Curves;
 
-/// <summary>Uniform numbers modulo r.</summary>
+/// <summary>Generates uniformly random numbers modulo r.</summary>
 internal static class RandomScalar
 {
     /// <summary>Draws from 1 to r - 1 by reducing 64 bytes. The bias is below 2^-256.</summary>

@@ -3,7 +3,9 @@ using System.Runtime.Intrinsics;
 
 namespace HotStuff.Curves;
 
-/// <summary>An element of <see cref="Fp12"/>: lane i has the coefficient of w^i, with w^6 = 1 + u. Lanes 6 and 7 are zero.</summary>
+/// <summary>
+/// An element of <see cref="Fp12"/> in SIMD form: lane i holds the coefficient of w^i, with w^6 = 1 + u. Lanes 6 and 7 are zero.
+/// </summary>
 internal struct Fp12Lanes
 {
     internal const int Coefficients = 6;

@@ -5,7 +5,7 @@ using System.Runtime.Intrinsics.X86;
 
 namespace HotStuff.Curves;
 
-/// <summary>Eight numbers modulo p side by side, for AVX-512.</summary>
+/// <summary>Eight numbers modulo p, one per SIMD lane, for AVX-512.</summary>
 /// <remarks>
 /// Eight 48-bit limbs, least significant first, as integers in doubles; not in Montgomery form. Each vector holds one limb of all eight
 /// numbers. Numbers and limbs are signed, so addition and subtraction work limb by limb. A <em>reduced</em> number is below p in magnitude,
@@ -24,13 +24,13 @@ internal struct FpLanes
 
     private Vector512<double> _limb;
 
-    /// <summary>Whether the processor has AVX-512 and does not slow down for it.</summary>
+    /// <summary>Whether the CPU supports AVX-512 and does not throttle its clock for it.</summary>
     public static bool IsSupported => Vector512.IsHardwareAccelerated && Avx512DQ.IsSupported;
 
     private static ReadOnlySpan<long> P =>
         [0xffffffffaaab, 0xb153ffffb9fe, 0xf6241eabfffe, 0x6730d2a0f6b0, 0x4b84f38512bf, 0x434bacd76477, 0xe69a4b1ba7b6, 0x1a0111ea397f];
 
-    /// <summary>Puts a number into a lane, reduced.</summary>
+    /// <summary>Stores a number in a lane, in reduced form.</summary>
     public static void Write(in Fp number, ref FpLanes lanes, int lane)
     {
         number.ToPlain(out var plain);
@@ -39,7 +39,7 @@ internal struct FpLanes
         var carry = 0L;
         for (var i = 0; i < Limbs; i++)
         {
-            // Limb i begins 8 i bits before a limb of 56 bits ends.
+            // 48-bit limb i starts 8 i bits before the end of a 56-bit limb.
             var bits = i == 0 ? source[0] : source[i - 1] >> (Fp.LimbBits - (8 * i));
             if (i is > 0 and < Limbs - 1)
                 bits |= source[i] << (8 * i);
@@ -49,7 +49,7 @@ internal struct FpLanes
         }
     }
 
-    /// <summary>Reads a reduced lane: (3, 1).</summary>
+    /// <summary>Reads a reduced lane. The result has the bound (3, 1).</summary>
     public static void Read(ref FpLanes lanes, int lane, out Fp number)
     {
         // Adding p makes the number positive.
@@ -68,7 +68,7 @@ internal struct FpLanes
         Fp.Mul(joined, FpConstants.RSquared, out number);
     }
 
-    // Limb i of 56 bits.
+    // Assembles 56-bit limb i from the 48-bit limbs.
     private static ulong Join(ReadOnlySpan<ulong> limbs, int i) =>
         ((limbs[i] >> (8 * i)) | (limbs[i + 1] << (LimbBits - (8 * i)))) & Fp.Mask;
 

@@ -46,7 +46,7 @@ internal struct FpLanesWide
         -0.1278160884608913, 0.4758850004069485, 0.34743884091211197, 0.031088207319209988,
     ];
 
-    /// <summary>start + left * right in each lane. r may be start.</summary>
+    /// <summary>r = start + left * right in each lane. r may alias start.</summary>
     /// <remarks>
     /// Column k sums all a_i * b_j with i + j = k. One fused multiply-add accumulates a product's upper bits. A second yields the exact
     /// rounding error, at most 2^47 (after Emmart, Zheng and Weems, 2018). A column's upper bits must stay below 2^99 in magnitude, so the
@@ -60,7 +60,7 @@ internal struct FpLanesWide
         var (b0, b1, b2, b3) = (right.Limb(0, choice), right.Limb(1, choice), right.Limb(2, choice), right.Limb(3, choice));
         var (b4, b5, b6, b7) = (right.Limb(4, choice), right.Limb(5, choice), right.Limb(6, choice), right.Limb(7, choice));
 
-        // Permute each limb one row ahead, because that takes as long as several products.
+        // Permute each limb one row ahead of its use, because a permutation takes as long as several products.
         choice = left.Choice;
         var a0 = left.Limb(0, choice);
         var a1 = left.Limb(1, choice);
@@ -121,7 +121,8 @@ internal struct FpLanesWide
     }
 
     /// <summary>
-    /// a - b - c modulo p, reduced; b only in the lanes of a mask. The difference is at most 32 p^2, with columns of at most 2^60.
+    /// Computes a - b - c modulo p, reduced; b is subtracted only in the lanes that the mask selects. The difference must be at most 32
+    /// p^2, with columns of at most 2^60.
     /// </summary>
     /// <remarks>
     /// Columns 8 to 15, carried to limbs, are multiplied by the remainders of their weights modulo p. That leaves less than 2^50 p. Its

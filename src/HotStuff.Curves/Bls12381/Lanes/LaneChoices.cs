@@ -10,7 +10,7 @@ namespace HotStuff.Curves;
 /// </remarks>
 internal static class LaneChoices
 {
-    /// <summary>Factor pairs per square.</summary>
+    /// <summary>Number of factor pairs in a squaring.</summary>
     internal const int Pairs = 4;
 
     // The coefficients of w^row a: w^6 is 1 + u.

@@ -1,8 +1,8 @@
 namespace HotStuff.Curves;
 
 /// <summary>
-/// The pairing in eight lanes: the same values as <see cref="AtePairing.MillerLoop"/> and <see cref="FinalExponentiation"/>, several times
-/// as fast.
+/// The pairing with eight SIMD lanes. It computes the same values as <see cref="AtePairing.MillerLoop"/> and
+/// <see cref="FinalExponentiation"/>, several times as fast.
 /// </summary>
 internal static class LanePairing
 {
@@ -54,7 +54,7 @@ internal static class LanePairing
         }
     }
 
-    /// <summary>The power of <see cref="FinalExponentiation"/>, in the same steps.</summary>
+    /// <summary>The same exponentiation as <see cref="FinalExponentiation"/>, in the same steps.</summary>
     private static void RaiseToFinalPower(ref TowerLanes tower)
     {
         // f^(p^6 - 1), then to the power of p^2 + 1.
@@ -105,7 +105,7 @@ internal static class LanePairing
     private static void RaiseToX(ref TowerLanes tower)
     {
         var a = tower.Value;
-        // Three times the power: see SqrTripled.
+        // Work with three times the power, as SqrTripled requires.
         tower.Scale(Three);
         for (var bit = 62; bit >= 0; bit--)
         {

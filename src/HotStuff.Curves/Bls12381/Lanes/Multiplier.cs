@@ -3,7 +3,9 @@ using System.Runtime.Intrinsics;
 
 namespace HotStuff.Curves;
 
-/// <summary>A right factor b0 + b1 u for <see cref="TowerLanes"/>, with b0 + b1 and the doubles of all three.</summary>
+/// <summary>
+/// A right factor b0 + b1 u for <see cref="TowerLanes"/>, with the precomputed sum b0 + b1 and twice each of these three values.
+/// </summary>
 internal struct Multiplier
 {
     // Adding 1.5 * 2^100 rounds to a multiple of 2^48.
@@ -11,7 +13,7 @@ internal struct Multiplier
 
     internal FpLanes C0, C1, Sum;
 
-    // Only after SetDoubled.
+    // Valid only after SetDoubled.
     internal FpLanes Twice0, Twice1, TwiceSum;
 
     /// <summary>Sets the factor. The sum has limb bound 2.</summary>
@@ -23,7 +25,7 @@ internal struct Multiplier
         AddUp();
     }
 
-    /// <summary>Sets the factor and its double. The sum is carried, so only the doubles have limb bound 2.</summary>
+    /// <summary>Sets the factor and twice the factor. The sum is carried, so only the doubled values have limb bound 2.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void SetDoubled(in Fp12Lanes b)
     {
@@ -46,7 +48,7 @@ internal struct Multiplier
         }
     }
 
-    /// <summary>Takes four lanes of each of two factors; each has the limbs of b0, then those of b1.</summary>
+    /// <summary>Combines four lanes from each of two factors. Each span holds the limbs of b0, then those of b1.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void Join(ReadOnlySpan<double> first, ReadOnlySpan<double> second)
     {

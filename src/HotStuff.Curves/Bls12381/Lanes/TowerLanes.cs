@@ -8,7 +8,7 @@ namespace HotStuff.Curves;
 /// <remarks>Comments state limb bounds other than 1, as defined by <see cref="FpLanesWide.AddProduct"/>.</remarks>
 internal struct TowerLanes
 {
-    // On the stack, half of the vectors would straddle cache lines.
+    // Aligned heap memory is used because on the stack, half of the vectors would straddle cache lines.
     [ThreadStatic]
     private static double[]? s_memory;
 
@@ -23,10 +23,10 @@ internal struct TowerLanes
 
     private Multiplier _factor, _lines;
 
-    // Sums of a0 b0, of a1 b1, of (a0 + a1)(b0 + b1), and one more.
+    // Accumulators for a0 b0, a1 b1 and (a0 + a1)(b0 + b1), and a fourth one for SqrTripled.
     private FpLanesWide _v0, _v1, _v2, _v3;
 
-    // Twice the value, partly negative. The upper columns stay zero.
+    // Twice the value, with some lanes negated. The upper columns stay zero.
     private FpLanesWide _addend0, _addend1;
 
     // Stays zero.
@@ -52,7 +52,7 @@ internal struct TowerLanes
         Reduce();
     }
 
-    /// <summary>Multiplies each coefficient by that of b: 3 products and 2 reductions.</summary>
+    /// <summary>Multiplies each coefficient by the corresponding coefficient of b: 3 products and 2 reductions.</summary>
     public void Scale(in Fp12Lanes b)
     {
         _factor.Set(b);
@@ -184,7 +184,7 @@ internal struct TowerLanes
             _twice0[i] = twice0;
             _twice1[i] = twice1;
 
-            // The second one is subtracted.
+            // The second addend is subtracted later, so its signs are inverted.
             _addend0[i] = FpLanesWide.Whole(twice0 * signs);
             _addend1[i] = FpLanesWide.Whole(twice1 * -signs);
         }

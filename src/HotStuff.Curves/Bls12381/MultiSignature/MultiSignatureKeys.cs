@@ -18,7 +18,7 @@ public sealed class MultiSignatureKeys : ParticipantKeys
 
     /// <summary>Imports published keys.</summary>
     /// <param name="keys">Participant i's key at index i - 1. Each must have passed <see cref="BlsPublicKey.VerifyPossession"/>.</param>
-    /// <param name="threshold">How many shares make a signature.</param>
+    /// <param name="threshold">The number of shares needed for a signature.</param>
     /// <exception cref="ArgumentException">There are fewer keys than the threshold, or more than <see cref="MaxParticipants"/>.</exception>
     public MultiSignatureKeys(IEnumerable<BlsPublicKey> keys, int threshold)
         : base([.. keys], threshold, MaxParticipants)
@@ -31,7 +31,8 @@ public sealed class MultiSignatureKeys : ParticipantKeys
     }
 
     /// <summary>
-    /// Verifies a 48- or 96-byte aggregate. False unless given exactly a threshold of distinct participants in ascending order.
+    /// Verifies a 48- or 96-byte aggregate signature. Returns false unless the participants are distinct, in ascending order, and exactly
+    /// as many as the threshold.
     /// </summary>
     public bool Verify(in HashedMessage message, ReadOnlySpan<int> participants, ReadOnlySpan<byte> signature) =>
         IsSignerSet(participants) && _sums.Of(participants) is { } key && key.Verify(message, signature);
@@ -58,7 +59,9 @@ public sealed class MultiSignatureKeys : ParticipantKeys
         return participants.Length == Threshold && previous <= Participants;
     }
 
-    /// <summary>Subtracts the absent keys from the total, since they are the minority. Null if the sum is infinity.</summary>
+    /// <summary>
+    /// Sums the signers' keys by subtracting the absent keys from the total, since those are the minority. Null if the sum is infinity.
+    /// </summary>
     private BlsPublicKey? SumOfKeys(ReadOnlySpan<int> participants)
     {
         var sum = _sumOfAll;

@@ -1,6 +1,6 @@
 namespace HotStuff.Curves;
 
-/// <summary>The optimal ate pairing, to the power of 3 as in most libraries.</summary>
+/// <summary>The optimal ate pairing, raised to the power of 3 as in most libraries.</summary>
 internal static class AtePairing
 {
     /// <summary>e(p, q).</summary>

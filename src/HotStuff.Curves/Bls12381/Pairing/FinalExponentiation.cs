@@ -1,6 +1,6 @@
 namespace HotStuff.Curves;
 
-/// <summary>The power 3 (p^12 - 1) / r, which makes values of Miller loops comparable.</summary>
+/// <summary>Raises to the power 3 (p^12 - 1) / r, which makes the values of Miller loops comparable.</summary>
 internal static class FinalExponentiation
 {
     /// <summary>
@@ -44,7 +44,7 @@ internal static class FinalExponentiation
     /// <summary>r = a^x for an a of the cyclotomic subgroup.</summary>
     private static void PowerOfX(in Fp12 a, out Fp12 r)
     {
-        // |x| = 2^16 + 2^48 * 0xd201: 48 squares in a row, of which only the 16th and the last are needed in full.
+        // |x| = 2^16 + 2^48 * 0xd201: 48 consecutive squarings, of which only the 16th and the last result must be decompressed.
         const int Low = 16, High = 48;
         var power = a;
         for (var i = 0; i < Low; i++)

@@ -15,7 +15,7 @@ internal sealed class PreparedG2
 
     private readonly Affine<Fp2> _point;
 
-    // The constructor fills only one of these.
+    // The constructor fills only one of these two fields.
     private readonly double[] _lanes = [];
     private Line[]? _lines;
 
@@ -36,7 +36,9 @@ internal sealed class PreparedG2
     /// <summary>The lines in Miller loop order; recomputed on first use if <see cref="FpLanes"/> is supported.</summary>
     public ReadOnlySpan<Line> Lines => _lines ??= Walk(_point);
 
-    /// <summary>Lines 2i and 2i + 1 for <see cref="TowerLanes.EvaluateLines"/>, where the processor has <see cref="FpLanes"/>.</summary>
+    /// <summary>
+    /// Lines 2i and 2i + 1 for <see cref="TowerLanes.EvaluateLines"/>. Only available if the CPU supports <see cref="FpLanes"/>.
+    /// </summary>
     internal ReadOnlySpan<double> PairOfLines(int i) => _lanes.AsSpan(i * PairSize, PairSize);
 
     public static PreparedG2 Generator { get; } = new(G2.Generator);

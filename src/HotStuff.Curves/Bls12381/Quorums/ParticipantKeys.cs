@@ -22,7 +22,7 @@ public abstract class ParticipantKeys
         _suspects = new bool[shareKeys.Length];
     }
 
-    /// <summary>How many shares make a signature.</summary>
+    /// <summary>The number of shares needed for a signature.</summary>
     public int Threshold { get; }
 
     /// <summary>Group size. Participants are numbered from 1.</summary>
@@ -35,7 +35,7 @@ public abstract class ParticipantKeys
         return _shareKeys[participant - 1];
     }
 
-    /// <summary>Whether a participant's share has spoiled a combination.</summary>
+    /// <summary>Whether a participant has sent an invalid share that made a combination fail.</summary>
     public bool IsSuspect(int participant)
     {
         CheckParticipant(participant, Participants);
@@ -49,15 +49,15 @@ public abstract class ParticipantKeys
         && _shareKeys[share.Participant - 1].Verify(message, share.Signature.Span);
 
     /// <summary>
-    /// Combines shares optimistically, verifying only the result. On failure, it identifies the invalid shares. Their signers' later shares
-    /// are verified before use.
+    /// Combines shares optimistically, verifying only the result. On failure, identifies the invalid shares. Later shares from their
+    /// signers are verified before use.
     /// </summary>
     /// <param name="message">The signed message.</param>
     /// <param name="shares">Shares of distinct participants. The first <see cref="Threshold"/> are combined, in participant order.</param>
     /// <param name="signature">Receives the signature: 48 bytes, or 96 for the uncompressed form.</param>
     /// <param name="bad">Receives the signers of invalid shares.</param>
-    /// <returns>True exactly if <paramref name="bad"/> stays empty.</returns>
-    /// <exception cref="ArgumentException">Shares are too few, or a participant is repeated or unknown.</exception>
+    /// <returns>True if and only if <paramref name="bad"/> stays empty.</returns>
+    /// <exception cref="ArgumentException">There are too few shares, or a participant is repeated or unknown.</exception>
     public bool TryCombine(in HashedMessage message, ReadOnlySpan<ThresholdShare> shares, Span<byte> signature, ICollection<int> bad)
     {
         CheckSigners(shares);
@@ -85,7 +85,7 @@ public abstract class ParticipantKeys
     /// <summary>The combination's verification key; null if the keys cancel.</summary>
     private protected abstract BlsPublicKey? CombinedKey(ReadOnlySpan<int> participants);
 
-    /// <summary>Combines the first threshold of shares; false if one is malformed or the result is invalid.</summary>
+    /// <summary>Combines the first shares, as many as the threshold; false if one is malformed or the result is invalid.</summary>
     private bool TryCombineFirst(in HashedMessage message, ReadOnlySpan<ThresholdShare> shares, Span<byte> signature)
     {
         Span<int> indices = stackalloc int[Threshold];

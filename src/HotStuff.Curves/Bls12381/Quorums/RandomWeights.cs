@@ -6,10 +6,10 @@ namespace HotStuff.Curves;
 /// <summary>Unpredictable weights for batch verification. Weighted errors cancel with probability about 2^-63.</summary>
 internal static class RandomWeights
 {
-    /// <summary>Digits of a weight.</summary>
+    /// <summary>Number of digits in a weight.</summary>
     public static readonly int Length = MultiScalar.DigitsOf(64);
 
-    /// <summary>Writes odd numbers of 64 bits, in signed digits.</summary>
+    /// <summary>Fills the span with random odd 64-bit numbers, as signed digits.</summary>
     public static void Draw(Span<sbyte> digits)
     {
         Span<ulong> weight = stackalloc ulong[1];

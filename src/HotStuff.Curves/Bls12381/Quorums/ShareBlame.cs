@@ -1,8 +1,8 @@
 namespace HotStuff.Curves;
 
 /// <summary>
-/// Finds invalid shares by bisection, at logarithmic cost for each. A range is checked as e(sum of w_i s_i, generator) = e(h, sum of w_i
-/// key_i), and split only if that fails.
+/// Finds invalid shares by bisection, at logarithmic cost per invalid share. A range is checked as e(sum of w_i s_i, generator) = e(h, sum
+/// of w_i key_i), and is split only if that check fails.
 /// </summary>
 internal static class ShareBlame
 {
@@ -63,7 +63,7 @@ internal static class ShareBlame
             MultiScalar.Sum<Fp>(points.AsSpan(start, count), digits, RandomWeights.Length, out var signature);
             MultiScalar.Sum<Fp2>(keys.AsSpan(start, count), digits, RandomWeights.Length, out var key);
 
-            // A key sum at infinity has no lines. It pairs to 1, so the signature sum must too.
+            // A key sum at infinity has no pairing lines. It pairs to 1, so the signature sum must be infinity too.
             Point<Fp>.Neg(signature, out signature);
             if (!Point<Fp2>.TryToAffine(key, out var affine))
                 return Point<Fp>.IsInfinity(signature);

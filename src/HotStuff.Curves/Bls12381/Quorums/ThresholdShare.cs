@@ -1,8 +1,8 @@
 namespace HotStuff.Bls12381;
 
 /// <summary>A participant's signature share.</summary>
-/// <param name="Participant">Its number, from 1.</param>
-/// <param name="Signature">48 bytes compressed or, faster to combine, 96 uncompressed.</param>
+/// <param name="Participant">The participant's number, starting at 1.</param>
+/// <param name="Signature">48 bytes compressed, or 96 bytes uncompressed, which is faster to combine.</param>
 public readonly record struct ThresholdShare(int Participant, ReadOnlyMemory<byte> Signature);
 
 /// <summary>A message and its group signature, for batch verification.</summary>

@@ -2,13 +2,16 @@ namespace HotStuff.Bls12381;
 
 /// <summary>
 /// Public commitments to a polynomial f: the generator times each coefficient (Feldman, 1987). They determine all public share keys, and
-/// prove that the shares lie on one polynomial of degree threshold - 1. Immutable.
+/// show that the shares lie on one polynomial of degree threshold - 1. Immutable.
 /// </summary>
 public sealed class FeldmanCommitments
 {
     private readonly BlsPublicKey[] _coefficients;
 
-    /// <summary>Takes a threshold of commitments, at least one. The first, for the constant term, is the group key.</summary>
+    /// <summary>
+    /// Takes one commitment per coefficient, at least one; their number is the threshold. The first, for the constant term, is the group
+    /// key.
+    /// </summary>
     public FeldmanCommitments(IEnumerable<BlsPublicKey> coefficients)
     {
         _coefficients = [.. coefficients];
@@ -17,7 +20,7 @@ public sealed class FeldmanCommitments
                 $"{_coefficients.Length} commitments; from 1 to {ThresholdKeys.MaxParticipants} are possible", nameof(coefficients));
     }
 
-    /// <summary>How many shares make a signature.</summary>
+    /// <summary>The number of shares needed for a signature.</summary>
     public int Threshold => _coefficients.Length;
 
     /// <summary>The commitments, to store or to send.</summary>
@@ -28,7 +31,7 @@ public sealed class FeldmanCommitments
 
     /// <summary>
     /// Sums the commitments of several dealers; each participant sums its shares likewise (Pedersen, 1991). The caller must keep dealers
-    /// from seeing the others' commitments first, or one could choose the sum.
+    /// from seeing the others' commitments before fixing their own, or one dealer could choose the sum.
     /// </summary>
     /// <returns>Null if a sum is infinity, which indicates deliberate cancellation.</returns>
     /// <exception cref="ArgumentException">There are no dealers, or their thresholds differ.</exception>

@@ -51,7 +51,7 @@ internal sealed class LagrangeCoefficients
         MultiScalar.Sum(halves, _inverseDigits, MultiScalar.DigitsOf(HalfBits), out r);
     }
 
-    /// <summary>All c_i and the smallest D.</summary>
+    /// <summary>Computes all c_i and the least common denominator D.</summary>
     internal static (BigInteger[] Numerators, BigInteger Denominator) Fractions(ReadOnlySpan<int> participants)
     {
         var numerators = new BigInteger[participants.Length];
@@ -80,7 +80,7 @@ internal sealed class LagrangeCoefficients
         return (numerators, common);
     }
 
-    /// <summary>1 / D modulo r. Public numbers, once for each set of signers.</summary>
+    /// <summary>1 / D modulo r. The inputs are public, and this runs once per signer set.</summary>
     private static BigInteger Inverse(BigInteger denominator)
     {
         Span<byte> bytes = stackalloc byte[Fr.Size];

@@ -25,7 +25,7 @@ public sealed class SecretPolynomial : IDisposable
     /// <summary>Shares needed to determine the polynomial. Fewer reveal nothing about the secret.</summary>
     public int Threshold => _coefficients.Length;
 
-    /// <summary>Bytes of the encoding: 32 for each coefficient.</summary>
+    /// <summary>Size of the encoding: 32 bytes per coefficient.</summary>
     public int Size => Threshold * Fr.Size;
 
     /// <summary>Whether all coefficients and shares are nonzero, as dealing requires. Random ones practically always are.</summary>

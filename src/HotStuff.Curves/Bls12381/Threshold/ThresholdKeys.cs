@@ -1,6 +1,6 @@
 namespace HotStuff.Bls12381;
 
-/// <summary>Public keys of a dealt group. A threshold of shares yields a signature under the group key.</summary>
+/// <summary>Public keys of a dealt group. Any set of shares that reaches the threshold yields a signature under the group key.</summary>
 /// <remarks>Signatures are unique: every set of shares yields the same one.</remarks>
 public sealed class ThresholdKeys : ParticipantKeys
 {
@@ -41,7 +41,9 @@ public sealed class ThresholdKeys : ParticipantKeys
     /// <summary>Verifies a group signature of 48 or 96 bytes.</summary>
     public bool Verify(in HashedMessage message, ReadOnlySpan<byte> signature) => GroupKey.Verify(message, signature);
 
-    /// <summary>Verifies a batch; true if empty. Each further signature costs about a quarter of the first.</summary>
+    /// <summary>
+    /// Verifies several signatures at once; true if there are none. Each further signature costs about a quarter of the first.
+    /// </summary>
     public bool VerifyAll(ReadOnlySpan<SignedMessage> signed) => BatchVerification.Verify(GroupKey, signed);
 
     private protected override void Combine(ReadOnlySpan<int> participants, ReadOnlySpan<Point<Fp>> shares, out Point<Fp> combined) =>
