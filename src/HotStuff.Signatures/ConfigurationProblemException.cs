@@ -1,6 +1,8 @@
 namespace HotStuff.Crypto;
 
-/// <summary>Invalid operator input. The one-line message names file, key, given and allowed values, but never a secret.</summary>
+/// <summary>
+/// Invalid operator input. The one-line message names the file, the setting, and the given and allowed values, but never a secret.
+/// </summary>
 public sealed class ConfigurationProblemException : HotStuffException
 {
     /// <summary>Takes a one-line message.</summary>

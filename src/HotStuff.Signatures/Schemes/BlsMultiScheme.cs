@@ -3,7 +3,9 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>Certificates are a <see cref="SignerBitmap"/> of exactly a quorum, then the 48-byte aggregate BLS12-381 signature.</summary>
+/// <summary>
+/// A certificate is a <see cref="SignerBitmap"/> of exactly a quorum, followed by the 48-byte aggregate BLS12-381 signature.
+/// </summary>
 /// <param name="committee">The validators; validator i is participant i + 1.</param>
 /// <param name="keys">Their keys, with verified proofs of possession and the quorum as threshold.</param>
 public sealed class BlsMultiScheme(Committee committee, MultiSignatureKeys keys) : BlsQuorumScheme(committee, keys)

@@ -5,8 +5,9 @@ namespace HotStuff.Crypto;
 
 /// <summary>Base of the BLS12-381 schemes.</summary>
 /// <remarks>
-/// Verification is optimistic, because a share costs as much to verify as a certificate. If the combined signature fails, the bad shares
-/// are identified, and their signers' later shares are verified on arrival. The connection must therefore authenticate the signer.
+/// Verification is optimistic, because a share costs as much to verify as a certificate. If the combined signature fails to verify, the
+/// invalid shares are identified, and their signers' later shares are verified on arrival. The connection must therefore authenticate the
+/// signer.
 /// </remarks>
 public abstract class BlsQuorumScheme : IQuorumScheme
 {
@@ -62,7 +63,7 @@ public abstract class BlsQuorumScheme : IQuorumScheme
 
     private protected abstract HashedMessage Hash(ReadOnlySpan<byte> statement);
 
-    /// <summary>Encodes a quorum of signers, in any order, and their 48-byte signature.</summary>
+    /// <summary>Encodes a certificate from a quorum of signers, in any order, and their 48-byte combined signature.</summary>
     private protected abstract byte[] CertificateOf(IEnumerable<ReplicaId> signers, byte[] combined);
 
     private ThresholdShare ShareOf(SignatureShare share) => new(ParticipantOf(share.Signer), share.Signature.Bytes);

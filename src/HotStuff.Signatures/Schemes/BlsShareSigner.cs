@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Signatures;
 
-/// <summary>Signs shares uncompressed, which saves the combiner a square root each. Owns the key.</summary>
+/// <summary>Creates uncompressed signature shares, which saves the combiner one square root per share. Owns the key.</summary>
 internal sealed class BlsShareSigner(BlsSecretKey key, Func<BlsSecretKey, string> shareKey, Func<ReadOnlySpan<byte>, HashedMessage> hash)
     : IShareSigner
 {

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>Certificates are one 48-byte BLS12-381 threshold signature, identical for every quorum.</summary>
+/// <summary>A certificate is one 48-byte BLS12-381 threshold signature, which is identical for every quorum.</summary>
 /// <param name="committee">The validators; validator i is participant i + 1.</param>
 /// <param name="keys">Their keys, with the quorum as threshold.</param>
 public sealed class BlsThresholdScheme(Committee committee, ThresholdKeys keys) : BlsQuorumScheme(committee, keys)

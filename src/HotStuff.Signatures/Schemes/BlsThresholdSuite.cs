@@ -4,8 +4,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// BLS12-381 threshold signatures: 48 bytes and one group key at any committee size. The dealer is trusted to erase the group secret. Its
-/// commitments prove that all shares belong to one group with threshold n-f.
+/// BLS12-381 threshold signatures: 48 bytes and one group key at any committee size. The dealer is trusted to erase the group secret. The
+/// dealer's commitments show that all shares belong to one group with threshold n-f.
 /// </summary>
 public sealed class BlsThresholdSuite : ISignatureSuite
 {

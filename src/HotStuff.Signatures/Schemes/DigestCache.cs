@@ -4,8 +4,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Signatures;
 
 /// <summary>
-/// A bounded digest set. It evicts the older of two generations, which is cheaper than tracking ages. An entry survives at least capacity/2
-/// additions.
+/// A bounded set of digests. It keeps two generations and evicts the older one as a whole, which is cheaper than tracking ages. An entry
+/// survives at least capacity/2 additions.
 /// </summary>
 internal sealed class DigestCache
 {
@@ -29,7 +29,7 @@ internal sealed class DigestCache
         }
     }
 
-    /// <summary>Hashes the triple. A length prefix makes the encoding unambiguous.</summary>
+    /// <summary>Hashes signer, statement and signature into a cache key. A length prefix makes the encoding unambiguous.</summary>
     public static Digest KeyOf(int signer, ReadOnlySpan<byte> statement, ReadOnlySpan<byte> signature)
     {
         const int Small = 512;

@@ -56,7 +56,7 @@ public sealed class Ed25519QuorumScheme : IQuorumScheme
     public bool ProvesShare(ReadOnlySpan<byte> statement, SignatureShare share) => VerifyShare(statement, share);
 
     /// <inheritdoc/>
-    /// <remarks>Reports all bad shares at once. Uses the first quorum in validator order.</remarks>
+    /// <remarks>Reports all invalid shares at once. Uses the first quorum in validator order.</remarks>
     public CombineResult Combine(ReadOnlySpan<byte> statement, IReadOnlyList<SignatureShare> shares)
     {
         var good = new ReadOnlyMemory<byte>?[_committee.Size];

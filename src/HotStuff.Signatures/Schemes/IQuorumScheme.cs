@@ -12,7 +12,7 @@ public interface IQuorumScheme
     bool CombinesAtOnce { get; }
 
     /// <summary>
-    /// Whether the share may be counted. Optimistic schemes check only its form, unless its signer has sent a bad share before.
+    /// Whether the share may be counted. Optimistic schemes check only its format, unless its signer has sent an invalid share before.
     /// </summary>
     bool VerifyShare(ReadOnlySpan<byte> statement, SignatureShare share);
 
@@ -22,7 +22,7 @@ public interface IQuorumScheme
     /// <summary>Combines shares over one statement. Requires at least a quorum of distinct signers.</summary>
     CombineResult Combine(ReadOnlySpan<byte> statement, IReadOnlyList<SignatureShare> shares);
 
-    /// <summary>Whether the signature proves that a quorum of distinct validators signed the statement.</summary>
+    /// <summary>Whether the signature shows that a quorum of distinct validators signed the statement.</summary>
     bool VerifyCombined(ReadOnlySpan<byte> statement, Signature combined);
 }
 

@@ -56,8 +56,8 @@ public static class SignatureSuites
     /// <summary>All suite names.</summary>
     public static IReadOnlyCollection<string> Names { get; } = [.. All.Select(suite => suite.Name)];
 
-    /// <summary>The suite of that name.</summary>
-    /// <exception cref="ConfigurationProblemException">There is none.</exception>
+    /// <summary>Returns the suite with the given name.</summary>
+    /// <exception cref="ConfigurationProblemException">No suite has that name.</exception>
     public static ISignatureSuite Get(string name) =>
         All.FirstOrDefault(suite => suite.Name == name)
         ?? throw new ConfigurationProblemException($"signatures is \"{GivenText.Shown(name)}\"; allowed: {string.Join(", ", Names)}");

@@ -12,7 +12,7 @@ internal sealed class RecentHashes(Func<ReadOnlySpan<byte>, HashedMessage> hash)
     private readonly Lock _lock = new();
     private readonly (byte[] Statement, HashedMessage Hash)?[] _recent = new (byte[], HashedMessage)?[Kept];
 
-    // Unsigned, because it wraps around within months.
+    // Unsigned, because the counter wraps around within months.
     private uint _next;
 
     public HashedMessage Of(ReadOnlySpan<byte> statement)

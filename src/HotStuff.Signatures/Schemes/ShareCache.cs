@@ -11,7 +11,7 @@ public sealed class ShareCache : IShareCache
     private readonly DigestCache _known;
     private long _hits;
 
-    /// <summary>Keeps between half and all of <paramref name="capacity"/> (at least 2) shares.</summary>
+    /// <summary>Creates a cache that keeps between half and all of <paramref name="capacity"/> (at least 2) shares.</summary>
     public ShareCache(int capacity = DefaultCapacity) => _known = new DigestCache(capacity);
 
     /// <summary>Number of cache hits.</summary>
@@ -37,7 +37,9 @@ public sealed class ShareCache : IShareCache
 /// <summary>Thread-safe cache of verified and locally signed shares. It may evict entries, but must have no false positives.</summary>
 public interface IShareCache
 {
-    /// <summary>Computes a cache key that covers every bit of statement, signer and signature. Reuse it: it costs a hash.</summary>
+    /// <summary>
+    /// Computes a cache key that covers every bit of statement, signer and signature. Reuse the key, because computing it costs a hash.
+    /// </summary>
     Digest KeyOf(ReadOnlySpan<byte> statement, SignatureShare share);
 
     /// <summary>Whether the share is cached as valid.</summary>

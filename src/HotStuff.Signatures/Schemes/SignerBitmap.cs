@@ -3,8 +3,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Signatures;
 
 /// <summary>
-/// A signer set in ceil(n/8) bytes. Bit i, least significant first, is validator position i. Exactly a quorum of bits is set, all below n.
-/// The encoding is thus canonical and excludes duplicate signers.
+/// A signer set in ceil(n/8) bytes. Bit i, least significant first, stands for validator position i. Exactly a quorum of bits is set, all
+/// below n. The encoding is thus canonical and excludes duplicate signers.
 /// </summary>
 internal static class SignerBitmap
 {
