@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 // The analyzer misses the nullable annotations of compiler-generated record members.
 #pragma warning disable RS0041
 
-// Types that were in this assembly when it was released.
+// Types that this assembly defined in data format 1 (commit 3908e13). Code compiled against that version looks for them here.
 [assembly: TypeForwardedTo(typeof(HotStuff.Crypto.BlsMultiScheme))]
 [assembly: TypeForwardedTo(typeof(HotStuff.Crypto.BlsMultiSuite))]
 [assembly: TypeForwardedTo(typeof(HotStuff.Crypto.BlsQuorumScheme))]

@@ -21,12 +21,15 @@ internal sealed class CertificateCheck(ChainId chain, ReplicaId? expected, Ident
     public string? Problem { get; private set; }
 
     /// <summary>
-    /// Whether only the identity signature failed. The key may belong to a later epoch. The peer is unauthenticated until it proves that
-    /// over this connection.
+    /// Whether the identity signature was the only check that failed. The signing key may belong to a later epoch. The peer remains
+    /// unauthenticated until it shows that over this connection.
     /// </summary>
     public bool IsStranger { get; private set; }
 
-    /// <summary>Validation callback for <see cref="SslStream"/>. It also lets strangers complete the handshake.</summary>
+    /// <summary>
+    /// Validation callback for <see cref="SslStream"/>. A peer that fails only the identity signature check may also complete the
+    /// handshake.
+    /// </summary>
     public bool Check(object sender, X509Certificate? certificate, X509Chain? certificateChain, SslPolicyErrors errors)
     {
         var presented = certificate as X509Certificate2;

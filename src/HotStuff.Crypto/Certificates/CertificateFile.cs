@@ -12,10 +12,10 @@ internal sealed class CertificateFile : IDisposable
 {
     private const int MaxFileBytes = 1024 * 1024;
 
-    // Reading two files takes longer than most of a handshake.
+    // Polling is rate-limited, because reading two files takes longer than most of a handshake.
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
-    // Longer than a renewal takes to replace both files.
+    // Grace period before invalid new files are reported. It is longer than a renewal takes to replace both files.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
 
     private readonly string _certificateFile;
@@ -125,7 +125,7 @@ internal sealed class CertificateFile : IDisposable
     private (SslStreamCertificateContext Context, CertificateDays Days) Parse((string Certificates, string Key) files)
     {
         var (own, further) = new PemPair(_certificateFile, files.Certificates, _keyFile, files.Key).Import();
-        // Offline, or .NET would download the issuer's certificate.
+        // Offline mode prevents .NET from downloading the issuer's certificate.
         var context = SslStreamCertificateContext.Create(own, further, offline: true);
         return (context, further.Prepend(own).Select(CertificateDays.Of).MinBy(days => days.Until));
     }
@@ -211,10 +211,12 @@ internal readonly record struct CertificateDays(DateTimeOffset From, DateTimeOff
 
     public bool Contains(DateTimeOffset time) => From <= time && time <= Until;
 
-    /// <summary>Completes "the certificate ..." if it is invalid or expires soon; otherwise null.</summary>
+    /// <summary>
+    /// Returns the rest of the sentence "the certificate ..." if the certificate is invalid or expires soon; otherwise null.
+    /// </summary>
     public string? ProblemAt(DateTimeOffset now)
     {
-        // Some authorities issue certificates for only a few days.
+        // Warn during at most a quarter of the lifetime, because some authorities issue certificates for only a few days.
         var notice = (Until - From) / 4 is var part && part < LongestNotice ? part : LongestNotice;
         return now < From ? $"is not valid before {Written(From)}, or the clock is wrong"
             : now > Until ? $"expired on {Written(Until)}"

@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// Logs certificate problems at startup, when they arise, and then daily. It uses a timer, because days may pass without a connection.
+/// Logs certificate problems at startup, when they arise, and then daily. Uses a timer, because days may pass without a connection.
 /// </summary>
 internal sealed class CertificateWatch : IAsyncDisposable
 {

@@ -15,7 +15,7 @@ internal sealed class OwnCertificate(ChainId chain, Func<IReplicaSigner?> signer
     private readonly Lock _lock = new();
     private Made? _made;
 
-    /// <summary>Completes with the latest renewal.</summary>
+    /// <summary>Completes when the latest background renewal has finished.</summary>
     internal Task Renewed { get; private set; } = Task.CompletedTask;
 
     /// <summary>Optional secret that the certificate also proves knowledge of.</summary>
@@ -29,7 +29,7 @@ internal sealed class OwnCertificate(ChainId chain, Func<IReplicaSigner?> signer
             var (present, now) = (signer(), time.GetUtcNow());
             lock (_lock)
             {
-                // The clock may have been set back, too.
+                // Compare absolute differences, because the clock may have been set back.
                 if (_made is null || _made.Signer != present || (now - _made.At).Duration() > SelfMadeCertificate.Lifetime / 2)
                     _made = Make(present, now);
                 else if ((now - _made.At).Duration() > Renewal && Renewed.IsCompleted)

@@ -29,7 +29,7 @@ internal sealed record ReplicaCertificate(ChainId Chain, ReplicaId Replica, Date
             ? [Sign(signer, chain, expiry, key)]
             : [Sign(signer, chain, expiry, key), secret.Prove(expiry, key)]);
 
-    /// <summary>Parses an untrusted certificate without verifying it; null without a well-formed replica extension.</summary>
+    /// <summary>Parses an untrusted certificate without verifying it; null if it has no well-formed replica extension.</summary>
     public static ReplicaCertificate? TryRead(X509Certificate2 certificate)
     {
         try

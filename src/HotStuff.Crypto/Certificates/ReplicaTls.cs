@@ -28,7 +28,7 @@ internal static class ReplicaTls
     /// <summary>Detects a TLS handshake record of version 3.x. Read as a frame length, these bytes would exceed any first frame.</summary>
     public static bool IsHandshake(ReadOnlySpan<byte> first) => first is [0x16, 0x03, > 0, ..];
 
-    /// <summary>Whether both ends are local, which rules out eavesdropping on the network.</summary>
+    /// <summary>Whether both ends are on this machine, which rules out eavesdropping on the network.</summary>
     public static bool IsOnThisMachine(Socket socket)
     {
         var (local, remote) = ((socket.LocalEndPoint as IPEndPoint)?.Address, (socket.RemoteEndPoint as IPEndPoint)?.Address);
@@ -44,7 +44,7 @@ internal static class ReplicaTls
     }
 
     /// <summary>Starts TLS towards a replica. <paramref name="own"/> is null for a client.</summary>
-    /// <exception cref="AuthenticationException">The certificate is refused, or the TLS versions are incompatible.</exception>
+    /// <exception cref="AuthenticationException">The certificate is rejected, or the TLS versions are incompatible.</exception>
     /// <exception cref="IOException">The connection closed, perhaps because the peer lacks TLS.</exception>
     public static Task<SslStream> ConnectAsync(
         Stream stream, CertificateCheck check, SslStreamCertificateContext? own, CancellationToken cancellation)
@@ -95,8 +95,8 @@ internal static class ReplicaTls
     }
 
     /// <summary>
-    /// Prevents request forgery. Before validation, .NET would fetch the issuer from any address that the peer's certificate names, even
-    /// behind the firewall.
+    /// Prevents server-side request forgery. By default, before validation, .NET would fetch the issuer from any address that the peer's
+    /// certificate names, even one behind the firewall.
     /// </summary>
     private static X509ChainPolicy WithoutDownloads() =>
         new() { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };

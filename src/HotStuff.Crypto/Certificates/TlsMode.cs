@@ -4,12 +4,12 @@ namespace HotStuff.Crypto;
 public enum TlsMode
 {
     /// <summary>
-    /// Encrypts remote connections, and local ones at the peer's request. Chains that predate signed commands fall back to plaintext for
-    /// peers without TLS.
+    /// Encrypts remote connections, and local ones at the peer's request. Chains with unsigned commands fall back to plaintext for peers
+    /// without TLS.
     /// </summary>
     Auto,
 
-    /// <summary>Encrypts all connections, including local ones, and refuses plaintext.</summary>
+    /// <summary>Encrypts all connections, including local ones, and rejects plaintext.</summary>
     Required,
 
     /// <summary>Leaves outbound connections unencrypted. Inbound ones may use TLS.</summary>

@@ -2,11 +2,11 @@ using System.Collections.Concurrent;
 
 namespace HotStuff.Crypto;
 
-/// <summary>The connections of a port. At the limit a new connection evicts another, so a flood cannot keep the port full.</summary>
+/// <summary>Limits the connections of a port. At the limit a new connection evicts another, so a flood cannot keep the port full.</summary>
 /// <remarks>Thread-safe. A closing connection stays listed until it is removed, but does not count against the limit.</remarks>
-/// <param name="max">Limit of open connections.</param>
-/// <param name="mayEvict">Whether a connection is idle or unauthenticated.</param>
-/// <param name="evict">Begins to close a connection.</param>
+/// <param name="max">Maximum number of open connections.</param>
+/// <param name="mayEvict">Whether a connection may be evicted, because it is idle or unauthenticated.</param>
+/// <param name="evict">Starts closing a connection.</param>
 internal sealed class ConnectionLimit<T>(int max, Func<T, bool> mayEvict, Action<T> evict)
     where T : class
 {
@@ -14,10 +14,10 @@ internal sealed class ConnectionLimit<T>(int max, Func<T, bool> mayEvict, Action
     private readonly Lock _choosing = new();
     private long _added;
 
-    /// <summary>The lowest rank is evicted first. Null ranks by age.</summary>
+    /// <summary>The connection with the lowest rank is evicted first. If null, the oldest is evicted first.</summary>
     public Func<T, long>? Rank { get; init; }
 
-    /// <summary>Whether a connection is closing for another reason than eviction.</summary>
+    /// <summary>Whether a connection is already closing for a reason other than eviction.</summary>
     public Func<T, bool> IsClosing { get; init; } = _ => false;
 
     /// <summary>Number of connections, including closing ones.</summary>
@@ -37,18 +37,20 @@ internal sealed class ConnectionLimit<T>(int max, Func<T, bool> mayEvict, Action
             slot.Removed.SetResult();
     }
 
-    /// <summary>Lists a connection while the thread pool serves it. <paramref name="serve"/> must not throw.</summary>
+    /// <summary>Tracks a connection while the thread pool serves it. <paramref name="serve"/> must not throw.</summary>
     public void Serve(T connection, Func<Task> serve)
     {
         Add(connection);
         _ = Task.Run(serve).ContinueWith(_ => Remove(connection), TaskScheduler.Default);
     }
 
-    /// <summary>Completes when the connections listed now are removed.</summary>
+    /// <summary>Completes when all currently tracked connections have been removed.</summary>
     public Task WhenRemoved() => Task.WhenAll(_slots.Select(slot => slot.Value.Removed.Task));
 
     /// <summary>Evicts a connection if the limit is reached; false if none may be evicted.</summary>
-    /// <param name="choose">Replaces the ranking. It gets the open connections, and those of them that may be evicted.</param>
+    /// <param name="choose">
+    /// Chooses the connection to evict, instead of the ranking. Receives the open connections and the evictable subset.
+    /// </param>
     public bool TryMakeRoom(Func<List<T>, List<T>, T?>? choose = null)
     {
         if (_slots.Count < max)

@@ -2,11 +2,11 @@ using System.Buffers.Binary;
 
 namespace HotStuff.Crypto;
 
-/// <summary>The untrusted length before each frame, and its bounds. The length excludes the prefix.</summary>
-/// <param name="Size">Bytes of the prefix: 2 or 4.</param>
-/// <param name="Min">The shortest frame; at least 1.</param>
-/// <param name="Max">The longest frame.</param>
-/// <param name="IsLittleEndian">Applies to four bytes only.</param>
+/// <summary>The format and bounds of the untrusted length prefix of each frame. The length excludes the prefix itself.</summary>
+/// <param name="Size">Size of the prefix in bytes: 2 or 4.</param>
+/// <param name="Min">Minimum frame length; at least 1.</param>
+/// <param name="Max">Maximum frame length.</param>
+/// <param name="IsLittleEndian">Applies only to four-byte prefixes.</param>
 internal readonly record struct LengthPrefix(int Size, int Min, int Max, bool IsLittleEndian = false)
 {
     /// <summary>Reads a complete prefix; false if the length is out of bounds.</summary>
@@ -20,11 +20,11 @@ internal readonly record struct LengthPrefix(int Size, int Min, int Max, bool Is
 }
 
 /// <summary>
-/// Splits a stream into length-prefixed frames. Whatever length is claimed, it preallocates at most <see cref="Ahead"/> bytes, or as many
-/// as have arrived.
+/// Splits a stream into length-prefixed frames. Whatever length a prefix claims, the reader preallocates at most <see cref="Ahead"/> bytes,
+/// or as many bytes as have already arrived.
 /// </summary>
-/// <param name="prefix">A length outside its bounds breaks the stream.</param>
-/// <param name="longestNow">Optional current limit; longer frames are skipped.</param>
+/// <param name="prefix">The prefix format. A length outside its bounds makes the stream unreadable.</param>
+/// <param name="longestNow">Optionally returns the current maximum frame length; longer frames are skipped.</param>
 internal sealed class FrameReader(LengthPrefix prefix, Func<int>? longestNow = null)
 {
     public const int Ahead = 256 * 1024;
@@ -78,7 +78,10 @@ internal sealed class FrameReader(LengthPrefix prefix, Func<int>? longestNow = n
         return true;
     }
 
-    /// <summary>Makes the frame just read permanent. A long frame keeps the buffer to avoid a copy; a short one would waste it.</summary>
+    /// <summary>
+    /// Keeps the frame just read valid beyond later reads. A large frame takes over the buffer to avoid a copy. A small frame is copied,
+    /// because it would waste most of the buffer.
+    /// </summary>
     public ReadOnlyMemory<byte> Retain(ReadOnlyMemory<byte> frame)
     {
         if (frame.Length < _buffer.Length / 2)
@@ -87,7 +90,7 @@ internal sealed class FrameReader(LengthPrefix prefix, Func<int>? longestNow = n
         return frame;
     }
 
-    /// <summary>Reads and clears the flag.</summary>
+    /// <summary>Whether an oversized frame was skipped since the last call.</summary>
     public bool HasDropped()
     {
         var dropped = _hasDropped;

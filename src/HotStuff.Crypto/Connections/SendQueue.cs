@@ -18,16 +18,18 @@ internal interface IOutgoingFrame
     /// <summary>Bytes on the wire, including the header.</summary>
     int Size { get; }
 
-    /// <summary>The destination ignores size hints: a span may end anywhere in the frame.</summary>
+    /// <summary>Encodes the frame. The destination ignores size hints, so a span may end anywhere in the frame.</summary>
     void WriteTo(IBufferWriter<byte> destination);
 }
 
 /// <summary>
-/// The sending side of a connection. While the stream keeps up, it writes on the caller's thread and wakes no other. Otherwise frames
-/// gather in pooled buffers and leave together. Thread-safe.
+/// The sending side of a connection. While the stream keeps up, frames are written on the caller's thread without waking another thread.
+/// Otherwise they accumulate in pooled buffers and are written together. Thread-safe.
 /// </summary>
-/// <param name="maxBytes">Limit of unsent bytes.</param>
-/// <param name="pieceBytes">Limit of one buffer, and so of one write. A growing buffer takes up to three times its memory.</param>
+/// <param name="maxBytes">Maximum number of unsent bytes.</param>
+/// <param name="pieceBytes">
+/// Maximum size of one buffer, and so of one write. While a buffer grows, it takes up to three times its size in memory.
+/// </param>
 internal class SendQueue(int maxBytes, int pieceBytes)
 {
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -73,7 +75,7 @@ internal class SendQueue(int maxBytes, int pieceBytes)
         return Sent.Taken;
     }
 
-    /// <summary>Closes the queue. <see cref="RunAsync"/> ends once it drains.</summary>
+    /// <summary>Closes the queue. <see cref="RunAsync"/> completes once the queue has drained.</summary>
     public void Complete()
     {
         lock (Gate)
@@ -84,7 +86,7 @@ internal class SendQueue(int maxBytes, int pieceBytes)
         }
     }
 
-    /// <summary>Closes the queue and drops its waiting frames: their memory is free when this returns.</summary>
+    /// <summary>Closes the queue and drops the queued frames. Their memory has been released when this method returns.</summary>
     public void Drop()
     {
         lock (Gate)
@@ -95,7 +97,9 @@ internal class SendQueue(int maxBytes, int pieceBytes)
         }
     }
 
-    /// <summary>Sends until <see cref="Complete"/>, cancellation or a connection failure. The stream is unused afterwards.</summary>
+    /// <summary>
+    /// Sends until <see cref="Complete"/>, cancellation or a connection failure. The queue does not use the stream afterwards.
+    /// </summary>
     public async Task RunAsync(Stream connection, CancellationToken cancellation)
     {
         lock (Gate)
@@ -105,12 +109,14 @@ internal class SendQueue(int maxBytes, int pieceBytes)
             await _ended.Task;
     }
 
-    /// <summary>May send frames that have waited until the connection has nothing else. Runs under <see cref="Gate"/>.</summary>
+    /// <summary>
+    /// Called when the queue is empty, so that a subclass can send frames that it deferred. Runs under <see cref="Gate"/>.
+    /// </summary>
     protected virtual void Refill()
     {
     }
 
-    /// <summary>Has <see cref="Refill"/> called, now or after the present writes.</summary>
+    /// <summary>Triggers a call to <see cref="Refill"/>, immediately or after the writes in progress.</summary>
     protected void Wake()
     {
         lock (Gate)
@@ -129,7 +135,8 @@ internal class SendQueue(int maxBytes, int pieceBytes)
     /// <summary>Counts a written piece. Called outside the lock.</summary>
     protected virtual void CountSent(int bytes) => Interlocked.Add(ref _takenBytes, bytes);
 
-    // One thread at a time: the one that set _isBusy, then the write's continuation. It allocates nothing while writes complete at once.
+    // Runs on one thread at a time: first the thread that set _isBusy, then the write's continuation. Allocates nothing as long as writes
+    // complete synchronously.
     private async Task PumpAsync()
     {
         while (TakePiece() is { Count: > 0 } piece)
@@ -141,7 +148,7 @@ internal class SendQueue(int maxBytes, int pieceBytes)
             catch (Exception e) when (e is IOException or InvalidOperationException or OperationCanceledException)
             {
                 Drop();
-                // A failed stream may still refer to the buffer, so it does not return to the pool.
+                // A failed stream may still refer to the buffer, so the buffer is not returned to the pool.
                 CountQueued(-piece.Count);
                 continue;
             }
@@ -171,7 +178,7 @@ internal class SendQueue(int maxBytes, int pieceBytes)
         CountQueued(-piece.Count);
     }
 
-    /// <summary>The waiting bytes: full pieces, then one that grows.</summary>
+    /// <summary>The queued bytes: a sequence of full buffers, followed by one that is still growing.</summary>
     private sealed class Pieces(int pieceBytes) : IBufferWriter<byte>
     {
         private readonly Queue<ArraySegment<byte>> _full = new();
@@ -179,10 +186,10 @@ internal class SendQueue(int maxBytes, int pieceBytes)
         private int _written;
         private int _expected;
 
-        /// <summary>Announces a frame's size, so a piece grows at most once for it.</summary>
+        /// <summary>Announces the next frame's size, so that a buffer grows at most once for that frame.</summary>
         public void Expect(int size) => _expected = size;
 
-        /// <summary>The oldest piece, which the caller returns to the pool; empty if there is none.</summary>
+        /// <summary>Removes the oldest buffer, which the caller must return to the pool; empty if there is none.</summary>
         public ArraySegment<byte> Take() => _full.TryDequeue(out var piece) ? piece : _written > 0 ? TakeLast() : default;
 
         public void Advance(int count) => (_written, _expected) = (_written + count, _expected - count);

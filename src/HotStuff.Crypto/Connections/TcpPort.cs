@@ -6,7 +6,9 @@ namespace HotStuff.Crypto;
 /// <summary>Listens on a TCP port and accepts its connections.</summary>
 internal static class TcpPort
 {
-    /// <summary>Pause after a failed accept: the caller reset the connection, or handles ran out. The next accept may succeed.</summary>
+    /// <summary>
+    /// Delay after a failed accept, which means that the peer reset the connection or that handles ran out. The next accept may succeed.
+    /// </summary>
     public static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(10);
 
     /// <exception cref="SocketException">The host name is unknown.</exception>
@@ -30,7 +32,9 @@ internal static class TcpPort
         }
     }
 
-    /// <summary>Accepts until <paramref name="stop"/>, which must precede the listening socket's disposal.</summary>
+    /// <summary>
+    /// Accepts connections until <paramref name="stop"/> is canceled, which must happen before the listening socket is disposed.
+    /// </summary>
     public static async Task AcceptAsync(Socket listening, Action<Socket, IPEndPoint> accepted, TimeProvider time, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
@@ -48,14 +52,16 @@ internal static class TcpPort
         }
     }
 
-    /// <summary>Sends small frames at once, and detects a peer that vanishes silently.</summary>
+    /// <summary>Disables Nagle's algorithm, and enables keep-alive to detect a peer that vanishes silently.</summary>
     public static void Prepare(Socket socket)
     {
         socket.NoDelay = true;
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
     }
 
-    /// <summary>Keeps unsent bytes out of the kernel, where nothing overtakes them (TCP_NOTSENT_LOWAT; not on Windows).</summary>
+    /// <summary>
+    /// Limits the unsent bytes in the kernel's buffer, where urgent frames cannot overtake them (TCP_NOTSENT_LOWAT; not on Windows).
+    /// </summary>
     public static void KeepLittleUnsent(Socket socket)
     {
         const int Bytes = 64 * 1024;
@@ -66,7 +72,7 @@ internal static class TcpPort
         }
         catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
         {
-            // The connection works without it, or has ended.
+            // The option is not essential, or the connection has already closed.
         }
     }
 
@@ -79,7 +85,7 @@ internal static class TcpPort
         }
         catch (SocketException)
         {
-            // The caller has disconnected already.
+            // The peer has already disconnected.
             socket.Dispose();
             return null;
         }

@@ -3,8 +3,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// Signs through a signer process. Calls block while it is unavailable, except answers to clients, which could exhaust the threads. Refused
-/// and abandoned requests return <see cref="Signature.None"/>. Thread-safe.
+/// Signs through a signer process. While the signer is unavailable, calls block, except for query responses, which could exhaust the
+/// threads. Rejected and abandoned requests return <see cref="Signature.None"/>. Thread-safe.
 /// </summary>
 internal sealed class RemoteSigner(SignerLink link, ReplicaId replica, PublicKeys keys) : IEpochSigner, IDisposable
 {
@@ -19,7 +19,7 @@ internal sealed class RemoteSigner(SignerLink link, ReplicaId replica, PublicKey
     public SignerLink Link => link;
 
     /// <summary>Connects, retrying while the signer is unavailable. Reports the first failure to <paramref name="waiting"/>.</summary>
-    /// <exception cref="ConfigurationProblemException">It signs for another chain.</exception>
+    /// <exception cref="ConfigurationProblemException">The signer belongs to another chain.</exception>
     public static async Task<RemoteSigner> OpenAsync(SignerAccess access, Action<string> waiting, CancellationToken cancellation)
     {
         var isWaiting = false;
@@ -71,7 +71,7 @@ internal sealed class RemoteSigner(SignerLink link, ReplicaId replica, PublicKey
 
     private Signature Ask(SignerFrameKind kind, ReadOnlySpan<byte> statement)
     {
-        // Every valid statement fits a frame.
+        // Every valid statement fits in a frame.
         var answer = statement.Length > SignerFrame.MaxContent - PublicKeys.NameSize
             ? new SignerAnswer(Signature.None, SigningRefusal.UnknownStatement)
             : link.Ask(kind, keys.Name.Span, statement, isUrgent: StatementKind.Of(statement) != StatementKind.Answer);

@@ -7,7 +7,7 @@ namespace HotStuff.Crypto;
 /// <summary>Connects a node to its signer process. The shared token applies to TCP, and is empty if not configured.</summary>
 internal sealed record SignerAccess(SignerAddress Address, ChainId Chain, string Token)
 {
-    /// <summary>Node files beside which to look for a <see cref="SignerToken"/>.</summary>
+    /// <summary>The node's files whose directories are searched for a <see cref="SignerToken"/>.</summary>
     public IReadOnlyList<string> Files { get; init; } = [];
 
     /// <summary>Timeout for connecting and for writes.</summary>
@@ -63,7 +63,7 @@ internal sealed record SignerAccess(SignerAddress Address, ChainId Chain, string
         _ => problem.Message.ReplaceLineEndings(" "),
     };
 
-    // Synchronous: after one asynchronous call, every call on the socket wakes an extra thread.
+    // Connects synchronously: after one asynchronous call, every later call on the socket wakes an extra thread.
     private static NetworkStream Open(SignerAddress.Local address)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)

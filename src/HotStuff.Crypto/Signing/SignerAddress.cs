@@ -18,7 +18,9 @@ internal abstract record SignerAddress
     {
     }
 
-    /// <summary>Parses an address; null if invalid. The problem is a relative clause, or null if obvious.</summary>
+    /// <summary>
+    /// Parses an address; null if invalid. The problem is a relative clause for the error message, or null if it needs no explanation.
+    /// </summary>
     public static SignerAddress? TryParse(string text, out string? problem)
     {
         if (text.StartsWith(LocalPrefix, StringComparison.Ordinal))

@@ -3,8 +3,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// The signer's side of a node connection. Two threads serve it: while one waits for the disk, the other reads. This avoids needless thread
-/// hand-offs.
+/// The signer's side of a connection to a node. Two threads serve it: while one waits for the disk, the other reads requests. This avoids
+/// needless thread hand-offs.
 /// </summary>
 internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningDesk desk) : ISigningClient
 {
@@ -48,7 +48,7 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningDe
             desk.Record(waiting);
     }
 
-    /// <summary>Answers requests until one needs the signing record, and returns that one; null after a disconnect.</summary>
+    /// <summary>Responds to requests until one needs the signing record, and returns that request; null after a disconnect.</summary>
     private SigningDesk.Waiting? ReadUntilRecorded()
     {
         lock (_reading)
@@ -58,7 +58,7 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningDe
                 if (Read() is not { } frame)
                 {
                     _hasEnded = true;
-                    // Requests that wait for the disk no longer need an answer.
+                    // Requests that are waiting for the disk no longer need a response.
                     stream.Dispose();
                     break;
                 }
@@ -88,7 +88,7 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningDe
         }
     }
 
-    /// <summary>Answers a request, unless it needs the record.</summary>
+    /// <summary>Responds to a request, or returns the request if it needs the signing record.</summary>
     private SigningDesk.Waiting? Take(SignerFrame frame)
     {
         var rest = frame.Content[PublicKeys.NameSize..];

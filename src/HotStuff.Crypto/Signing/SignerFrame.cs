@@ -9,17 +9,18 @@ internal enum SignerFrameKind : byte
     /// <summary>Signer: the first frame. <see cref="SignerGreeting"/>.</summary>
     Greeting = 1,
 
-    /// <summary>Signer: it serves another node, and ends the connection.</summary>
+    /// <summary>Signer: it is already serving another node, and closes this connection.</summary>
     Busy = 2,
 
-    /// <summary>Node: requests an identity signature. Content: key name (8 bytes), statement.</summary>
+    /// <summary>Node: requests an identity signature. Content: key fingerprint (8 bytes), statement.</summary>
     Sign = 3,
 
     /// <summary>Node: requests a signature share, with the same content.</summary>
     SignShare = 4,
 
     /// <summary>
-    /// Node: looks up keys. Content: key name (8 bytes), then the last epoch of any keys that they replace (8, big-endian).
+    /// Node: looks up keys. Content: key fingerprint (8 bytes), then, if these keys replace others, the last epoch of the replaced keys (8
+    /// bytes, big-endian).
     /// </summary>
     Find = 5,
 
@@ -34,7 +35,7 @@ internal enum SignerFrameKind : byte
 /// <remarks>The content is valid until the next frame is read.</remarks>
 internal readonly record struct SignerFrame(SignerFrameKind Kind, uint Id, ReadOnlyMemory<byte> Content)
 {
-    /// <summary>The longest content. Statements have a few hundred bytes.</summary>
+    /// <summary>Maximum content length. Statements have a few hundred bytes.</summary>
     public const int MaxContent = 2048;
 
     public const int HeaderSize = 2 + 1 + 4;
@@ -74,7 +75,7 @@ internal sealed class SignerFrameReader(Stream stream)
     public bool HasNext => _frames.HasNext;
 
     /// <summary>Blocks for a frame; null at the end of the stream or on an invalid length.</summary>
-    /// <exception cref="IOException">The connection has ended.</exception>
+    /// <exception cref="IOException">The connection has closed.</exception>
     public SignerFrame? Read()
     {
         while (!HasNext && stream.Read(_frames.Free.Span) is > 0 and var read)
@@ -85,7 +86,7 @@ internal sealed class SignerFrameReader(Stream stream)
     }
 }
 
-/// <summary>Batches outgoing frames, and silently drops them after a disconnect. Thread-safe.</summary>
+/// <summary>Buffers outgoing frames, and silently drops them after a disconnect. Thread-safe.</summary>
 internal sealed class SignerFrameWriter(Stream stream)
 {
     private readonly Lock _lock = new();

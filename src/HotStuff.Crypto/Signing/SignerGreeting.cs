@@ -9,7 +9,9 @@ internal sealed record SignerGreeting(ChainId Chain, ReplicaId Replica, PublicKe
 {
     private const byte Version = 1;
 
-    /// <summary>Encodes it: version (1 byte), chain (32), replica (4), length of the identity key (2), identity key, share key.</summary>
+    /// <summary>
+    /// Encodes the greeting: version (1 byte), chain (32), replica (4), length of the identity key (2), identity key, share key.
+    /// </summary>
     public byte[] Encode()
     {
         var (identity, share) = (Encoding.ASCII.GetBytes(Keys.Identity), Encoding.ASCII.GetBytes(Keys.Share));

@@ -22,7 +22,7 @@ internal static class SignerHandshake
     private const byte Signer = 2;
 
     /// <summary>Secures a connection as the signer; null when the caller does not have the token.</summary>
-    /// <exception cref="IOException">The connection has ended.</exception>
+    /// <exception cref="IOException">The connection has closed.</exception>
     /// <exception cref="System.Security.Authentication.AuthenticationException">The TLS handshake failed.</exception>
     public static async Task<SslStream?> AcceptAsync(
         Stream connection, SslStreamCertificateContext certificate, string token, CancellationToken cancellation)
@@ -46,8 +46,8 @@ internal static class SignerHandshake
     }
 
     /// <summary>Secures a connection as the node.</summary>
-    /// <returns>The stream and a check of the certificate's identity signature; null if the tokens differ.</returns>
-    /// <exception cref="IOException">The connection has ended.</exception>
+    /// <returns>The stream, and a function that verifies the certificate's identity signature; null if the tokens differ.</returns>
+    /// <exception cref="IOException">The connection has closed.</exception>
     /// <exception cref="System.Security.Authentication.AuthenticationException">The signer has no certificate of this chain.</exception>
     public static async Task<(SslStream Stream, Func<ReplicaId, string, bool> IsSignedBy)?> ConnectAsync(
         Stream connection, ChainId chain, string token, CancellationToken cancellation)
@@ -95,8 +95,8 @@ internal static class SignerHandshake
 }
 
 /// <summary>
-/// Default token for a loopback TCP port, which every local user can reach. The signer writes it beside the key file. The node searches
-/// beside its own files.
+/// The default token for a loopback TCP port, which every local user can reach. The signer writes the token next to its key file, and the
+/// node looks for it next to its own files.
 /// </summary>
 internal static class SignerToken
 {
@@ -108,7 +108,8 @@ internal static class SignerToken
     public static string New() => RandomNumberGenerator.GetHexString(2 * Bytes, lowercase: true);
 
     /// <summary>
-    /// Finds or creates the token file. Returns null if it is unwritable, because released command lines must still work without a token.
+    /// Finds or creates the token file. Returns null if the file is unwritable, because command lines written for data format 2 (commit
+    /// beb443a) pass no token and must still work.
     /// </summary>
     public static string? MakeFile(string keyFile, SignerAddress.Remote address, Action<string> log)
     {
@@ -128,7 +129,7 @@ internal static class SignerToken
         }
     }
 
-    /// <summary>Reads a local signer's token beside one of the files; empty if absent.</summary>
+    /// <summary>Reads a local signer's token from the directory of one of the files; empty if there is none.</summary>
     /// <exception cref="ConfigurationProblemException">The token file is unusable.</exception>
     public static string Find(IEnumerable<string> files, SignerAddress.Remote address) =>
         files.Select(file => FileBeside(file, address)).FirstOrDefault(File.Exists) is { } found ? TokenFile.Load(found, MinLength) : "";

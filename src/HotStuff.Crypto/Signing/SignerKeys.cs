@@ -8,12 +8,12 @@ internal sealed class SignerKeys(KeyFileSigner present, ChainId chain, string si
     // Old keys stay, because the node may still use them during an epoch change.
     private readonly List<(PublicKeys Public, KeyFileSigner Signer)> _known = [(PublicKeys.Of(present.Keys), present)];
 
-    /// <summary>The keys of the key file, or their successors once the node has entered that epoch.</summary>
+    /// <summary>The keys in the key file, or their successors once the node has entered the successors' epoch.</summary>
     public ReplicaSigner Present { get; private set; } = present.Keys;
 
     /// <summary>
-    /// Finds keys; null if unknown. <paramref name="last"/> is the final epoch of the keys that they replace, if any, as claimed by the
-    /// node.
+    /// Finds keys by fingerprint; null if unknown. If they replace other keys, <paramref name="last"/> is the final epoch of the replaced
+    /// keys, as claimed by the node.
     /// </summary>
     public ReplicaSigner? Find(ReadOnlySpan<byte> name, Epoch? last)
     {

@@ -5,7 +5,8 @@ namespace HotStuff.Crypto;
 /// resent, which is safe because signing is deterministic.
 /// </summary>
 /// <remarks>
-/// One caller reads for all, so a response wakes no unrelated thread. Once it has its own response, another caller becomes the reader.
+/// One caller reads the responses for all callers, so a response wakes no unrelated thread. Once that caller has its own response, another
+/// caller becomes the reader.
 /// </remarks>
 internal sealed class SignerLink : IDisposable
 {
@@ -14,7 +15,7 @@ internal sealed class SignerLink : IDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromMilliseconds(500);
 
-    // Far above a node's number of signing threads, while the signer responds.
+    // Far above the number of threads that a node signs on while the signer is responsive.
     private const int MostWaiting = 64;
 
     private readonly SignerAccess _access;
@@ -52,7 +53,7 @@ internal sealed class SignerLink : IDisposable
 
     public SignerAddress Address => _access.Address;
 
-    /// <summary>Why the node waits for the signer, in one line; null when it does not.</summary>
+    /// <summary>A one-line reason why the node is waiting for the signer; null if it is not waiting.</summary>
     public string? Problem
     {
         get
@@ -173,7 +174,7 @@ internal sealed class SignerLink : IDisposable
             _calls.First().Value.GiveTurn();
     }
 
-    /// <summary>Drops the session and wakes the reconnecting thread.</summary>
+    /// <summary>Drops the session and wakes the thread that reconnects.</summary>
     private void Lose(SignerSession session)
     {
         session.Stream.Dispose();
@@ -200,8 +201,8 @@ internal sealed class SignerLink : IDisposable
     }
 
     /// <summary>
-    /// Asks a connected signer for the missing keys, since an idle node signs nothing. The request may block until this thread reconnects,
-    /// so it runs on another.
+    /// Asks a connected signer whether it has the missing keys by now, because an idle node signs nothing and would not find out. The
+    /// request may block until this thread reconnects, so it runs on another thread.
     /// </summary>
     private void ProbeKeys()
     {

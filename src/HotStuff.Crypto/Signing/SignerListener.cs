@@ -61,10 +61,10 @@ internal sealed class SignerListener : IDisposable
     }
 
     /// <summary>Authenticates a connection; null if the caller lacks the token. Unix sockets rely on file permissions alone.</summary>
-    /// <exception cref="IOException">The connection has ended.</exception>
+    /// <exception cref="IOException">The connection has closed.</exception>
     /// <exception cref="SocketException">The connection was already closed.</exception>
     /// <exception cref="System.Security.Authentication.AuthenticationException">The TLS handshake failed.</exception>
-    /// <exception cref="OperationCanceledException">The caller takes too long.</exception>
+    /// <exception cref="OperationCanceledException">The handshake timed out.</exception>
     public async Task<Stream?> SecureAsync(NetworkStream connection)
     {
         connection.WriteTimeout = (int)Bound.TotalMilliseconds;
@@ -99,7 +99,7 @@ internal sealed class SignerListener : IDisposable
     private static Socket ListenOn(SignerAddress.Remote address) => TcpPort.Listen(
         IPAddress.TryParse(address.Host, out var given) ? given : Dns.GetHostAddresses(address.Host)[0], address.Port, Backlog);
 
-    /// <summary>Removes a killed process's stale socket, but no regular file or live socket.</summary>
+    /// <summary>Removes the stale socket of a killed process, but never a regular file or a live socket.</summary>
     private static void RemoveLeftOver(string path)
     {
         if (!File.Exists(path) || IsFile(path))

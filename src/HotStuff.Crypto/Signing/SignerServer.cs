@@ -53,10 +53,12 @@ internal sealed class SignerServer : IDisposable
 
     public ReplicaId Replica => _keys.Present.Replica;
 
-    /// <summary>Faults when the record cannot be written. Recorded statements are then no longer signed.</summary>
+    /// <summary>
+    /// Faults when the signing record cannot be written. Statements that need the record are no longer signed after that.
+    /// </summary>
     public Task WhenFailed => _desk.WhenFailed;
 
-    /// <summary>Starts the server; nodes can connect on return. Several threads call <paramref name="log"/>.</summary>
+    /// <summary>Starts the server; nodes can connect once this method returns. Several threads call <paramref name="log"/>.</summary>
     /// <exception cref="ConfigurationProblemException">
     /// A file or the address is unusable, the key is locked, or a required token is missing.
     /// </exception>
@@ -75,7 +77,7 @@ internal sealed class SignerServer : IDisposable
         CloseFiles();
     }
 
-    // A failed start has not opened all of them.
+    // After a failed start, some of these files are not open.
     private void CloseFiles()
     {
         _desk?.Dispose();
@@ -87,7 +89,7 @@ internal sealed class SignerServer : IDisposable
     {
         while (_listener.Accept() is { } socket)
         {
-            // Evicting the oldest would let a flood cut off every node before it authenticates.
+            // Evict a random unauthenticated connection. Evicting the oldest would let a flood cut off every node before it authenticates.
             _connections.TryMakeRoom((_, strangers) => strangers.ElementAtOrDefault(Random.Shared.Next(strangers.Count)));
             var caller = new Caller(new NetworkStream(socket, ownsSocket: true));
             _connections.Serve(caller, () => ServeAsync(caller));
@@ -108,7 +110,7 @@ internal sealed class SignerServer : IDisposable
         catch (Exception e) when (
             e is IOException or SocketException or ObjectDisposedException or AuthenticationException or OperationCanceledException)
         {
-            // A real node reconnects.
+            // A legitimate node will reconnect.
         }
         finally
         {
@@ -146,7 +148,7 @@ internal sealed class SignerServer : IDisposable
     {
         public volatile bool IsAuthenticated;
 
-        /// <summary>Only shuts the socket down: the serving task may still be using it, and disposes it.</summary>
+        /// <summary>Only shuts the socket down. The serving task may still be using the socket, and disposes it later.</summary>
         public void End()
         {
             try
@@ -170,7 +172,7 @@ internal sealed class CountedLog(Action<string> log)
     private readonly Lock _lock = new();
     private readonly Dictionary<string, (long Count, long Next)> _counts = new(StringComparer.Ordinal);
 
-    /// <summary>Counts a line, which must come from a small set.</summary>
+    /// <summary>Counts an occurrence of a line. Lines must come from a small set, because each gets its own counter.</summary>
     public void Note(string line)
     {
         long count;

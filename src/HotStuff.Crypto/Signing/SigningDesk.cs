@@ -3,12 +3,12 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// Signs statements that are consistent with the signing record. The record is flushed before a signature is sent; waiting requests share
-/// one flush. Owns the record file. Thread-safe.
+/// Signs statements that are consistent with the signing record. The record is fsynced before a signature is sent, and waiting requests
+/// share one fsync. Owns the record file. Thread-safe.
 /// </summary>
 internal sealed class SigningDesk(ChainId chain, SigningRecordFile file, CountedLog log) : IDisposable
 {
-    /// <summary>Limit of requests awaiting a flush, far above a node's number of signing threads.</summary>
+    /// <summary>Maximum number of requests waiting for an fsync, far above a node's number of signing threads.</summary>
     internal const int MostWaiting = 1024;
 
     private readonly Lock _lock = new();
@@ -17,11 +17,13 @@ internal sealed class SigningDesk(ChainId chain, SigningRecordFile file, Counted
     private List<Waiting> _waiting = [];
     private bool _isWriting;
 
-    /// <summary>Faults when the record cannot be written. Recorded statements are then no longer signed.</summary>
+    /// <summary>
+    /// Faults when the signing record cannot be written. Statements that need the record are no longer signed after that.
+    /// </summary>
     public Task WhenFailed => _failed.Task;
 
     /// <summary>
-    /// Returns the request if it needs <see cref="Record"/>. Otherwise buffers the answer for the caller to flush, and returns null.
+    /// Returns the request if it needs <see cref="Record"/>. Otherwise buffers the response for the caller to flush, and returns null.
     /// </summary>
     public Waiting? Take(SigningRequest request, ISigningClient client)
     {
@@ -44,7 +46,8 @@ internal sealed class SigningDesk(ChainId chain, SigningRecordFile file, Counted
     }
 
     /// <summary>
-    /// Records and answers a request. If another thread is writing, queues it for that thread's next flush. Blocks while the queue is full.
+    /// Records a request and responds to it. If another thread is writing, queues the request for that thread's next fsync. Blocks while
+    /// the queue is full.
     /// </summary>
     public void Record(Waiting waiting)
     {
@@ -68,7 +71,7 @@ internal sealed class SigningDesk(ChainId chain, SigningRecordFile file, Counted
         }
         catch (IOException problem)
         {
-            // Writing stops for good, and the process exits.
+            // Writing stops permanently, and the process exits.
             _failed.TrySetException(problem);
             _hasRoom.Set();
         }

@@ -4,8 +4,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// The signer's protection against double signing. It applies the <see cref="SafetyRules"/> that need no blocks, so a correct node with its
-/// latest safety record is never refused. Immutable.
+/// The signer's protection against double signing. It applies those <see cref="SafetyRules"/> that need no blocks, so it never rejects a
+/// correct node that has its latest safety record. Immutable.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -13,7 +13,7 @@ namespace HotStuff.Crypto;
 /// proposal per view; one snapshot per height and epoch; one end per epoch. No evidence against the replica can thus arise.
 /// </para>
 /// <para>
-/// <b>A proposal also counts as its proposer's first-phase vote</b>, so the leader waits for only one flush.
+/// <b>A proposal also counts as its proposer's first-phase vote</b>, so the leader waits for only one fsync.
 /// </para>
 /// <para>
 /// <b>The lock is not enforced.</b> A compromised node can vote against its lock, and counts among the f faulty replicas.
@@ -21,7 +21,7 @@ namespace HotStuff.Crypto;
 /// </remarks>
 internal sealed record SigningRecord
 {
-    /// <summary>Number of latest checkpoints kept. Replicas collect each other's latest four.</summary>
+    /// <summary>Number of latest checkpoints that are retained. Replicas collect signatures for each other's latest four.</summary>
     public const int MaxCheckpoints = 16;
 
     public static SigningRecord Empty { get; } = new();
@@ -84,10 +84,10 @@ internal sealed record SigningRecord
         return null;
     }
 
-    /// <summary>Never refuses: a complaint only restricts future votes, and claims nothing about past ones.</summary>
+    /// <summary>Never rejects a complaint, because a complaint only restricts future votes and claims nothing about past ones.</summary>
     private SigningRefusal? Add(ComplaintStatement complaint, ref SigningRecord next)
     {
-        // Votes of earlier epochs are refused anyway, so the complaint's promise holds.
+        // Votes of earlier epochs are rejected anyway, so the complaint's promise holds.
         if (complaint.Epoch < Epoch)
             return null;
         var present = In(complaint.Epoch);

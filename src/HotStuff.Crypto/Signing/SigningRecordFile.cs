@@ -8,9 +8,9 @@ namespace HotStuff.Crypto;
 /// Stores a <see cref="SigningRecord"/> so that it survives power failures. The file is locked while open. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// signed.record has three 4 KiB pages. Records alternate between the second and third, so one is always intact. The first holds the number
-/// of the last flushed record (8 bytes, big-endian) and its complement. This marker is written after the flush, and becomes durable with
-/// the next record. It distinguishes a corrupted durable record from a torn write.
+/// The file signed.record has three 4 KiB disk pages. Records alternate between the second and third, so one record is always intact. The
+/// first disk page holds a marker: the number of the last fsynced record (8 bytes, big-endian) and its complement. The marker is written
+/// after the fsync, and becomes durable with the next record. It distinguishes a corrupted durable record from a torn write.
 /// </remarks>
 internal sealed class SigningRecordFile : IDisposable
 {
@@ -32,7 +32,9 @@ internal sealed class SigningRecordFile : IDisposable
     public SigningRecord Record { get; private set; }
 
     /// <summary>Opens or creates the record.</summary>
-    /// <exception cref="ConfigurationProblemException">The record is corrupt, foreign, in use or unwritable.</exception>
+    /// <exception cref="ConfigurationProblemException">
+    /// The record is corrupt, belongs to another replica or chain, is in use or is unwritable.
+    /// </exception>
     public static SigningRecordFile Open(string directory, RecordOwner owner)
     {
         var path = Path.Combine(Path.GetFullPath(directory), FileName);
@@ -44,7 +46,7 @@ internal sealed class SigningRecordFile : IDisposable
             try
             {
                 var opened = new SigningRecordFile(path, file, owner);
-                // A crash may have left the record unflushed.
+                // After a crash, the record may not have been fsynced yet.
                 opened.Write(opened.Record);
                 return opened;
             }
@@ -60,7 +62,7 @@ internal sealed class SigningRecordFile : IDisposable
         }
     }
 
-    /// <summary>Writes and flushes a record.</summary>
+    /// <summary>Writes and fsyncs a record.</summary>
     /// <exception cref="IOException">The record may not be durable.</exception>
     public void Write(SigningRecord record)
     {
@@ -113,7 +115,7 @@ internal sealed class SigningRecordFile : IDisposable
 /// </remarks>
 internal static class SigningRecordCodec
 {
-    /// <summary>Bytes of an encoded record.</summary>
+    /// <summary>Size of an encoded record in bytes.</summary>
     public const int Size = 2048;
 
     private const byte Version = 1;
@@ -157,7 +159,7 @@ internal static class SigningRecordCodec
     }
 
     /// <summary>Decodes a record and its write number; null if corrupt or torn.</summary>
-    /// <exception cref="ConfigurationProblemException">It is of a newer version, or of another chain or replica.</exception>
+    /// <exception cref="ConfigurationProblemException">The record has a newer version, or belongs to another chain or replica.</exception>
     public static (long Number, SigningRecord Record)? TryDecode(RecordOwner owner, ReadOnlySpan<byte> encoded, string file)
     {
         if (encoded.Length != Size || !RecordFields.IsSealed(encoded))

@@ -1,6 +1,6 @@
 namespace HotStuff.Crypto;
 
-/// <summary>Reasons for refusing a signature. Refusals are expected: the signer counts them and tells the node.</summary>
+/// <summary>Reasons for rejecting a signing request. Rejections are expected: the signer counts them and tells the node.</summary>
 internal enum SigningRefusal : byte
 {
     /// <summary>The statement is unknown, malformed or meant for the other key.</summary>
@@ -32,11 +32,11 @@ internal enum SigningRefusal : byte
     /// <summary>The checkpoint precedes all retained ones.</summary>
     OldCheckpoint,
 
-    /// <summary>The replica has signed another end of this epoch.</summary>
+    /// <summary>The replica has signed a different end statement for this epoch.</summary>
     OtherEnd,
 }
 
-/// <summary>Refusals in words.</summary>
+/// <summary>Describes rejection reasons for logs and errors.</summary>
 internal static class SigningRefusals
 {
     public static string Describe(this SigningRefusal refusal) => refusal switch

@@ -40,10 +40,10 @@ internal sealed record StatementKind(string Name, string Tag, SigningKey Key, Si
 
     public static StatementKind End { get; } = new("end of an epoch", "hotstuff/end/1", SigningKey.Share, SigningPolicy.Recorded);
 
-    /// <summary>An answer to a client's query. The client can retry or ask another replica.</summary>
+    /// <summary>A response to a client's query. The client can retry or ask another replica.</summary>
     public static StatementKind Answer { get; } = new("answer", "hotstuff/answer/1", SigningKey.Identity, SigningPolicy.Free);
 
-    /// <summary>All kinds. Other tags are refused.</summary>
+    /// <summary>All statement kinds. Statements with other tags are rejected.</summary>
     public static IReadOnlyList<StatementKind> All { get; } =
     [
         Vote,
@@ -66,7 +66,7 @@ internal sealed record StatementKind(string Name, string Tag, SigningKey Key, Si
         new("TLS certificate", "hotstuff/certificate/1", SigningKey.Identity, SigningPolicy.Free),
         // A later notice replaces a false one, and peers require a handshake at the new address.
         new("address", "hotstuff/address/1", SigningKey.Identity, SigningPolicy.Free),
-        // Enough approvals can replace all replicas, so only operators give them, with the key file.
+        // Enough approvals can replace all replicas, so only operators sign them, using the key file.
         new("approval of an epoch", "hotstuff/approval/1", SigningKey.Identity, SigningPolicy.Withheld),
     ];
 

@@ -39,9 +39,7 @@ public sealed partial class MessageVerifier
             ? chain
             : null;
 
-    /// <summary>
-    /// Whether the evidence is valid proof for third parties. Local observations (<see cref="DoubleProcess"/>) never are.
-    /// </summary>
+    /// <summary>Whether the evidence is verifiable by third parties. Local observations (<see cref="DoubleProcess"/>) never are.</summary>
     public bool Proves(Evidence evidence) => evidence switch
     {
         DoubleVote doubled => Proves(doubled),

@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <content>Client commands. Each replica authenticates them once, on first sight.</content>
+/// <content>Client commands. Each replica authenticates them once, when it first sees them.</content>
 public sealed partial class MessageVerifier
 {
     // Covers all batches that can be pending: gateways and leaders verify them before their block arrives.
@@ -37,7 +37,8 @@ public sealed partial class MessageVerifier
         var client = segment.Client;
         var statement = SignedBytes.Commands(
             _committee.Chain, client, segment.FirstSequence, segment.Count, proof.ValidUntil, segment.BodyDigest);
-        // The cache key covers the session key, so that replicas refuse a wrong one whether or not they cached the commands.
+        // The cache key includes the session key, so that all replicas reject a wrong session key whether or not they have cached the
+        // commands.
         var key = DigestCache.KeyOf(-1, statement, segment.EncodedProof.Span);
         if (_segments.Contains(key))
             return null;

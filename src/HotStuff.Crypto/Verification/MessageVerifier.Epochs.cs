@@ -14,7 +14,7 @@ public sealed partial class MessageVerifier
     /// <param name="shares">The cache that the scheme uses, to avoid repeated verification.</param>
     /// <param name="clients">Verifies client signatures; null for unsigned commands.</param>
     /// <param name="opening">The certificate of the epoch's first block; that of the genesis block when null.</param>
-    /// <param name="changes">Validates epoch changes; null refuses all.</param>
+    /// <param name="changes">Validates epoch changes; null rejects all of them.</param>
     public MessageVerifier(
         Committee committee,
         IQuorumScheme scheme,
@@ -34,7 +34,7 @@ public sealed partial class MessageVerifier
     /// <param name="before">End certificate of the previous epoch; null for epoch 0.</param>
     /// <param name="shares">Cache of verified shares; null creates one.</param>
     /// <param name="clients">Verifies client signatures; null for unsigned commands.</param>
-    /// <param name="latestVersion">Highest supported state machine version. Changes beyond it are refused.</param>
+    /// <param name="latestVersion">Highest supported state machine version. Epoch changes to a higher version are rejected.</param>
     /// <exception cref="ArgumentException">The certificate does not end the previous epoch.</exception>
     public static MessageVerifier Create(
         EpochConfiguration configuration,

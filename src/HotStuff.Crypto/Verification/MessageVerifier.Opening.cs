@@ -6,7 +6,7 @@ namespace HotStuff.Crypto;
 /// <content>The only conversion of peer messages into events, shared by nodes and the simulator.</content>
 public sealed partial class MessageVerifier
 {
-    /// <summary>Verifies a peer message and returns its event; null if refused.</summary>
+    /// <summary>Verifies a peer message and returns its event; null if the message is rejected.</summary>
     internal ReplicaEvent? Open(ConsensusMessage message, out Refusal refusal)
     {
 #pragma warning disable CS8524 // A default case would hide a missing message type.

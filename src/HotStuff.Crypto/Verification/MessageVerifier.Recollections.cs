@@ -6,8 +6,8 @@ namespace HotStuff.Crypto;
 public sealed partial class MessageVerifier
 {
     /// <summary>
-    /// Verifies a recovery request. Any connected peer may ask, including followers: an impostor only learns another replica's signatures,
-    /// which are useless to it.
+    /// Verifies a recovery request. Any connected peer may send one, including followers: an impostor only learns another replica's
+    /// signatures, which are useless to it.
     /// </summary>
     public Verification<Inquiry> Verify(Unverified<Inquiry> inquiry) =>
         new(inquiry.Value, inquiry.Value.InEpoch == _committee.Epoch ? null : Refusal.WrongEpoch);

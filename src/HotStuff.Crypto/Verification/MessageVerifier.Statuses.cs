@@ -33,8 +33,8 @@ public sealed partial class MessageVerifier
     }
 
     /// <summary>
-    /// Verifies that each status in a block's justify is signed, and that any block it names was proposed. The protocol checks their number
-    /// and the block that they select.
+    /// Verifies that each status in a block's justify is signed, and that any block that a status names was really proposed. The protocol
+    /// checks the number of statuses and the block that they select.
     /// </summary>
     private Refusal? CheckStatuses(Block block)
     {

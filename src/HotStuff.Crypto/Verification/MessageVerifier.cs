@@ -66,10 +66,10 @@ public sealed partial class MessageVerifier
     /// <summary>Verifies a vote.</summary>
     public Verification<Vote> Verify(Unverified<Vote> vote) => new(vote.Value, Check(vote.Value));
 
-    /// <summary>Verifies a complaint and all that it carries.</summary>
+    /// <summary>Verifies a complaint, including the vote and certificates that it carries.</summary>
     public Verification<Complaint> Verify(Unverified<Complaint> complaint) => new(complaint.Value, Check(complaint.Value));
 
-    /// <summary>Verifies a status and all that it carries.</summary>
+    /// <summary>Verifies a status, including the signatures and the certificate that it carries.</summary>
     public Verification<ViewStatus> Verify(Unverified<ViewStatus> status) => new(status.Value, Check(status.Value));
 
     /// <summary>Verifies the certificates of a NextView message, which need no signature of the sender.</summary>

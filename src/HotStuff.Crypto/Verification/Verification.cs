@@ -16,7 +16,7 @@ public readonly record struct Verification<T>
     /// <summary>The verified value, or null.</summary>
     public Verified<T>? Value { get; }
 
-    /// <summary>The refusal, or null.</summary>
+    /// <summary>The reason for the rejection, or null.</summary>
     public Refusal? Reason { get; }
 }
 
@@ -32,7 +32,7 @@ public readonly record struct Combination<T>
 
     internal Combination(IEnumerable<ReplicaId> badSigners) => BadSigners = [.. badSigners];
 
-    /// <summary>The certificate, or null when shares were bad.</summary>
+    /// <summary>The certificate, or null if some shares were invalid.</summary>
     public Verified<T>? Certificate { get; }
 
     /// <summary>Signers of invalid shares; empty on success.</summary>
