@@ -17,7 +17,7 @@ public sealed class AddressBook
             ? validator with { Address = notice.Address }
             : validator;
 
-    /// <summary>Stores a verified notice; false unless it is the replica's newest.</summary>
+    /// <summary>Stores a verified notice; false if it is not newer than the replica's stored notice.</summary>
     public bool Take(AddressNotice notice) => ImmutableInterlocked.Update(
         ref _notices,
         all => all.TryGetValue(notice.Replica, out var known) && known.Number >= notice.Number ? all : all.SetItem(notice.Replica, notice));

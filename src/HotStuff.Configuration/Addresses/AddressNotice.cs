@@ -17,7 +17,7 @@ namespace HotStuff.Crypto;
 /// </remarks>
 public sealed record AddressNotice(ReplicaId Replica, ReplicaAddress Address, long Number, Signature Signature)
 {
-    /// <summary>The longest notice, in bytes.</summary>
+    /// <summary>Maximum size of a notice, in bytes.</summary>
     public const int MaxBytes = Header + byte.MaxValue + Ed25519PublicKeys.SignatureSize;
 
     private const int Header = 4 + 8 + (5 * 2) + 1;

@@ -11,7 +11,10 @@ internal static class HostNames
 
     private static readonly char[] Separators = [',', ';', ' ', '\t', '\r', '\n', '"', '\''];
 
-    /// <summary>Parses a host and shortens IPv6 addresses. The problem is a relative clause, or null if obvious.</summary>
+    /// <summary>
+    /// Parses a host and shortens IPv6 addresses. The problem is a relative clause for the error message, or null if it needs no
+    /// explanation.
+    /// </summary>
     public static bool TryParse(string text, out string host, out string? problem)
     {
         host = text.Trim();

@@ -37,7 +37,8 @@ public sealed partial class Ceremony
     }
 
     /// <summary>
-    /// Publishes this operator's message if due, then collects and cross-checks the others. Null once the round is complete.
+    /// Publishes this operator's message if it is due, then collects and cross-checks the other operators' messages. Returns null once the
+    /// round is complete.
     /// </summary>
     private CeremonyStep? Gather(CeremonyRound round, IReadOnlyCollection<ReplicaId> senders, Func<CeremonyBody> body)
     {
@@ -71,7 +72,7 @@ public sealed partial class Ceremony
         return message;
     }
 
-    /// <summary>Reads a message. Throws if this operator's own was replaced.</summary>
+    /// <summary>Reads a message. Throws if this operator's own message was replaced.</summary>
     private CeremonyMessage? Read(CeremonyRound round, ReplicaId from)
     {
         var found = board.Read(round, from);

@@ -179,7 +179,9 @@ public sealed partial class Ceremony(CeremonyState state, ICeremonyBoard board)
         return confirmations;
     }
 
-    /// <summary>Null once a quorum confirmed this result. Two quorums share an honest operator, which confirms only once.</summary>
+    /// <summary>
+    /// Returns null once a quorum has confirmed this result. Any two quorums share an honest operator, which confirms only once.
+    /// </summary>
     private CeremonyStep? Count(
         SortedDictionary<ReplicaId, CeremonyBody.Confirmation> confirmations, ImmutableArray<ReplicaId> operators, CeremonyResult result)
     {

@@ -36,7 +36,9 @@ public sealed class CeremonyState
     /// <summary>The replica's address.</summary>
     public ReplicaAddress Address => Enrolment.Address;
 
-    /// <summary>Replicas treated as faulty without proof. Their messages are ignored, but they remain validators.</summary>
+    /// <summary>
+    /// Replicas that the operators treat as faulty without evidence. Their messages are ignored, but they remain validators.
+    /// </summary>
     public ImmutableSortedSet<ReplicaId> LeftOut { get; }
 
     /// <summary>This operator's messages, always including the enrolment.</summary>

@@ -18,7 +18,7 @@ public static class CeremonyStateFile
     public static void Create(string path, CeremonyState state) => ConfigurationFile.CreateSecret(path, Encode(state));
 
     /// <summary>Replaces a state file.</summary>
-    /// <exception cref="ConfigurationProblemException">It cannot be written.</exception>
+    /// <exception cref="ConfigurationProblemException">The file cannot be written.</exception>
     public static void Replace(string path, CeremonyState state) => ConfigurationFile.ReplaceSecret(path, Encode(state));
 
     /// <summary>Reads a state file.</summary>

@@ -19,13 +19,13 @@ public abstract record CeremonyStep
     /// <summary>Record the message (<see cref="CeremonyState.With"/>), save the state, then publish.</summary>
     public sealed record Publish(CeremonyMessage Message) : CeremonyStep;
 
-    /// <summary>Messages of others are missing.</summary>
+    /// <summary>Wait for other operators' messages.</summary>
     /// <param name="Round">The incomplete round.</param>
     /// <param name="For">The missing senders.</param>
     public sealed record Wait(CeremonyRound Round, ImmutableArray<ReplicaId> For) : CeremonyStep;
 
     /// <summary>The ceremony fails, unless the operators agree to exclude a replica.</summary>
-    /// <param name="Reason">One line.</param>
+    /// <param name="Reason">A one-line explanation.</param>
     public sealed record Fail(string Reason) : CeremonyStep;
 
     /// <summary>A quorum confirmed the keys.</summary>

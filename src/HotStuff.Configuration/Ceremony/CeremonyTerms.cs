@@ -5,13 +5,15 @@ namespace HotStuff.Crypto;
 
 /// <summary>Parameters agreed before the ceremony: the genesis without its validators.</summary>
 /// <param name="Chain">The chain's name.</param>
-/// <param name="Replicas">How many validators, 1 to <see cref="MaxReplicas"/>.</param>
+/// <param name="Replicas">The number of validators, 1 to <see cref="MaxReplicas"/>.</param>
 /// <param name="Protocol">One of <see cref="ProtocolRules.Names"/>.</param>
 /// <param name="Leaders">One of <see cref="LeaderElections.Names"/>.</param>
-/// <param name="Limits">The protocol's bounds.</param>
+/// <param name="Limits">The protocol limits.</param>
 public sealed record CeremonyTerms(string Chain, int Replicas, string Protocol, string Leaders, ProtocolLimits Limits)
 {
-    /// <summary>The ceremony's signature scheme, which otherwise needs a dealer.</summary>
+    /// <summary>
+    /// The signature scheme that the ceremony generates keys for. Without a ceremony, this scheme needs a trusted dealer.
+    /// </summary>
     public const string Signatures = BlsThresholdScheme.SchemeName;
 
     /// <summary>Maximum committee size.</summary>

@@ -144,7 +144,7 @@ internal static class SealedShare
         return agreed is not null;
     }
 
-    /// <summary>Encrypts, with the dealer's secret; 96 hexadecimal digits.</summary>
+    /// <summary>Encrypts a share with the dealer's secret, and returns 96 hexadecimal digits.</summary>
     public static string Seal(ReadOnlySpan<byte> secret, Roster roster, ReplicaId dealer, ReplicaId receiver, BlsSecretKey share)
     {
         var context = Context(roster, dealer, receiver);

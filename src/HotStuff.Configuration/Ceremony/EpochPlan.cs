@@ -4,8 +4,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Configuration;
 
 /// <summary>
-/// The next epoch before its key ceremony. It lacks share keys, approvals and new replicas' identity keys. If it has the current
-/// commitments, the same replicas refresh their shares; otherwise the group gets a new key.
+/// The next epoch before its key ceremony. The plan lacks share keys, approvals and the identity keys of new replicas. If it contains the
+/// current commitments, the same replicas refresh their shares; otherwise the group gets a new key.
 /// </summary>
 internal sealed record EpochPlan(EpochTerms Terms)
 {
@@ -41,7 +41,7 @@ internal sealed record EpochPlan(EpochTerms Terms)
     }
 
     /// <summary>
-    /// Decodes without the validation of <see cref="Load"/>: other operators' plans count only if they equal the local one.
+    /// Decodes a plan without the validation of <see cref="Load"/>: other operators' plans are accepted only if they equal the local one.
     /// </summary>
     public static EpochPlan Decode(JsonFields fields)
     {

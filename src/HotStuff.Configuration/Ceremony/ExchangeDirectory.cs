@@ -20,7 +20,7 @@ public sealed class ExchangeDirectory(string path) : ICeremonyBoard
         Path.Combine(path, $"{(int)round}-{CeremonyMessageFile.Word(round)}.replica-{from.Index}.json");
 
     /// <summary>Writes a message and returns its path; null if the file exists.</summary>
-    /// <exception cref="ConfigurationProblemException">It cannot be written.</exception>
+    /// <exception cref="ConfigurationProblemException">The file cannot be written.</exception>
     public string? Publish(CeremonyMessage message)
     {
         var file = NameOf(message.Round, message.From);
@@ -31,7 +31,7 @@ public sealed class ExchangeDirectory(string path) : ICeremonyBoard
     }
 }
 
-/// <summary>Bulletin board for ceremony messages. It needs no trust: messages are signed, and equivocation is detected.</summary>
+/// <summary>Bulletin board for ceremony messages. It need not be trusted: messages are signed, and equivocation is detected.</summary>
 public interface ICeremonyBoard
 {
     /// <summary>Reads an unverified message; null if absent.</summary>

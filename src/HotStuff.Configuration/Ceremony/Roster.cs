@@ -54,7 +54,10 @@ internal sealed class Roster(string session, ImmutableArray<CeremonyBody.Enrolme
         static string Shown(ReplicaAddress address) => address.At(address.Ports.Consensus);
     }
 
-    /// <summary>Takes all enrolments, individually checked and in replica order. Rejects invalid or duplicate keys and endpoints.</summary>
+    /// <summary>
+    /// Builds the roster from all enrolments, which must be individually checked and in replica order. Rejects invalid or duplicate keys
+    /// and endpoints.
+    /// </summary>
     public static Roster Of(IReadOnlyList<CeremonyMessage> enrolments, Func<ReplicaId, string> sourceOf)
     {
         var members = enrolments.Select(message => (CeremonyBody.Enrolment)message.Body).ToImmutableArray();

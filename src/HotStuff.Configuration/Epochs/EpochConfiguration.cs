@@ -48,13 +48,13 @@ public sealed class EpochConfiguration
     /// <summary>The next free replica number. Numbers are never reused.</summary>
     public int NextReplica => Terms.NextReplica;
 
-    /// <summary>The validators, in rising order.</summary>
+    /// <summary>The validators, in ascending order.</summary>
     public ImmutableArray<Validator> Validators => Terms.Validators;
 
     /// <summary>Group commitments, as in the genesis file.</summary>
     public ImmutableArray<string> Commitments => Terms.Commitments;
 
-    /// <summary>Restart point chosen by the operators; null after a regular epoch change.</summary>
+    /// <summary>The restart point that the operators chose in a salvage; null after a regular epoch change.</summary>
     public Salvage? Salvage => Terms.Salvage;
 
     /// <summary>The validator set.</summary>

@@ -7,10 +7,10 @@ namespace HotStuff.Configuration;
 /// <summary>Strict, versioned, canonical JSON format of epoch files and epoch change commands.</summary>
 internal static class EpochFile
 {
-    // One per validator of the current and the next epoch.
+    // One approval per validator of the current epoch and of the next.
     private const int MaxApprovals = 2 * Committee.MaxSize;
 
-    // {"replica":1000000,"signature":"..."}, with a comma.
+    // The size of {"replica":1000000,"signature":"..."} plus a comma.
     private const int ApprovalBytes = 40 + (2 * Ed25519PublicKeys.SignatureSize);
 
     /// <summary>Default file name of a draft.</summary>
@@ -52,7 +52,7 @@ internal static class EpochFile
         return new NextEpoch(EpochConfiguration.Create(file, terms), [.. approvals.OrderBy(approval => approval.Signer)]);
     }
 
-    /// <summary>Decodes without checking rules.</summary>
+    /// <summary>Decodes the terms without validating them.</summary>
     public static EpochTerms DecodeTerms(JsonFields fields) => GenesisFile.DecodeTerms(fields, EpochRules.MaxReplica).Normalized() with
     {
         ChainId = new ChainId(new Digest(fields.Bytes("chainId", Digest.Size))),
@@ -72,7 +72,7 @@ internal static class EpochFile
             : throw fields.Problem("salvage", $"\"{GivenText.Shown(text)}\"", "what hotstuff epoch salvage writes");
     }
 
-    /// <summary>Decodes the last key, without verifying signatures.</summary>
+    /// <summary>Decodes the approvals, which are the file's last JSON key, without verifying the signatures.</summary>
     public static List<SignatureShare> DecodeApprovals(JsonFields fields)
     {
         var approvals = fields.Objects("approvals", 0, MaxApprovals).Select(DecodeApproval).ToList();

@@ -38,7 +38,7 @@ internal static class EpochRules
         return next.NextReplica == expected ? null : $"nextReplica is {next.NextReplica}, and must be {expected}";
     }
 
-    /// <summary>Explains why a change exceeds a block; null if it fits.</summary>
+    /// <summary>Explains why an epoch change does not fit in a block; null if it fits.</summary>
     public static string? NoRoom(long bytes, ProtocolLimits limits)
     {
         var longest = Math.Max(1, limits.MaxCommandBytes);
@@ -55,7 +55,7 @@ internal static class EpochRules
 
 /// <summary>
 /// Accepts epoch changes that pass <see cref="NextEpoch.Problem"/> and need at most state machine version <paramref name="latestVersion"/>.
-/// Outdated replicas thus withhold their votes, and no epoch begins that a quorum cannot serve.
+/// Outdated replicas thus withhold their votes, so no epoch starts that a quorum cannot run.
 /// </summary>
 internal sealed class ApprovedChanges(EpochConfiguration current, int latestVersion) : IEpochChanges
 {

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Configuration;
 
-/// <summary>The parts of a <see cref="Genesis"/> or an <see cref="EpochConfiguration"/>, unchecked. Defaults are for epoch 0.</summary>
+/// <summary>The unvalidated contents of a <see cref="Genesis"/> or an <see cref="EpochConfiguration"/>. Defaults are for epoch 0.</summary>
 internal sealed record EpochTerms(
     string Chain,
     string Protocol,
@@ -23,7 +23,7 @@ internal sealed record EpochTerms(
 
     public Salvage? Salvage { get; init; }
 
-    /// <summary>Spells keys in lower case, and shortens IPv6 addresses.</summary>
+    /// <summary>Converts keys to lower case, and shortens IPv6 addresses.</summary>
     public EpochTerms Normalized() => this with
     {
         Validators = [.. Validators.Select(Normalized)],

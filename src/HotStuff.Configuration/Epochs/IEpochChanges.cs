@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>Validates epoch changes. Stateless, so all replicas decide alike.</summary>
+/// <summary>Validates epoch changes. Stateless, so all replicas reach the same decision.</summary>
 public interface IEpochChanges
 {
     /// <summary>Whether the change is valid and approved by quorums of both epochs. Never throws on peer input.</summary>

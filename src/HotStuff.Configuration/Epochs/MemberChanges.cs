@@ -3,7 +3,9 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Configuration;
 
-/// <summary>Membership changes as comma-separated option values. Errors use the option names, which all programs share.</summary>
+/// <summary>
+/// Membership changes as comma-separated option values. Errors use the option names, which are the same in all executables.
+/// </summary>
 internal sealed record MemberChanges
 {
     public string? Replaced { get; init; }
@@ -91,7 +93,9 @@ internal sealed record MemberChanges
 /// <param name="Rotated">Existing validators with new keys.</param>
 internal sealed record DraftedMembers(MemberKeys? Keys, IReadOnlyList<ReplicaId> Renewed, IReadOnlyList<ReplicaId> Rotated)
 {
-    /// <summary>Writes the epoch file and new key files, and returns report lines. Writes nothing if a key file exists.</summary>
+    /// <summary>
+    /// Writes the epoch file and the new key files, and returns the lines to print. Writes nothing if a key file already exists.
+    /// </summary>
     public IReadOnlyList<string> Save(string file, NextEpoch next)
     {
         var keys = (Keys?.Keys ?? []).Select(keys => (Path: KeyFileOf(file, keys.Replica), Keys: keys)).ToList();
@@ -127,7 +131,7 @@ internal sealed record DraftedMembers(MemberKeys? Keys, IReadOnlyList<ReplicaId>
         return Rotated.Contains(replica) ? RenewedKeyFile.NameOf(path) : path;
     }
 
-    /// <summary>Refuses to overwrite keys, which an abandoned draft may have left.</summary>
+    /// <summary>Refuses to overwrite key files, which an abandoned draft may have left behind.</summary>
     private static void RequireNew(string path)
     {
         if (!File.Exists(path))

@@ -32,11 +32,11 @@ public sealed class NextEpoch
     public Digest Digest { get; }
 
     /// <summary>Drafts the next epoch. Omitted settings stay unchanged.</summary>
-    /// <param name="current">The present epoch.</param>
+    /// <param name="current">The current epoch.</param>
     /// <param name="validators">The next validators. New ones are numbered from <see cref="EpochConfiguration.NextReplica"/>.</param>
     /// <param name="protocol">One of <see cref="ProtocolRules.Names"/>.</param>
     /// <param name="leaders">One of <see cref="LeaderElections.Names"/>. Null selects the protocol's mandatory election, if any.</param>
-    /// <param name="limits">The protocol's bounds. The version of blocks stays that of the chain.</param>
+    /// <param name="limits">The protocol limits. The chain's block format version cannot change.</param>
     /// <param name="stateMachineVersion">The state machine version.</param>
     /// <param name="commitments">New group commitments, if the scheme has any.</param>
     /// <param name="salvage">Restart point for a stalled chain.</param>
@@ -121,7 +121,7 @@ public sealed class NextEpoch
             : throw new ConfigurationProblemException($"the files differ: {Digest} and {other.Digest}");
     }
 
-    /// <summary>Explains why the epoch cannot begin yet; null if it can.</summary>
+    /// <summary>Explains why the epoch cannot start yet; null if it can.</summary>
     public string? Problem(EpochConfiguration current)
     {
         ArgumentNullException.ThrowIfNull(current);
@@ -132,7 +132,9 @@ public sealed class NextEpoch
             ?? EpochRules.NoRoom(EpochFile.Encode(this, indented: false).Length, current.Limits);
     }
 
-    /// <summary>Describes missing approvals by next-epoch keys; null at a quorum. Works without the current epoch.</summary>
+    /// <summary>
+    /// Describes the missing approvals by keys of the next epoch; null if a quorum has approved. Does not need the current epoch.
+    /// </summary>
     internal string? MissingOfItsOwn => Missing(Configuration);
 
     /// <summary>Whether the transition is valid, ignoring approvals.</summary>
@@ -149,8 +151,8 @@ public sealed class NextEpoch
     }
 
     /// <summary>
-    /// Counts approvals by current validators; null if malformed. The sender is untrusted, so this validates no new keys and at most two
-    /// approvals per replica.
+    /// Counts the approvals by current validators; null if the change is malformed. The sender is untrusted, so this method bounds its
+    /// work: it validates no new keys, and verifies at most two approvals per replica.
     /// </summary>
     internal static int? CountApprovals(CommandSegment change, EpochConfiguration present)
     {
@@ -177,10 +179,12 @@ public sealed class NextEpoch
             Configuration.Epoch, EpochFile.Encode(this, indented: false), limits.MaxCommandBytes, Configuration.Salvage);
     }
 
-    /// <summary>Keeps one current validator's approval: enough to let new replicas follow, but not to begin the epoch.</summary>
+    /// <summary>
+    /// Keeps only one current validator's approval: enough to let new replicas connect as followers, but not to start the epoch.
+    /// </summary>
     internal NextEpoch ToInvitation(EpochConfiguration present)
     {
-        // A replica with new keys has two approvals, and only one is valid in the present epoch.
+        // A replica with new keys has two approvals, and only one is valid in the current epoch.
         var valid = Approvals.Where(approval => present.Identities.Verify(approval.Signer, Statement, approval.Signature));
         return new NextEpoch(Configuration, [.. valid.Take(1)]);
     }

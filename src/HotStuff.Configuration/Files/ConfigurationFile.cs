@@ -61,8 +61,8 @@ internal static class ConfigurationFile
     });
 
     /// <summary>
-    /// Replaces a secret with <paramref name="next"/> from the same folder, and keeps the old one as <paramref name="retired"/>. A crash
-    /// loses neither, and leaves one of them at the path.
+    /// Replaces a secret file with <paramref name="next"/> from the same directory, and keeps the old one as <paramref name="retired"/>. A
+    /// crash loses neither file, and leaves one of them at the path.
     /// </summary>
     public static void Supersede(string path, string next, string retired) => Try(path, "replace", () =>
     {
@@ -71,14 +71,14 @@ internal static class ConfigurationFile
         var target = TargetOf(path);
         if (FolderOf(target) != FolderOf(next))
             throw new IOException("it is a link to another folder");
-        // An operator may have moved it away.
+        // An operator may have moved the old file away.
         if (File.Exists(target))
         {
             CopySecret(target, retired);
             CopyMode(target, next);
         }
 
-        // Its writer may not have flushed it. Flushing needs write access on Windows.
+        // The process that wrote the new file may not have fsynced it. On Windows, fsync needs write access.
         using (var file = File.OpenHandle(next, access: OperatingSystem.IsWindows() ? FileAccess.ReadWrite : FileAccess.Read))
             DurableFile.Flush(file);
         File.Move(next, target, overwrite: true);
@@ -112,7 +112,7 @@ internal static class ConfigurationFile
     private static string TargetOf(string path) =>
         File.Exists(path) ? File.ResolveLinkTarget(Path.GetFullPath(path), returnFinalTarget: true)?.FullName ?? path : path;
 
-    /// <summary>False for a bind-mounted file or an unwritable directory.</summary>
+    /// <summary>Replaces the file by a rename; false for a bind-mounted file or an unwritable directory.</summary>
     private static bool TryReplace(string path, ReadOnlyMemory<byte> content)
     {
         var next = $"{path}.{Environment.ProcessId}.tmp";
@@ -152,7 +152,7 @@ internal static class ConfigurationFile
         DurableFile.Flush(file.SafeFileHandle);
     }
 
-    // A key or an epoch that others know of must survive a power failure.
+    // Fsyncs the directory, because a key or an epoch that others know about must survive a power failure.
     private static void FlushName(string path) => DurableFile.FlushDirectory(FolderOf(path));
 
     private static string FolderOf(string path) => Path.GetDirectoryName(Path.GetFullPath(path))!;
@@ -177,7 +177,7 @@ internal static class ConfigurationFile
         }
     }
 
-    /// <summary>Explains a file error. .NET reports directories as denied access.</summary>
+    /// <summary>Explains a file error. .NET reports an attempt to open a directory as denied access.</summary>
     public static string WhyNot(string path, Exception problem) => problem switch
     {
         FileNotFoundException or DirectoryNotFoundException => "there is no such file",

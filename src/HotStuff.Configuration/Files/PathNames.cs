@@ -6,7 +6,7 @@ internal static class PathNames
     // Word processors substitute these for " and '.
     private const string CurlyQuotes = "\u201c\u201d\u201e\u2018\u2019\u201a\u00ab\u00bb";
 
-    /// <summary>Describes the problem as a relative clause; null if the path is fine or exists.</summary>
+    /// <summary>Describes the problem as a relative clause for the error message; null if the path is fine or exists.</summary>
     public static string? Problem(string path)
     {
         var problem = path.StartsWith('~') ? "whose ~ only a shell replaces"
@@ -20,7 +20,7 @@ internal static class PathNames
         return problem is null || File.Exists(path) || Directory.Exists(path) ? null : problem;
     }
 
-    // A folder that exists has its name on purpose.
+    // A semicolon in the name of an existing directory is assumed to be intentional.
     private static bool HasNewSemicolon(string? path) =>
         path is not null && path.Contains(';', StringComparison.Ordinal) && !Path.Exists(path)
         && (Path.GetFileName(path).Contains(';', StringComparison.Ordinal) || HasNewSemicolon(Path.GetDirectoryName(path)));

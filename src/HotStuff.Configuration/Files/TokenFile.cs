@@ -5,7 +5,7 @@ namespace HotStuff.Crypto;
 /// <summary>An owner-only file with an access token: one word of printable ASCII.</summary>
 public static class TokenFile
 {
-    /// <summary>The longest token, in characters.</summary>
+    /// <summary>Maximum token length, in characters.</summary>
     public const int MaxLength = 1024;
 
     // Allows for UTF-16 and surrounding white space.

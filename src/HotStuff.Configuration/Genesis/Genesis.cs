@@ -55,7 +55,7 @@ public sealed class Genesis
 
     internal EpochTerms Terms { get; }
 
-    /// <summary>Makes a genesis in memory.</summary>
+    /// <summary>Creates a genesis in memory.</summary>
     /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
     public static Genesis Create(
         string chain,

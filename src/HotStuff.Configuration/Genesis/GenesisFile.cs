@@ -16,7 +16,9 @@ internal static class GenesisFile
 
     internal const string Whole = "whole";
 
-    /// <summary>Value of <c>blocks</c>, their version. Without the entry it is 2, or 1 where clients do not sign.</summary>
+    /// <summary>
+    /// Value of <c>blocks</c>, the block format version. Without the entry, the version is 2, or 1 if clients do not sign.
+    /// </summary>
     internal const int BlockVersion = 3;
 
     private static readonly JsonSerializerOptions Indented =
@@ -24,7 +26,7 @@ internal static class GenesisFile
 
     public static byte[] Encode(Genesis genesis) => ToBytes(Encode(genesis.Terms));
 
-    /// <summary>Encodes the terms of any epoch. Digests cover the order of the keys.</summary>
+    /// <summary>Encodes the terms of any epoch. Digests depend on the order of the JSON keys.</summary>
     public static JsonObject Encode(EpochTerms terms)
     {
         var isLater = terms.Epoch != Epoch.Genesis;
@@ -62,7 +64,7 @@ internal static class GenesisFile
         return new Genesis(file, terms);
     }
 
-    /// <summary>Decodes the keys that all epochs have, without checking rules.</summary>
+    /// <summary>Decodes the JSON keys that all epochs have, without validating the values.</summary>
     public static EpochTerms DecodeTerms(JsonFields fields, int maxReplica)
     {
         fields.Integer("version", Genesis.FileVersion, Genesis.FileVersion);
@@ -106,7 +108,10 @@ internal static class GenesisFile
         return json;
     }
 
-    /// <summary>Adds <c>blocks</c>, <c>checkpoints</c> and <c>clients</c>, if the chain has them: releases refuse unknown keys.</summary>
+    /// <summary>
+    /// Adds <c>blocks</c>, <c>checkpoints</c> and <c>clients</c> only if the chain uses them, because binaries reject unknown keys. Data
+    /// format 1 (commit 3908e13) knows none of the three, and data format 2 (commit beb443a) knows only the last.
+    /// </summary>
     internal static void AddChoices(JsonObject json, ProtocolLimits limits)
     {
         if (limits.BatchDigests)

@@ -38,7 +38,7 @@ internal static class GenesisRules
             throw new ConfigurationProblemException($"{source}: commitments are {wrong}");
     }
 
-    /// <summary>Checks everything but the validators.</summary>
+    /// <summary>Validates everything except the validators.</summary>
     public static void CheckTerms(string source, string chain, string protocol, string leaders, string signatures, ProtocolLimits limits)
     {
         if (chain.Length is 0 or > MaxName || !chain.All(IsNameCharacter))
@@ -149,7 +149,7 @@ internal static class GenesisRules
 
         foreach (var commitment in genesis.Commitments)
             WriteBytes(ref writer, Convert.FromHexString(commitment));
-        // No commitment is so short.
+        // No commitment is as short as the following markers, so the encoding stays unambiguous.
         if (genesis.Limits.PagedCheckpoints)
             WriteBytes(ref writer, Encoding.ASCII.GetBytes(GenesisFile.Pages));
         if (genesis.Limits.MaxResultBytes is { } results)
@@ -160,7 +160,9 @@ internal static class GenesisRules
         return new ChainId(Digest.Of(buffer.AsSpan(0, writer.Length)));
     }
 
-    /// <summary>Describes the allowed numbers of the validator at a position; null if it has one of them.</summary>
+    /// <summary>
+    /// Describes the replica numbers that are allowed at a position in the validator list; null if the validator's number is allowed.
+    /// </summary>
     private static string? AllowedIndex(EpochTerms terms, int position)
     {
         var index = terms.Validators[position].Replica.Index;

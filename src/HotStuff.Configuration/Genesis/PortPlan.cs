@@ -14,7 +14,7 @@ public readonly record struct ReplicaPorts(int Ops, int Consensus, int Client, i
 /// </summary>
 public sealed record PortPlan
 {
-    /// <summary>Ports per service with a base port, and thus the replica limit.</summary>
+    /// <summary>Number of ports that a base port reserves per service, and thus the maximum number of replicas in such a plan.</summary>
     public const int Stride = 100;
 
     /// <summary>The highest base port.</summary>
@@ -41,7 +41,7 @@ public sealed record PortPlan
         return new PortPlan(MovedTo(basePort), Stride);
     }
 
-    /// <summary>Infers the plan of most replicas, falling back to the default.</summary>
+    /// <summary>Infers the port plan that most replicas use, falling back to the default.</summary>
     internal static PortPlan Of(IReadOnlyCollection<Validator> validators)
     {
         var moved = validators.Where(validator => validator.Address.Ports is var ports && ports == MovedTo(ports.Ops)).ToList();

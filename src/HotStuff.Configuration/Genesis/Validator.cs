@@ -13,7 +13,7 @@ public sealed record ReplicaAddress(string Host, ReplicaPorts Ports)
 
 /// <summary>A validator's public description.</summary>
 /// <param name="Replica">Its number; in the genesis file, its list position.</param>
-/// <param name="IdentityKey">Its Ed25519 public key for everything but shares: 64 hexadecimal digits, lower case.</param>
+/// <param name="IdentityKey">Its Ed25519 public key, for everything except signature shares: 64 hexadecimal digits, lower case.</param>
 /// <param name="ShareKey">Its public share key, in lower-case hex.</param>
 /// <param name="Address">Its address.</param>
 public sealed record Validator(ReplicaId Replica, string IdentityKey, string ShareKey, ReplicaAddress Address);

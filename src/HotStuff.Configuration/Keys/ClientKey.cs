@@ -36,7 +36,7 @@ public sealed class ClientKey : IDisposable
         return key;
     }
 
-    /// <summary>Reads a key's file.</summary>
+    /// <summary>Reads a key file.</summary>
     /// <exception cref="ConfigurationProblemException">The file is unreadable, malformed or, on Unix, not private.</exception>
     public static ClientKey Load(string path)
     {

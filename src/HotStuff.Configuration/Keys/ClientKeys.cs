@@ -5,8 +5,8 @@ using NSec.Cryptography;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// Verifies client session signatures. Frequent keys get a precomputed table, which costs five verifications and makes each seven times as
-/// fast. Other keys use libsodium, which accepts the same signatures.
+/// Verifies client session signatures. Frequently used keys get a precomputed table, which costs as much as five verifications and makes
+/// each later one seven times as fast. Other keys use libsodium, which accepts the same signatures.
 /// </summary>
 /// <remarks>Keeps at most <c>2 * Generation</c> keys, evicted as in <see cref="DigestCache"/>. A table takes 52 KiB.</remarks>
 public sealed class ClientKeys : IClientKeys
@@ -29,7 +29,7 @@ public sealed class ClientKeys : IClientKeys
               && SignatureAlgorithm.Ed25519.Verify(key, message, signature);
     }
 
-    /// <summary>Counts a use; null until the key merits a table.</summary>
+    /// <summary>Counts a use of the key, and returns its table-based verifier; null until the key has been used often enough.</summary>
     private Ed25519Verifier? Use(ReadOnlySpan<byte> sessionKey)
     {
         var name = new Digest(sessionKey);

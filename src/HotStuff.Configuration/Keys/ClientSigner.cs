@@ -23,7 +23,7 @@ public sealed class ClientSigner : IClientSigner, IDisposable
 
     /// <summary>Generates a session key.</summary>
     /// <param name="chain">The chain.</param>
-    /// <param name="birth">A height that the chain has reached; the later, the longer the session is remembered.</param>
+    /// <param name="birth">A height that the chain has reached. The higher it is, the longer replicas remember the session.</param>
     public static ClientSigner Create(ChainId chain, Height birth) => new(chain, birth, Key.Create(SignatureAlgorithm.Ed25519));
 
     /// <inheritdoc/>

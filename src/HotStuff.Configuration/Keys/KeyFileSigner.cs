@@ -51,7 +51,7 @@ internal sealed class KeyFileSigner(ReplicaSigner keys, string keyFile, KeyFileL
             }
             catch (ConfigurationProblemException)
             {
-                // Another chain may have used this folder.
+                // Another chain may have used this directory.
                 return null;
             }
         }
@@ -74,8 +74,8 @@ internal interface IEpochSigner : IReplicaSigner
 
     /// <summary>Finds the replica's keys for another epoch; null if unavailable.</summary>
     /// <remarks>
-    /// <paramref name="last"/> is the finished, final epoch of the current keys. If given, new keys replace the key file. Pass null if the
-    /// current keys are not older.
+    /// <paramref name="last"/> is the final epoch of the current keys, which must have ended. If it is given, the new keys replace the key
+    /// file. Pass null unless the current keys are older than the requested ones.
     /// </remarks>
     IEpochSigner? Find(EpochConfiguration configuration, Validator validator, Epoch? last);
 }

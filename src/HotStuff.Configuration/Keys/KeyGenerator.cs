@@ -2,14 +2,14 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>Makes the keys of a new chain.</summary>
+/// <summary>Generates the keys of a new chain.</summary>
 public static class KeyGenerator
 {
     /// <summary>Generates all keys and the genesis of a chain with signed commands.</summary>
     /// <param name="chain">The chain's name.</param>
-    /// <param name="replicas">How many validators, 1 to <see cref="Committee.MaxSize"/>.</param>
+    /// <param name="replicas">The number of validators, 1 to <see cref="Committee.MaxSize"/>.</param>
     /// <param name="address">Address of replica i; null means <see cref="PortPlan.Default"/> on this machine.</param>
-    /// <param name="limits">The protocol's bounds; the defaults when null.</param>
+    /// <param name="limits">The protocol limits; null means the defaults.</param>
     /// <param name="protocol">One of <see cref="ProtocolRules.Names"/>.</param>
     /// <param name="leaders">One of <see cref="LeaderElections.Names"/>; <see cref="LeaderElections.DefaultOf"/> when null.</param>
     /// <param name="signatures">One of <see cref="SignatureSuites.Names"/>.</param>

@@ -3,8 +3,8 @@ using Microsoft.Win32.SafeHandles;
 namespace HotStuff.Crypto;
 
 /// <summary>
-/// Stops two local processes from using one key file, which would cause equivocation. It locks a sibling file until disposal or process
-/// exit. That file is never deleted, because another process may be about to lock it. Copies of the key file have separate locks.
+/// Stops two local processes from using one key file, which would cause equivocation. Locks a sibling file until disposal or process exit.
+/// The lock file is never deleted, because another process may be about to lock it. Copies of the key file have separate locks.
 /// </summary>
 public sealed class KeyLock : IDisposable
 {

@@ -6,10 +6,12 @@ using HotStuff.Consensus;
 namespace HotStuff.Configuration;
 
 /// <summary>The next epoch's validators, with centrally generated keys.</summary>
-/// <param name="Validators">All of them.</param>
+/// <param name="Validators">All validators of the next epoch.</param>
 /// <param name="Commitments">Group commitments; null if the scheme has none.</param>
 /// <param name="Keys">Keys of new and rotated replicas.</param>
-/// <param name="Shares">New threshold shares of the other replicas. They keep their identity keys, unknown to the dealer.</param>
+/// <param name="Shares">
+/// New threshold shares of the other replicas. These replicas keep their identity keys, which the dealer does not know.
+/// </param>
 internal sealed record MemberKeys(
     ImmutableArray<Validator> Validators,
     IReadOnlyList<string>? Commitments,

@@ -2,7 +2,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>Adds its shares to the verifier's cache, so they need no verification when they return in quorums and certificates.</summary>
+/// <summary>
+/// Adds the signature shares that it creates to the verifier's cache, so they need no verification when they come back in quorums and
+/// certificates.
+/// </summary>
 public sealed class RememberingSigner(IReplicaSigner signer, IShareCache known) : IReplicaSigner
 {
     /// <inheritdoc/>

@@ -6,7 +6,8 @@ namespace HotStuff.Configuration;
 internal delegate void KeyFileLog(string line, bool isProblem);
 
 /// <summary>
-/// The <c>.next</c> key file for a coming epoch. When that begins, it replaces the key file, which is kept as <c>.epoch-N</c>.
+/// The <c>.next</c> key file for an upcoming epoch. When that epoch starts, this file replaces the key file, and the old key file is kept
+/// as <c>.epoch-N</c>.
 /// </summary>
 internal static class RenewedKeyFile
 {
@@ -22,7 +23,7 @@ internal static class RenewedKeyFile
         Path.Combine(Path.GetDirectoryName(Path.GetFullPath(epochFile))!, $"replica-{replica.Index}.share");
 
     /// <summary>
-    /// Installs the new key file, and retires the old one under its last epoch. On failure, the replica continues with both.
+    /// Installs the new key file, and renames the old one after its last epoch. On failure, the replica continues with both files.
     /// </summary>
     public static void Adopt(string keyFile, string renewed, Epoch last, KeyFileLog log)
     {
@@ -41,7 +42,7 @@ internal static class RenewedKeyFile
         }
     }
 
-    /// <summary>The replaced key files. A replica needs them with data of an earlier epoch.</summary>
+    /// <summary>The retired key files. A replica needs them when it starts with data from an earlier epoch.</summary>
     public static IReadOnlyList<string> RetiredOf(string keyFile)
     {
         try
@@ -61,8 +62,8 @@ internal static class RenewedKeyFile
     }
 
     /// <summary>
-    /// Combines the identity key and a dealt share into the next key file, if only the share key changes. Returns its path; null if nothing
-    /// was needed.
+    /// If only the share key changes, combines the identity key and a dealt share into the next key file. Returns the file's path; null if
+    /// no file had to be written.
     /// </summary>
     /// <exception cref="ConfigurationProblemException">The share is missing or wrong.</exception>
     public static string? Complete(string keyFile, EpochConfiguration next, string shareFile) =>

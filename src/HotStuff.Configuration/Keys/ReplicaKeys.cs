@@ -6,7 +6,7 @@ namespace HotStuff.Crypto;
 /// <summary>A replica's private keys: the share key for certificates, and the identity key for everything else.</summary>
 public sealed class ReplicaKeys
 {
-    /// <summary>Bytes of a private key.</summary>
+    /// <summary>Size of a private key in bytes.</summary>
     public const int SecretSize = Ed25519Keys.SecretSize;
 
     private readonly ISignatureSuite _suite;
