@@ -36,16 +36,16 @@ public readonly record struct CommandContext
 
     /// <summary>When the block was proposed; null on chains with unsigned commands.</summary>
     /// <remarks>
-    /// It never decreases, and is never more than <see cref="ReplicaOptions.ClockTolerance"/> ahead of all honest clocks. A proposer that
-    /// lies or has a slow clock may repeat an earlier time.
+    /// The time never decreases, and is never more than <see cref="ReplicaOptions.ClockTolerance"/> ahead of all honest clocks. A proposer
+    /// that lies or has a slow clock may repeat an earlier time.
     /// </remarks>
     public DateTimeOffset? Time { get; init; }
 
     /// <summary>Fills a span with pseudorandom bytes, identical on all replicas and for every call by this command.</summary>
-    /// <remarks>They derive from the block's digest, so the leader can bias them. Never use them for keys or secrets.</remarks>
+    /// <remarks>The bytes derive from the block's digest, so the leader can bias them. Never use them for keys or secrets.</remarks>
     public void FillRandom(Span<byte> destination)
     {
-        // A counter replaces HKDF, which expands to only 255 digests.
+        // Uses a counter instead of HKDF, whose output is limited to 255 digests.
         Span<byte> seed = stackalloc byte[1 + 17 + Digest.Size + 4 + 4];
         Span<byte> next = stackalloc byte[Digest.Size];
         for (var i = 0; !destination.IsEmpty; i++)

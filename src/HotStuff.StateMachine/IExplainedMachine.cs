@@ -2,7 +2,7 @@ using System.Text;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>A state machine that can show its commands and failures to developers.</summary>
+/// <summary>A state machine that can describe its commands and failures to developers.</summary>
 internal interface IExplainedMachine
 {
     /// <summary>The last exception that became an error result.</summary>
@@ -13,7 +13,7 @@ internal interface IExplainedMachine
     string DescribeResult(ReadOnlySpan<byte> command, ReadOnlySpan<byte> result);
 }
 
-/// <summary>Commands, results and entries as one line of text, for any state machine.</summary>
+/// <summary>Formats commands, results and entries as one line of text, for any state machine.</summary>
 internal static class Explanations
 {
     private const int MostLetters = 400;
@@ -24,7 +24,7 @@ internal static class Explanations
     public static string OfResult(IStateMachine machine, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result) =>
         machine is IExplainedMachine explained ? Line(explained.DescribeResult(command, result)) : Of(result);
 
-    /// <summary>Printable ASCII as it is, and other bytes as \xNN.</summary>
+    /// <summary>Shows printable ASCII unchanged, and other bytes as \xNN.</summary>
     public static string Of(ReadOnlySpan<byte> bytes) => bytes.IsEmpty
         ? "nothing"
         : Line(string.Concat(bytes[..Math.Min(bytes.Length, MostLetters + 1)].ToArray()

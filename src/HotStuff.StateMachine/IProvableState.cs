@@ -1,8 +1,8 @@
 namespace HotStuff.StateMachine;
 
 /// <summary>
-/// Optional companion of <see cref="IStateMachine"/> for keyed state. It lets replicas prove an entry of their last checkpoint to clients
-/// and third parties, without a command.
+/// Optional companion of <see cref="IStateMachine"/> for keyed state. It lets replicas give clients and third parties a proof of an entry
+/// in their last checkpoint, without ordering a command.
 /// </summary>
 public interface IProvableState
 {
@@ -10,7 +10,8 @@ public interface IProvableState
     /// <param name="snapshot">Output of <see cref="IStateMachine.Snapshot"/>, from its start or from the start of an entry.</param>
     /// <param name="isWhole">Whether the stream is at the snapshot's start.</param>
     /// <returns>
-    /// Each entry once, in ascending byte order of keys. The caller may stop early. It retains entries, so do not reuse their buffers.
+    /// Each entry once, in ascending byte order of keys. The caller may stop early. The caller retains entries, so do not reuse their
+    /// buffers.
     /// </returns>
     /// <exception cref="InvalidDataException">
     /// The snapshot is invalid or unreadable. After any exception, replicas continue without proofs for this checkpoint.

@@ -12,14 +12,16 @@ public interface IStateMachine
 {
     /// <summary>The latest version of the rules that this implementation supports, at least 1.</summary>
     /// <remarks>
-    /// Each command's context has the active version. Operators raise it for all replicas at one height, once enough support it.
+    /// Each command's context holds the active version. Operators raise it for all replicas at the same height, once enough replicas
+    /// support the new version.
     /// </remarks>
     int LatestVersion => 1;
 
     /// <summary>Applies one command and writes its result.</summary>
     /// <remarks>
-    /// Commands are untrusted: answer malformed ones with your own error result. An exception stops every replica at the same command. A
-    /// client's concurrent commands arrive in any order, identical on all replicas. To order them, the client awaits each result.
+    /// Commands are untrusted: respond to malformed ones with your own error result. An exception stops every replica at the same command.
+    /// A client's concurrent commands arrive in an arbitrary order, which is the same on all replicas. To enforce an order, the client
+    /// awaits each result.
     /// </remarks>
     /// <param name="context">Height, time, client and other agreed metadata.</param>
     /// <param name="command">Valid only during the call.</param>
@@ -40,9 +42,9 @@ public interface IStateMachine
 
     /// <summary>Returns the reason to deny a request, or null to allow it. Called only on chains with authorities.</summary>
     /// <remarks>
-    /// It must depend only on its arguments. By default, commands need the write right, queries need the read right, and the scope is
-    /// ignored. The reason ends the client's error message. For commands it is replicated state, so rewording it requires a new state
-    /// machine version.
+    /// The result must depend only on the arguments. By default, commands need the write right, queries need the read right, and the scope
+    /// is ignored. The reason is appended to the client's error message. For commands, the reason is replicated state, so rewording it
+    /// requires a new state machine version.
     /// </remarks>
     /// <param name="grant">The client's currently valid grant.</param>
     /// <param name="command">The command or query, possibly malformed.</param>
@@ -52,20 +54,21 @@ public interface IStateMachine
     /// <summary>Writes the whole state. Equal states must write equal bytes.</summary>
     void Snapshot(IBufferWriter<byte> destination);
 
-    /// <summary>Begins an incremental snapshot. Commands applied between its pieces must not affect it.</summary>
+    /// <summary>Starts a snapshot that is written in pieces. Commands applied between the pieces must not affect it.</summary>
     /// <remarks>
-    /// The default copies everything into memory, blocking execution. For a large state override it, or use a
+    /// The default copies everything into memory, which blocks execution. For a large state, override this method or use a
     /// <see cref="StoredStateMachine"/>.
     /// </remarks>
     /// <returns>The bytes that <see cref="Snapshot"/> would write now.</returns>
     IStateSnapshot BeginSnapshot() => new WrittenSnapshot(Snapshot);
 
-    /// <summary>Replaces the state by one that <see cref="Snapshot"/> wrote.</summary>
+    /// <summary>Replaces the state with one that <see cref="Snapshot"/> wrote.</summary>
     /// <exception cref="InvalidDataException">The snapshot is invalid. The state must stay unchanged.</exception>
     void Restore(ReadOnlySpan<byte> snapshot);
 
     /// <summary>
-    /// Replaces the state by a <see cref="Snapshot"/>, reading the stream to its end. The default buffers it in memory, up to 2 GB.
+    /// Replaces the state with a <see cref="Snapshot"/>, reading the stream to its end. The default buffers the stream in memory, up to 2
+    /// GB.
     /// </summary>
     /// <exception cref="InvalidDataException">The snapshot is invalid or unreadable. The state must stay unchanged.</exception>
     void Restore(Stream snapshot) => Restore(WrittenSnapshot.ReadToEnd(snapshot).Span);

@@ -8,11 +8,13 @@ namespace HotStuff.StateMachine;
 /// </summary>
 public interface IStateSnapshot : IDisposable
 {
-    /// <summary>Writes about <paramref name="bytes"/> more bytes, so that commands wait only briefly. False after the last piece.</summary>
+    /// <summary>
+    /// Writes about <paramref name="bytes"/> more bytes, so that commands wait only briefly. Returns false after the last piece.
+    /// </summary>
     bool WriteNext(IBufferWriter<byte> destination, int bytes);
 }
 
-/// <summary>Several snapshots, one after the other.</summary>
+/// <summary>The concatenation of several snapshots.</summary>
 internal sealed class JoinedSnapshot(params IStateSnapshot[] parts) : IStateSnapshot
 {
     private int _present;

@@ -2,11 +2,14 @@ using System.Runtime.CompilerServices;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>A hash table of addresses, with linear probing. A slot has the lower bits of the hash, and the address.</summary>
-/// <remarks>A large index has a table for each value of the upper bits. They grow one by one, so no command waits for a rehash.</remarks>
+/// <summary>A hash table of addresses, with linear probing. A slot holds the lower bits of the hash, and the address.</summary>
+/// <remarks>
+/// A large index is split into one table per value of the hash's upper bits. The tables grow independently, so no command waits for a
+/// rehash of the whole index.
+/// </remarks>
 internal sealed class AddressIndex
 {
-    /// <summary>The most addresses of an index that is not split.</summary>
+    /// <summary>Maximum number of addresses before the index is split.</summary>
     public const int MostUnsplit = 32 * 1024;
 
     private const int TagBits = 64 - RecordArena.AddressBits;
@@ -26,7 +29,7 @@ internal sealed class AddressIndex
 
     public bool IsSplit => _tables.Length > 1;
 
-    /// <summary>The addresses that may belong to a hash.</summary>
+    /// <summary>Enumerates the candidate addresses for a hash.</summary>
     public Probe Find(int hash) => new(_tables[TableOf(hash)], hash & TagMask);
 
     public void Add(int hash, long address)
@@ -53,7 +56,9 @@ internal sealed class AddressIndex
         table[PlaceOf(table, SlotOf(hash, address))] = SlotOf(hash, newAddress);
     }
 
-    /// <summary>Closes the gap with later slots that probing would not find any more (Knuth, TAOCP 6.4, algorithm R).</summary>
+    /// <summary>
+    /// Removes an address, and fills the gap with later slots that probing would otherwise miss (Knuth, TAOCP 6.4, algorithm R).
+    /// </summary>
     public void Remove(int hash, long address)
     {
         var table = _tables[TableOf(hash)];

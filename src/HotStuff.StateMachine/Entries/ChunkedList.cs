@@ -1,6 +1,8 @@
 namespace HotStuff.StateMachine;
 
-/// <summary>A list of numbers that grows without copying more than one chunk. The collector neither scans nor moves full chunks.</summary>
+/// <summary>
+/// A list of numbers that grows without copying more than one chunk. The garbage collector neither scans nor moves full chunks.
+/// </summary>
 internal sealed class ChunkedList<T>
     where T : unmanaged
 {

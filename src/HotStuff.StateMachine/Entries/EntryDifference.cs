@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>Stands in for a store's entries, and notes the changes of each command, so that two runs can be compared.</summary>
+/// <summary>Wraps a store's entries and records the changes made by each command, so that two runs can be compared.</summary>
 internal sealed class EntryDifference : IEntries
 {
     private const int MostShown = 3;
@@ -16,8 +16,10 @@ internal sealed class EntryDifference : IEntries
 
     public long Count => _entries.Count;
 
-    /// <summary>The first entries that differ from the last call, as text, and the digest of all of them.</summary>
-    /// <param name="showsOwn">Whether the text includes keys that begin with 0, in which a typed state machine keeps its books.</param>
+    /// <summary>Returns the first few entries that changed since the last call, as text, and a digest of all changed entries.</summary>
+    /// <param name="showsOwn">
+    /// Whether the text includes keys that start with 0, under which a typed state machine keeps its internal data.
+    /// </param>
     public (string Shown, string Digest) Take(bool showsOwn)
     {
         var (shown, all) = (new List<string>(), new ArrayBufferWriter<byte>());
@@ -37,7 +39,7 @@ internal sealed class EntryDifference : IEntries
         return (shown.Count == 0 ? "no row" : string.Join(" and ", shown), Digest.Of(all.WrittenSpan).ToString());
     }
 
-    /// <summary>Gives the store its own entries back.</summary>
+    /// <summary>Restores the store's original, unwrapped entries.</summary>
     public void Detach() => _store.Entries = _entries;
 
     public IEntryCursor OpenCursor() => _entries.OpenCursor();
@@ -58,7 +60,7 @@ internal sealed class EntryDifference : IEntries
 
     public void ThrowIfFailed() => _entries.ThrowIfFailed();
 
-    // A row's key begins with its table's name and a 0. The key without a 0 has the table's count.
+    // A row's key starts with its table's name and a 0. The key without a 0 holds the table's row count.
     private static string? Show(ReadOnlySpan<byte> key, bool exists, ReadOnlySpan<byte> value, bool isRaw) =>
         isRaw || key.Contains((byte)0)
             ? $"{Explanations.Of(isRaw ? key : key[..key.IndexOf((byte)0)])}: {(exists ? Explanations.Of(value) : "removed")}"

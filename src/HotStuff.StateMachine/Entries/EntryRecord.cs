@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>An entry or a removal at the start of some bytes: id, length of the value, length of the key, key, value.</summary>
+/// <summary>An entry or a tombstone at the start of a span. Layout: id, value length, key length, key, value.</summary>
 internal readonly ref struct EntryRecord(Span<byte> bytes)
 {
     private const int HeaderBytes = 10;
@@ -23,7 +23,7 @@ internal readonly ref struct EntryRecord(Span<byte> bytes)
         get => _bytes.Slice(HeaderBytes, Head.KeyLength);
     }
 
-    /// <summary>Empty for a removal.</summary>
+    /// <summary>Empty for a tombstone.</summary>
     public ReadOnlySpan<byte> Value
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -45,7 +45,7 @@ internal readonly ref struct EntryRecord(Span<byte> bytes)
         value.CopyTo(_bytes[(HeaderBytes + key.Length)..]);
     }
 
-    /// <summary>False if the length differs.</summary>
+    /// <summary>Overwrites the value in place; false if the length differs.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool TryOverwrite(ReadOnlySpan<byte> value, bool isRemoval) =>
         Head.ValueLength == (isRemoval ? Removal : value.Length) && value.TryCopyTo(_bytes[(HeaderBytes + Head.KeyLength)..]);

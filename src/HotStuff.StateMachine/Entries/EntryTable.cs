@@ -2,10 +2,13 @@ using System.Runtime.CompilerServices;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>Entries by key and in order, without an object for each. Several threads may read while none writes.</summary>
+/// <summary>
+/// Stores entries for lookup by key and for ordered iteration, without allocating an object per entry. Several threads may read as long as
+/// none writes.
+/// </summary>
 /// <remarks>
-/// Records move in the <see cref="RecordArena"/>. Searching the order for each move would be slow, so the order has fixed ids, which lead
-/// to the addresses. A table that overlays others also holds removals.
+/// Records move within the <see cref="RecordArena"/>. Searching the sorted index on every move would be slow, so that index holds stable
+/// ids, which map to addresses. A table that overlays other tables also holds tombstones.
 /// </remarks>
 internal sealed class EntryTable
 {
@@ -13,7 +16,7 @@ internal sealed class EntryTable
 
     private readonly RecordArena _records = new();
 
-    // By id. An unused id has a negative number, which encodes the next unused one.
+    // Indexed by id. Unused ids form a free list: each holds a negative number that encodes the next unused id.
     private readonly ChunkedList<long> _addresses = new();
     private readonly OrderedIds _inOrder;
     private AddressIndex _byKey = new(isSplit: false);
@@ -21,10 +24,10 @@ internal sealed class EntryTable
 
     public EntryTable() => _inOrder = new OrderedIds(this);
 
-    /// <summary>Entries and removals.</summary>
+    /// <summary>Number of entries and tombstones.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Memory for keys and values.</summary>
+    /// <summary>Memory allocated for keys and values, in bytes.</summary>
     public long Bytes => _records.Bytes;
 
     /// <summary>The record of an id, valid until the next change.</summary>
@@ -34,7 +37,7 @@ internal sealed class EntryTable
         get => new(_records[_addresses[id]]);
     }
 
-    /// <summary>Finds a key's entry or removal, valid until the next change.</summary>
+    /// <summary>Finds a key's entry or tombstone, valid until the next change.</summary>
     public bool TryFind(ReadOnlySpan<byte> key, out EntryRecord record)
     {
         record = default;
@@ -43,10 +46,10 @@ internal sealed class EntryTable
 
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Put(key, value, isRemoval: false);
 
-    /// <summary>Records that the key has no value, whatever the tables below say.</summary>
+    /// <summary>Writes a tombstone, which hides any value of the key in the underlying tables.</summary>
     public void PutRemoval(ReadOnlySpan<byte> key) => Put(key, [], isRemoval: true);
 
-    /// <summary>Forgets the key.</summary>
+    /// <summary>Removes the key's entry or tombstone from this table.</summary>
     public void Remove(ReadOnlySpan<byte> key)
     {
         var hash = HashOf(key);
@@ -60,10 +63,10 @@ internal sealed class EntryTable
         Free(address, record.Length);
     }
 
-    /// <summary>The cursor also shows removals. It needs a new seek after each change.</summary>
+    /// <summary>The cursor also returns tombstones. It needs a new seek after each change.</summary>
     public IEntryCursor OpenCursor() => _inOrder.OpenCursor();
 
-    // The runtime's random seed prevents chosen collisions. The order of the slots is never used.
+    // The runtime's random seed prevents deliberate collisions. Nothing depends on the order of the slots.
     private static int HashOf(ReadOnlySpan<byte> key)
     {
         var hash = new HashCode();
@@ -120,7 +123,7 @@ internal sealed class EntryTable
     private void SplitIndex()
     {
         _byKey = new AddressIndex(isSplit: true);
-        // Unused ids are taken first, so there are none when the table is larger than ever.
+        // Unused ids are reused first, so there are none when the table has just reached a new maximum size.
         for (var id = 0; id < _addresses.Count; id++)
             _byKey.Add(HashOf(this[id].Key), _addresses[id]);
     }

@@ -1,6 +1,6 @@
 namespace HotStuff.StateMachine;
 
-/// <summary>A position among entries in ascending order of keys. It begins with a seek. Spans are valid until it moves.</summary>
+/// <summary>A cursor over entries in ascending key order. The first call must be a seek. Spans are valid until the cursor moves.</summary>
 internal interface IEntryCursor : IDisposable
 {
     /// <summary>False after the last entry.</summary>
@@ -10,7 +10,7 @@ internal interface IEntryCursor : IDisposable
 
     ReadOnlySpan<byte> Value { get; }
 
-    /// <summary>Whether the key is removed. Only overlays show such keys.</summary>
+    /// <summary>Whether the current entry is a tombstone. Only overlays return tombstones.</summary>
     bool IsRemoval => false;
 
     /// <summary>Moves to the first entry at or above the key.</summary>
@@ -22,7 +22,7 @@ internal interface IEntryCursor : IDisposable
 /// <summary>Entries that a snapshot reads in order.</summary>
 internal interface IEntrySource
 {
-    /// <summary>On disk this takes a pass over the entries.</summary>
+    /// <summary>Number of entries. On disk, counting them takes a full scan.</summary>
     long Count { get; }
 
     IEntryCursor OpenCursor();
@@ -44,7 +44,9 @@ internal interface IEntries : IEntrySource
     }
 }
 
-/// <summary>Shows an overlay's entries in place of those below, and hides removed keys. It disposes both cursors.</summary>
+/// <summary>
+/// Merges an overlay with the underlying entries: the overlay takes precedence, and removed keys are hidden. Disposes both cursors.
+/// </summary>
 internal sealed class MergedCursor(IEntryCursor overlay, IEntryCursor below) : IEntryCursor
 {
     private IEntryCursor _current = null!;

@@ -2,12 +2,14 @@ using System.Runtime.InteropServices;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>The ids of an <see cref="EntryTable"/>, sorted by key in leaves of a few hundred. Only inserts and removals touch it.</summary>
+/// <summary>
+/// The ids of an <see cref="EntryTable"/>, sorted by key in leaves of a few hundred. Only inserts and removals modify the leaves.
+/// </summary>
 internal sealed class OrderedIds(EntryTable table)
 {
     private const int LeafSize = 512;
 
-    // The collector would move the leaves of a large table.
+    // Further leaves are pinned, because the garbage collector would otherwise move all the leaves of a large table.
     private const int MostMovableLeaves = 64;
 
     private readonly EntryTable _table = table;
@@ -20,7 +22,7 @@ internal sealed class OrderedIds(EntryTable table)
     {
         if (_leaves.Count == 0)
             _leaves.Add(new Leaf(new int[4]) { Lowest = [] });
-        // Snapshots are restored in order.
+        // Fast path for appends, because snapshots are restored in key order.
         var isLast = _leaves[^1].Ids is not [.., var last] || key.SequenceCompareTo(_table[last].Key) > 0;
         var place = isLast ? _leaves.Count - 1 : LeafOf(key);
         var leaf = _leaves[place];
@@ -74,7 +76,10 @@ internal sealed class OrderedIds(EntryTable table)
     {
         private int[] _ids = ids;
 
-        /// <summary>Above the keys of the leaves before, and not above its own. As a copy it spares a search many cache misses.</summary>
+        /// <summary>
+        /// A lower bound of this leaf's keys that is above all keys of the preceding leaves. Keeping a copy here saves a search many cache
+        /// misses.
+        /// </summary>
         public required byte[] Lowest { get; set; }
 
         public int Count { get; set; }

@@ -2,21 +2,23 @@ using System.Runtime.CompilerServices;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>Memory for records of bytes. An address has the number of a slab in its upper bits, and an offset in the lower.</summary>
+/// <summary>
+/// An arena allocator for byte records. An address holds a slab number in its upper bits, and an offset in its lower bits.
+/// </summary>
 /// <remarks>
-/// Slabs are pinned arrays without references, so the collector neither scans nor moves them, and still frees them. Records are appended.
-/// The owner empties sparse slabs, so memory returns when values change their size.
+/// Slabs are pinned arrays without references, so the garbage collector neither scans nor moves them, but still frees them. Records are
+/// appended. The owner compacts sparse slabs, so memory is reclaimed when values change size.
 /// </remarks>
 internal sealed class RecordArena
 {
-    /// <summary>Enough for 256 GiB of the records that need most slabs.</summary>
+    /// <summary>Enough for 256 GiB of records, even at the record size that needs the most slabs.</summary>
     public const int AddressBits = 42;
 
     private const int OffsetBits = 20;
     private const int LeastSlabBytes = 256;
     private const int MostSlabBytes = 1 << OffsetBits;
 
-    // Longer records get a slab of their own. Shorter slabs are cheap to move.
+    // Records of this size or more get a slab of their own. Smaller slabs are cheap to move, so they are not pinned.
     private const int LongBytes = 64 * 1024;
 
     private Slab[] _slabs = new Slab[1];
@@ -25,10 +27,10 @@ internal sealed class RecordArena
     private int _open = -1;
     private long _used;
 
-    /// <summary>Bytes of the records that are not freed.</summary>
+    /// <summary>Total size of the records that have not been freed.</summary>
     public long LiveBytes { get; private set; }
 
-    /// <summary>Bytes of all slabs.</summary>
+    /// <summary>Total size of all slabs.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>Whether freed records take more than a quarter of the memory.</summary>
@@ -70,7 +72,7 @@ internal sealed class RecordArena
             DropIfEmpty(number);
     }
 
-    /// <summary>The address and the records, freed or not, of the full slab with the most freed bytes.</summary>
+    /// <summary>Finds the full slab with the most freed bytes, and returns its address and all its records, including freed ones.</summary>
     public (long Address, Memory<byte> Records) Sparsest()
     {
         var (best, most) = (0, -1);

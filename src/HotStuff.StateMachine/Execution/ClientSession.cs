@@ -54,7 +54,7 @@ internal sealed class ClientSession
             return;
         }
 
-        // Common case, in constant time: the lowest leaves first. The list is compacted when half empty.
+        // The common case takes constant time: the lowest sequence numbers are evicted first. The list is compacted when half empty.
         _kept![_first++] = null!;
         if (_first == _kept.Count)
         {

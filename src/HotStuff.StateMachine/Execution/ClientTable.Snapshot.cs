@@ -6,7 +6,7 @@ namespace HotStuff.StateMachine;
 /// <content>Serialization.</content>
 public sealed partial class ClientTable
 {
-    // Format versions. Signed adds the highest evicted birth, and each batch's height and command digest.
+    // Format versions. Signed adds the highest birth height of an evicted session, and each batch's height and command digest.
     private const byte Unsigned = 1;
     private const byte Signed = 2;
 
@@ -23,7 +23,9 @@ public sealed partial class ClientTable
             WriteResults(destination, kept.Results);
     }
 
-    /// <summary>Begins a <see cref="Snapshot"/> that any thread may write. Results never change, so they are not copied now.</summary>
+    /// <summary>
+    /// Starts a <see cref="Snapshot"/> that any thread may write. Results are immutable, so they are not copied up front.
+    /// </summary>
     internal IStateSnapshot BeginSnapshot() =>
         new JoinedSnapshot(new WrittenSnapshot(WriteClients), new ResultsSnapshot([.. _kept.Select(kept => kept.Results)]));
 
@@ -68,7 +70,7 @@ public sealed partial class ClientTable
     }
 
     /// <summary>
-    /// Consumes a table from untrusted bytes; null if it is malformed or exceeds the limits. It continues the given counters.
+    /// Reads a table from untrusted bytes; null if it is malformed or exceeds the limits. The table's counters start from the given values.
     /// </summary>
     public static ClientTable? TryRead(ref CanonicalReader reader, ProtocolLimits limits, ClientTableCounters counters)
     {

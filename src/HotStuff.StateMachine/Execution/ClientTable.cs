@@ -30,10 +30,12 @@ namespace HotStuff.StateMachine;
 /// </remarks>
 public sealed partial class ClientTable
 {
-    /// <summary>Bytes charged per result buffer for its objects.</summary>
+    /// <summary>Bytes added to each result buffer's size to account for its objects.</summary>
     private const int Overhead = 256;
 
-    /// <summary>Limit of a block's long results. It also limits a batch's reply, unless the block size limit is higher.</summary>
+    /// <summary>
+    /// Maximum total size of a block's long results. It also limits a batch's reply, unless the block size limit is higher.
+    /// </summary>
     internal const int MaxLongBytes = 8 * 1024 * 1024;
 
     private ProtocolLimits _limits;
@@ -44,10 +46,10 @@ public sealed partial class ClientTable
     private readonly List<Run> _runs = [];
     private long _forgottenBirth = -1;
 
-    // Earlier execution of the current batch; default if its results are all forgotten.
+    // The earlier execution of the current batch; default if all its results have been evicted.
     private Execution _ranBefore;
 
-    /// <summary>An empty table.</summary>
+    /// <summary>Creates an empty table.</summary>
     public ClientTable(ProtocolLimits limits)
     {
         _limits = limits;
@@ -63,7 +65,7 @@ public sealed partial class ClientTable
     /// <summary>Bytes of retained results, up to <see cref="MaxKeptBytes"/>.</summary>
     public long KeptBytes { get; private set; }
 
-    /// <summary>Byte limit of retained results: 64 full blocks, unless the chain has a limit.</summary>
+    /// <summary>Maximum size of the retained results: that of 64 full blocks, unless the chain sets its own limit.</summary>
     public long MaxKeptBytes => _limits.MaxResultBytes ?? (64L * _limits.MaxBlockBytes);
 
     /// <summary>Counters since process start. Not replicated.</summary>
@@ -83,21 +85,23 @@ public sealed partial class ClientTable
         ForgetBeyondRoom();
     }
 
-    /// <summary>Applies a batch's unexecuted commands, and returns the results of all.</summary>
+    /// <summary>Applies those commands of a batch that have not executed yet, and returns the results of all its commands.</summary>
     public SegmentResults Execute(CommandSegment segment, IStateMachine machine) => Execute(segment, machine, Height.Genesis);
 
-    /// <summary>Applies a batch's unexecuted commands at a block height, and returns the results of all.</summary>
+    /// <summary>Applies a batch's unexecuted commands at a block height, and returns the results of all its commands.</summary>
     public SegmentResults Execute(CommandSegment segment, IStateMachine machine, Height height) =>
         Execute(segment, machine, new CommandContext { Height = height });
 
-    /// <summary>Applies a batch's unexecuted commands, given its first command's context, and returns the results of all.</summary>
+    /// <summary>
+    /// Applies a batch's unexecuted commands, given the first command's context, and returns the results of all its commands.
+    /// </summary>
     public SegmentResults Execute(CommandSegment segment, IStateMachine machine, in CommandContext first) =>
         Execute(segment, machine, first, MaxLongBytes);
 
     /// <summary>Bytes of long results in the last batch.</summary>
     internal long LongBytes => _results.LongBytes;
 
-    /// <summary>Executes with <paramref name="room"/> bytes for long results.</summary>
+    /// <summary>Executes a batch with a budget of <paramref name="room"/> bytes for long results.</summary>
     internal SegmentResults Execute(CommandSegment segment, IStateMachine machine, CommandContext first, long room)
     {
         var height = first.Height;
@@ -147,7 +151,7 @@ public sealed partial class ClientTable
     private SegmentResults ResultsOf(CommandSegment segment, ReadOnlyMemory<byte> encoded, Execution execution) =>
         new(segment.Client, segment.FirstSequence, segment.Count, encoded, _limits.SignedCommands ? execution : null);
 
-    // Marks the session as most recently used. Null if it is new and no command may run.
+    // Marks the session as most recently used. Returns null if the session is new and none of the commands may run.
     private ClientSession? FindOrOpen(CommandSegment segment, Height height, out CommandStatus refusal)
     {
         refusal = CommandStatus.OutsideWindow;

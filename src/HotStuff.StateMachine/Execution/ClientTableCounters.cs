@@ -15,6 +15,6 @@ public sealed class ClientTableCounters
     /// <summary>Commands rejected for an expired session.</summary>
     public long SessionExpired { get; internal set; }
 
-    /// <summary>Sessions evicted for space.</summary>
+    /// <summary>Sessions evicted to stay within the session limit.</summary>
     public long SessionsEvicted { get; internal set; }
 }

@@ -7,8 +7,8 @@ public enum CommandStatus : byte
     Executed = 0,
 
     /// <summary>
-    /// Executed exactly once, but the result is gone. It lies a window or more behind the client's highest executed command, or exceeded
-    /// the space of the <see cref="ClientTable"/>.
+    /// Executed exactly once, but the result is no longer available. The command is a full window or more behind the client's highest
+    /// executed command, or its result did not fit in the <see cref="ClientTable"/>.
     /// </summary>
     ResultForgotten = 1,
 
@@ -16,7 +16,7 @@ public enum CommandStatus : byte
     OutsideWindow = 2,
 
     /// <summary>
-    /// Not executed now: the <see cref="ClientTable"/> has forgotten the session and never reopens it. An earlier copy may have executed.
+    /// Not executed now: the <see cref="ClientTable"/> has evicted the session and never reopens it. An earlier attempt may have executed.
     /// </summary>
     SessionExpired = 3,
 

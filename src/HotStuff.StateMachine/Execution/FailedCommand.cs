@@ -1,6 +1,8 @@
 namespace HotStuff.StateMachine;
 
-/// <summary>Attaches a command's place in the chain to its exception. The exception keeps its type, which programs may catch.</summary>
+/// <summary>
+/// Attaches a command's position in the chain to its exception. The exception keeps its type, which applications may catch.
+/// </summary>
 internal static class FailedCommand
 {
     private const string Key = "HotStuff.Command";
@@ -8,7 +10,9 @@ internal static class FailedCommand
     public static void Note(Exception exception, in CommandContext context) =>
         exception.Data[Key] = $"command {context.Position} of the block at height {context.Height.Number}";
 
-    /// <summary>One line with the place and the way out; null unless the exception left <c>Apply</c>.</summary>
+    /// <summary>
+    /// Returns one line with the command's position and the remedy; null unless the exception was thrown by <c>Apply</c>.
+    /// </summary>
     public static string? Explain(Exception exception) => exception.Data[Key] is string place
         ? $"Apply threw {exception.GetType().Name} at {place}: "
             + $"{exception.GetBaseException().Message.ReplaceLineEndings(" ").TrimEnd('.')}. "

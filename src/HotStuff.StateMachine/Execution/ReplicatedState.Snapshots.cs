@@ -3,12 +3,12 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
-/// <content>Snapshots. Their head is the part before the state machine's: version, last block and client table.</content>
+/// <content>Snapshots. A snapshot's head is everything before the state machine's data: version, last block and client table.</content>
 public sealed partial class ReplicatedState
 {
     private const byte Version = 2;
 
-    // An index of pages takes the place of the state machine's snapshot.
+    // Incremental snapshots: an index of pages takes the place of the state machine's snapshot.
     private const byte PagedVersion = 3;
 
     private const byte ProgressVersion = 1;
@@ -27,10 +27,10 @@ public sealed partial class ReplicatedState
         _machine.Snapshot(destination);
     }
 
-    /// <summary>Begins an incremental <see cref="Snapshot"/> of the current state. Blocks may execute meanwhile.</summary>
+    /// <summary>Starts a <see cref="Snapshot"/> of the current state that is written in pieces. Blocks may execute meanwhile.</summary>
     public IStateSnapshot BeginSnapshot() => BeginSnapshot(_machine.BeginSnapshot(), isPaged: false);
 
-    /// <summary>Begins a snapshot with the present head, and the given rest.</summary>
+    /// <summary>Starts a snapshot that consists of the current head followed by the given data.</summary>
     internal IStateSnapshot BeginSnapshot(IStateSnapshot rest, bool isPaged) =>
         new JoinedSnapshot(new WrittenSnapshot(head => WriteLast(head, isPaged ? PagedVersion : Version)), _clients.BeginSnapshot(), rest);
 
@@ -55,7 +55,9 @@ public sealed partial class ReplicatedState
         return head.Int32() is > 0 and var length ? LastBlockOf([.. begin, .. reader.Take(length)], limits, chain) : null;
     }
 
-    /// <summary>Restores a <see cref="Snapshot"/> of this chain, taken when due and under its epoch's limits.</summary>
+    /// <summary>
+    /// Restores a <see cref="Snapshot"/> of this chain. The snapshot must have been taken when due, and under its epoch's limits.
+    /// </summary>
     /// <exception cref="InvalidDataException">The snapshot is invalid; the state is unchanged.</exception>
     public void Restore(ReadOnlySpan<byte> snapshot, ChainId chain)
     {
@@ -66,11 +68,13 @@ public sealed partial class ReplicatedState
         Install(head);
     }
 
-    /// <summary>Restores a snapshot of this chain, taken when due, reading the stream to its end.</summary>
+    /// <summary>Restores a snapshot of this chain, reading the stream to its end. The snapshot must have been taken when due.</summary>
     /// <exception cref="InvalidDataException">The snapshot is invalid or unreadable; the state is unchanged.</exception>
     public void Restore(Stream snapshot, ChainId chain) => Restore(snapshot, chain, restorePages: null);
 
-    /// <summary>Passes an index of pages to <paramref name="restorePages"/>, which replaces the entries or throws.</summary>
+    /// <summary>
+    /// For an incremental snapshot, passes the page index to <paramref name="restorePages"/>, which replaces the entries or throws.
+    /// </summary>
     internal void Restore(Stream snapshot, ChainId chain, Action<Stream>? restorePages)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
@@ -85,16 +89,19 @@ public sealed partial class ReplicatedState
         Install(head);
     }
 
-    /// <summary>Whether <see cref="BeginProgress"/> would be complete. It lacks an epoch change in an earlier block.</summary>
+    /// <summary>
+    /// Whether <see cref="BeginProgress"/> would capture everything needed to resume. It omits an epoch change that is pending from an
+    /// earlier block.
+    /// </summary>
     internal bool CanResume => _closing is null || _closing == Last;
 
     /// <summary>
-    /// Captures all of the state but the entries, after any block: version (1 byte, 1), height of the last snapshot (8), bytes of commands
-    /// since (8), and the head of a snapshot. Any thread may write it.
+    /// Captures the whole state except the entries, after any block: version (1 byte, 1), height of the last snapshot (8), bytes of
+    /// commands since then (8), and a snapshot head. Any thread may write the result.
     /// </summary>
     internal IStateSnapshot BeginProgress() => new JoinedSnapshot(new WrittenSnapshot(WritePosition), _clients.BeginSnapshot());
 
-    /// <summary>Continues after <see cref="BeginProgress"/>, if <paramref name="accept"/> takes its last block.</summary>
+    /// <summary>Resumes from the output of <see cref="BeginProgress"/>, if <paramref name="accept"/> accepts its last block.</summary>
     internal bool TryResume(ReadOnlySpan<byte> progress, ChainId chain, Func<Block, bool> accept)
     {
         var reader = new CanonicalReader(progress);
@@ -110,10 +117,10 @@ public sealed partial class ReplicatedState
         return true;
     }
 
-    /// <summary>Reads a snapshot's first byte.</summary>
+    /// <summary>Whether a snapshot is incremental, judging by its first byte.</summary>
     internal static bool IsPaged(Stream snapshot) => snapshot.ReadByte() == PagedVersion;
 
-    /// <summary>Returns the offset of the state machine's part. It may read somewhat further.</summary>
+    /// <summary>Returns the offset of the state machine's data in a snapshot. May read somewhat beyond that offset.</summary>
     /// <exception cref="InvalidDataException">The snapshot is invalid or unreadable.</exception>
     internal static long FindMachine(Stream snapshot, ChainId chain, Func<Epoch, ProtocolLimits> limitsIn) =>
         ReadHead(snapshot, chain, limitsIn, new ClientTableCounters()).Length;
@@ -141,7 +148,7 @@ public sealed partial class ReplicatedState
             destination.Write(last.Encoded.Span);
     }
 
-    /// <summary>Reads the head. Its length is unknown, so excess bytes are returned too.</summary>
+    /// <summary>Reads the head. Its length is not known in advance, so the bytes read beyond it are returned too.</summary>
     private static (Head Head, ReadOnlyMemory<byte> Following, int Length) ReadHead(
         Stream snapshot, ChainId chain, Func<Epoch, ProtocolLimits> limitsIn, ClientTableCounters counters, SignatureCheck? verify = null)
     {

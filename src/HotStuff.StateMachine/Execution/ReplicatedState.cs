@@ -19,7 +19,7 @@ public sealed partial class ReplicatedState
     private Height _snapshotHeight = Height.Genesis;
     private long _bytesSinceSnapshot;
 
-    /// <summary>Creates the genesis state with the limits of epoch 0. It takes ownership of a state machine that must be unused.</summary>
+    /// <summary>Creates the genesis state with the limits of epoch 0. Takes ownership of the state machine, which must be unused.</summary>
     public ReplicatedState(IStateMachine machine, ProtocolLimits limits)
         : this(machine, limits, default, null)
     {
@@ -48,7 +48,8 @@ public sealed partial class ReplicatedState
     public Func<Epoch, ProtocolLimits> LimitsIn { get; init; }
 
     /// <summary>
-    /// Expires grants for queries, since block time stops on an idle chain. If null, block time decides, as for commands.
+    /// The clock by which grants expire for queries, because block time stops on an idle chain. If null, block time decides, as it does for
+    /// commands.
     /// </summary>
     internal TimeProvider? Clock { get; init; }
 
@@ -69,8 +70,8 @@ public sealed partial class ReplicatedState
     /// since the last snapshot, or a new epoch has just opened.
     /// </summary>
     /// <remarks>
-    /// The latter soon gives new validators a checkpoint that they certified themselves. All replicas take the same snapshots, provided
-    /// that they call <see cref="MarkSnapshot"/> each time.
+    /// The snapshot after an epoch change soon gives new validators a checkpoint that they certified themselves. All replicas take the same
+    /// snapshots, provided that they call <see cref="MarkSnapshot"/> each time.
     /// </remarks>
     public bool IsSnapshotDue =>
         Height.Number - _snapshotHeight.Number >= _limits.SnapshotBlocks || _bytesSinceSnapshot >= _limits.SnapshotBytes
@@ -101,12 +102,13 @@ public sealed partial class ReplicatedState
         Last = block;
         if (block.Epoch != _epoch)
             Enter(block.Epoch);
-        // An epoch change is a protocol command.
+        // An epoch change is a command for the protocol, not for the state machine.
         if (EpochChange.In(block) is not null)
             _closing = block;
         if (block.IsEmpty || _closing == block)
             return [];
-        // Only first-release replicas order commands above it in the same epoch, and they executed it as an ordinary block.
+        // Only replicas of data format 1 (commit 3908e13) order commands above a closing block in the same epoch, and they executed the
+        // closing block as an ordinary block.
         if (_closing is { } taken)
         {
             _closing = null;
@@ -129,7 +131,7 @@ public sealed partial class ReplicatedState
         for (var i = 0; i < results.Length; i++)
         {
             var started = took is null ? 0 : TimeProvider.System.GetTimestamp();
-            // Share the remaining room equally, so that one client's long reads cannot displace others' results.
+            // Share the remaining budget equally, so that one client's long reads cannot displace other clients' results.
             results[i] = _clients.Execute(block.Segments[i], _machine, context, room / (results.Length - i));
             context = context with { Position = context.Position + block.Segments[i].Count };
             room -= _clients.LongBytes;
@@ -162,8 +164,8 @@ public sealed partial class ReplicatedState
     }
 
     /// <summary>
-    /// Why a client may not request state proofs, or null. It needs read access to all keys, because a proof of absence reveals the
-    /// neighbours.
+    /// Returns why a client may not request state proofs, or null. The client needs read access to all keys, because a proof of absence
+    /// reveals the neighbouring keys.
     /// </summary>
     public string? WhyNotProve(ClientId client)
     {
@@ -180,8 +182,8 @@ public sealed partial class ReplicatedState
     /// SHA-256 over the digests of state machine and client table. Barring collisions, it is equal exactly when the states are.
     /// </summary>
     /// <remarks>
-    /// The height is excluded, so trailing empty blocks make no difference. It costs a pass over the state, and is cached until the next
-    /// command.
+    /// The height is excluded, so trailing empty blocks make no difference. Computing the digest takes a full pass over the state, so it is
+    /// cached until the next command.
     /// </remarks>
     public Digest Digest()
     {
@@ -205,10 +207,10 @@ public sealed partial class ReplicatedState
         _bytesSinceSnapshot = 0;
     }
 
-    /// <summary>A failed read from the disk must not become a result that other replicas do not have.</summary>
+    /// <summary>Rethrows a failed disk read, which must not turn into a result that differs from other replicas' results.</summary>
     internal void ThrowIfFailed() => Stored?.Store.Entries.ThrowIfFailed();
 
-    // A clock that is behind must not revive a grant that has ended for commands.
+    // A slow clock must not revive a grant that has already expired for commands.
     private DateTimeOffset? Now => Clock?.GetUtcNow() is { } now && !(now < Last?.Time) ? now : Last?.Time;
 
     private static ClientAccess? AccessUnder(ProtocolLimits limits, ChainId chain, SignatureCheck? verify) =>

@@ -4,17 +4,17 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine;
 
 /// <summary>
-/// Writes a batch's results twice: to retain, and to send under a higher limit. The two differ only for long results, which a client
-/// receives but cannot request again.
+/// Writes a batch's results in two versions: one to retain, and one to send, which has a higher size limit. The two differ only for long
+/// results, which a client receives once but cannot request again.
 /// </summary>
 /// <remarks>
 /// Short commands can request long results, so results above <see cref="ShortBytes"/> share the budget given to <see cref="Begin"/>. The
-/// first that does not fit exhausts it, and the state machine learns this before reading more. For compatibility, chains with unsigned
-/// commands still keep every result that fits the retention limit.
+/// first result that does not fit exhausts the budget, and the state machine learns this before reading more. For compatibility, chains
+/// with unsigned commands still keep every result that fits the retention limit.
 /// </remarks>
 internal sealed class ReplyWriter(ProtocolLimits limits)
 {
-    /// <summary>Results up to this length always have room.</summary>
+    /// <summary>Results up to this length always fit, and do not count against the budget.</summary>
     public const int ShortBytes = 2048;
 
     private readonly ResultWriter _kept = new();
@@ -132,7 +132,7 @@ internal sealed class ResultWriter : IResultWriter
 
     public void GiveUp() => IsTooLong = true;
 
-    /// <summary>Closes the result, or forgets it if the total would exceed the limit.</summary>
+    /// <summary>Closes the result, or discards it if the total would exceed the limit.</summary>
     public void CloseResult(int limit, CommandStatus status = CommandStatus.Executed)
     {
         var size = Length - _resultStart;

@@ -209,5 +209,5 @@ public sealed class SegmentResults
 
 /// <summary>Identifies an execution, so that a client can check that its own commands ran.</summary>
 /// <param name="Height">The height of the block that ordered the commands.</param>
-/// <param name="Commands">Their <see cref="CommandSegment.BodyDigest"/>; zero if the results are forgotten.</param>
+/// <param name="Commands">Their <see cref="CommandSegment.BodyDigest"/>; zero if the results have been evicted.</param>
 public readonly record struct Execution(Height Height, Digest Commands);

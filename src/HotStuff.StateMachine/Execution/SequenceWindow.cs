@@ -9,7 +9,7 @@ namespace HotStuff.StateMachine;
 /// </summary>
 internal sealed class SequenceWindow
 {
-    // The end of a batch with the highest possible start.
+    // The last sequence number of a batch that has the highest possible first one.
     private const long HighestPossible = CommandSegment.MaxSequence + int.MaxValue;
 
     // A ring: bit (sequence mod size), for sequences in (Low, Highest]. Its size is a power of two and at least Highest - Low.

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>The place of a command in the chain.</summary>
+/// <summary>The position of a command in the chain.</summary>
 internal readonly record struct ChangePlace(long Height, int Position)
 {
     public static ChangePlace EndOf(Height height) => new(height.Number, int.MaxValue);
@@ -11,13 +11,16 @@ internal readonly record struct ChangePlace(long Height, int Position)
     public bool IsAfter(ChangePlace other) => Height > other.Height || (Height == other.Height && Position > other.Position);
 }
 
-/// <summary>A key's new value; null after its removal.</summary>
+/// <summary>A key's new value; null if the key was deleted.</summary>
 internal sealed record KeyValueChange(ChangePlace Place, byte[] Key, byte[]? Value);
 
-/// <summary>The changes of a page, and the place up to which a full page has looked; null if it has all up to the asked height.</summary>
+/// <summary>
+/// One page of results from the change feed. If the page is full, Reached is the position up to which it has scanned. Reached is null if
+/// the page has all changes up to the requested height.
+/// </summary>
 internal sealed record ChangesPage(IReadOnlyList<KeyValueChange> Changes, ChangePlace? Reached);
 
-/// <summary>Asks for changes. Encoding: the operation, last known height (8) and position (4), highest height (8), prefix.</summary>
+/// <summary>A change feed query. Encoding: the operation, last known height (8) and position (4), highest height (8), prefix.</summary>
 internal sealed record ChangesQuery(byte[] Prefix, ChangePlace After, long UpTo)
 {
     private const int HeadBytes = 1 + 8 + 4 + 8;
@@ -44,13 +47,16 @@ internal sealed record ChangesQuery(byte[] Prefix, ChangePlace After, long UpTo)
 }
 
 /// <summary>
-/// The latest changes of a key-value store. They are no part of its state, so earlier releases agree with it. All replicas that still
-/// have a page write the same bytes for it.
+/// The change feed of a key-value store, which holds its latest changes. They are not part of the replicated state, so replicas of data
+/// formats 1 and 2 (commits 3908e13 and beb443a), which have no change feed, have the same state. All replicas that still have the
+/// requested changes return the same bytes.
 /// </summary>
-/// <remarks>A change is height (8), position (4), key length (4), value length (4; -1 for a removal), key, value.</remarks>
+/// <remarks>A change is encoded as height (8), position (4), key length (4), value length (4; -1 for a deletion), key, value.</remarks>
 internal sealed class KeyValueChanges
 {
-    /// <summary>The answer of a replica that lacks some of the changes. No <see cref="KeyValueStatus"/> has this value.</summary>
+    /// <summary>
+    /// The response of a replica that lacks some of the requested changes. No <see cref="KeyValueStatus"/> has this value.
+    /// </summary>
     public const byte Gone = 0xff;
 
     private const byte Page = 0xfe;
@@ -58,17 +64,17 @@ internal sealed class KeyValueChanges
     private const long MostBytes = 64 * 1024 * 1024;
     private const int ChunkBytes = 128 * 1024;
 
-    // The bytes of changes that a query looks at, while commands wait.
+    // Limits the bytes of changes that one query scans, because commands wait meanwhile.
     private const int PageBytes = 256 * 1024;
 
     private readonly List<Chunk> _chunks = [];
     private long _bytes;
     private ChangePlace _present;
 
-    // All changes after this place are here. Null while the height is unknown.
+    // All changes after this position are retained. Null while the height is unknown.
     private ChangePlace? _complete = ChangePlace.EndOf(Height.Genesis);
 
-    /// <summary>Reads an answer; null unless it is a page.</summary>
+    /// <summary>Parses a response; null unless it is a page of results.</summary>
     public static ChangesPage? TryReadPage(ReadOnlySpan<byte> answer)
     {
         var reader = new CanonicalReader(answer);
@@ -83,7 +89,7 @@ internal sealed class KeyValueChanges
         return mark != Page || reader.Failed ? null : new ChangesPage(changes, reached == default ? null : reached);
     }
 
-    /// <summary>Names the command that the next change belongs to.</summary>
+    /// <summary>Sets the position of the command that the next change belongs to.</summary>
     public void Begin(ChangePlace place)
     {
         _present = place;
@@ -120,7 +126,10 @@ internal sealed class KeyValueChanges
         (chunk.Used, chunk.Last) = (chunk.Used + length, _present);
     }
 
-    /// <summary>Writes a mark, the place that a full page has reached (12; otherwise 0), and the changes with the prefix.</summary>
+    /// <summary>
+    /// Writes a marker byte, the position reached if the page of results is full (12 bytes; otherwise 0), and the changes that match the
+    /// prefix.
+    /// </summary>
     public void WritePage(ChangesQuery query, IBufferWriter<byte> page)
     {
         if (_complete?.IsAfter(query.After) != false)
@@ -174,7 +183,7 @@ internal sealed class KeyValueChanges
 
     private Chunk AddChunk(int length)
     {
-        // Small stores stay small. Large ones use their oldest chunk again.
+        // Chunks start small, so that small stores use little memory. At the size limit, the oldest chunk is reused.
         var size = Math.Max(length, (int)Math.Min(_bytes, ChunkBytes));
         byte[] free = [];
         while (_bytes + size > MostBytes && _chunks is [var oldest, ..])

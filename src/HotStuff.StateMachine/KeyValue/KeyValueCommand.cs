@@ -14,7 +14,9 @@ internal enum KeyValueOperation : byte
     Increment = 5,
     Scan = 6,
 
-    /// <summary>Only a query. As a command it stays malformed, as it is for earlier releases.</summary>
+    /// <summary>
+    /// Valid only as a query. As a command it is malformed, as it is in data formats 1 and 2 (commits 3908e13 and beb443a).
+    /// </summary>
     Changes = 7,
 }
 
@@ -33,30 +35,32 @@ internal enum KeyValueOperation : byte
 /// </remarks>
 public static class KeyValueCommand
 {
-    /// <summary>The longest key, in bytes.</summary>
+    /// <summary>Maximum key length, in bytes.</summary>
     public const int MaxKeyBytes = IStateStore.MaxKeyBytes;
 
     /// <summary>Maximum entries per scan, regardless of its limit.</summary>
     public const int MaxScanEntries = 10_000;
 
-    /// <summary>Ignores its payload and answers nothing, for measuring consensus alone.</summary>
+    /// <summary>Ignores its payload and returns an empty result, for measuring consensus alone.</summary>
     public static byte[] Noop(ReadOnlySpan<byte> payload) => [(byte)KeyValueOperation.Noop, .. payload];
 
-    /// <summary>Answers <see cref="KeyValueStatus.Value"/> or <see cref="KeyValueStatus.NotFound"/>. Also a query.</summary>
+    /// <summary>
+    /// Reads a key. The result is <see cref="KeyValueStatus.Value"/> or <see cref="KeyValueStatus.NotFound"/>. Also valid as a query.
+    /// </summary>
     public static byte[] Get(ReadOnlySpan<byte> key)
     {
         CheckKey(key);
         return [(byte)KeyValueOperation.Get, .. key];
     }
 
-    /// <summary>Sets a key's value. Answers <see cref="KeyValueStatus.Ok"/>.</summary>
+    /// <summary>Sets a key's value. The result is <see cref="KeyValueStatus.Ok"/>.</summary>
     public static byte[] Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         CheckKey(key);
         return Build([(byte)KeyValueOperation.Put], key, value);
     }
 
-    /// <summary>Removes a key. Answers <see cref="KeyValueStatus.Ok"/> or <see cref="KeyValueStatus.NotFound"/>.</summary>
+    /// <summary>Removes a key. The result is <see cref="KeyValueStatus.Ok"/> or <see cref="KeyValueStatus.NotFound"/>.</summary>
     public static byte[] Delete(ReadOnlySpan<byte> key)
     {
         CheckKey(key);
@@ -64,7 +68,7 @@ public static class KeyValueCommand
     }
 
     /// <summary>
-    /// Sets a key's value if it is <paramref name="expected"/> now. Answers <see cref="KeyValueStatus.Ok"/>;
+    /// Sets a key's value if its current value is <paramref name="expected"/>. The result is <see cref="KeyValueStatus.Ok"/>;
     /// <see cref="KeyValueStatus.Mismatch"/> with the current value; or <see cref="KeyValueStatus.NotFound"/>.
     /// </summary>
     public static byte[] CompareAndSwap(ReadOnlySpan<byte> key, ReadOnlySpan<byte> expected, ReadOnlySpan<byte> value)
@@ -80,7 +84,7 @@ public static class KeyValueCommand
     }
 
     /// <summary>
-    /// Sets an absent key. Answers <see cref="KeyValueStatus.Ok"/>, or <see cref="KeyValueStatus.Mismatch"/> with the current value.
+    /// Sets an absent key. The result is <see cref="KeyValueStatus.Ok"/>, or <see cref="KeyValueStatus.Mismatch"/> with the current value.
     /// </summary>
     public static byte[] PutIfAbsent(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
@@ -89,9 +93,8 @@ public static class KeyValueCommand
     }
 
     /// <summary>
-    /// Adds <paramref name="delta"/> to a key's value, a 64-bit signed integer in decimal digits; a key without a value counts from 0.
-    /// Answers <see cref="KeyValueStatus.Value"/> with the sum, <see cref="KeyValueStatus.NotANumber"/> or
-    /// <see cref="KeyValueStatus.Overflow"/>.
+    /// Adds <paramref name="delta"/> to a key's value, a 64-bit signed integer in decimal digits; an absent key counts as 0. The result is
+    /// <see cref="KeyValueStatus.Value"/> with the sum, <see cref="KeyValueStatus.NotANumber"/> or <see cref="KeyValueStatus.Overflow"/>.
     /// </summary>
     public static byte[] Increment(ReadOnlySpan<byte> key, long delta)
     {
@@ -103,10 +106,12 @@ public static class KeyValueCommand
         return command;
     }
 
-    /// <summary>Answers <see cref="KeyValueStatus.Entries"/> with a range of keys in ascending byte order. Also a query.</summary>
+    /// <summary>
+    /// Reads a range of keys. The result is <see cref="KeyValueStatus.Entries"/>, in ascending byte order. Also valid as a query.
+    /// </summary>
     /// <param name="start">Inclusive lower bound; empty for none.</param>
     /// <param name="end">Exclusive upper bound; empty for none.</param>
-    /// <param name="limit">Maximum entries, 0 or more. The answer may be truncated earlier, and then says so.</param>
+    /// <param name="limit">Maximum number of entries, 0 or more. The result may be truncated earlier, and then says so.</param>
     public static byte[] Scan(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, int limit)
     {
         CheckBound(start);
@@ -132,7 +137,7 @@ public static class KeyValueCommand
         return end;
     }
 
-    /// <summary>Continues a truncated scan; null if it is complete.</summary>
+    /// <summary>Builds the command that continues a truncated scan; null if the scan is complete.</summary>
     internal static byte[]? ScanRest(ReadOnlySpan<byte> scan, KeyValueResult answer)
     {
         if (!answer.HasMore || answer.Entries.Count == 0)

@@ -27,7 +27,8 @@ internal static class KeyValueFields
 }
 
 /// <summary>
-/// Reads <see cref="KeyValueFields"/> from an untrusted stream of any length. It allocates for actual bytes, not claimed lengths.
+/// Reads <see cref="KeyValueFields"/> from an untrusted stream of any length. Allocates memory only for bytes that actually arrive,
+/// whatever length is claimed.
 /// </summary>
 internal sealed class FieldReader(Stream stream)
 {

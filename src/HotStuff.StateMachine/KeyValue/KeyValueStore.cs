@@ -7,19 +7,19 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine;
 
 /// <summary>
-/// A replicated key-value store: <see cref="KeyValueCommand"/> makes its commands, <see cref="KeyValueResult"/> reads its results. Keys
-/// and values are byte strings; keys are ordered by their bytes. Each replica keeps it in memory or on disk.
+/// A replicated key-value store: <see cref="KeyValueCommand"/> builds its commands, and <see cref="KeyValueResult"/> parses its results.
+/// Keys and values are byte strings; keys are ordered by their bytes. Each replica keeps the store in memory or on disk.
 /// </summary>
 public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachine
 {
-    /// <summary>The most bytes of a scan's entries, unless the first alone is larger.</summary>
+    /// <summary>Maximum total size of a scan's entries in bytes, unless the first entry alone is larger.</summary>
     public const int MaxScanBytes = 64 * 1024;
 
-    // Each command changes one key at its end, so it needs no undo and no copies, unlike a StoredStateMachine.
+    // Each command writes at most one key, as its last step, so unlike a StoredStateMachine this store needs no undo and no copies.
     private readonly EntryStore _store = new(KeyValueFormat.Instance);
     private readonly KeyValueChanges _changes = new();
 
-    /// <summary>How many keys have a value. On disk this takes a pass over them.</summary>
+    /// <summary>The number of keys. On disk, counting them takes a full scan.</summary>
     public int Count => checked((int)_store.Entries.Count);
 
     EntryStore IStoredMachine.Store => _store;
@@ -61,7 +61,7 @@ public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachin
     /// </summary>
     public void Snapshot(IBufferWriter<byte> destination) => _store.Snapshot(destination);
 
-    /// <summary>Begins a copy-on-write snapshot, without a pass over the entries.</summary>
+    /// <summary>Starts a copy-on-write snapshot, without a pass over the entries.</summary>
     public IStateSnapshot BeginSnapshot() => _store.BeginSnapshot();
 
     /// <inheritdoc/>
@@ -243,7 +243,7 @@ public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachin
             return;
         }
 
-        // Collect the entries first: the flag before them depends on them.
+        // Collect the entries first, because the "has more" flag that precedes them depends on them.
         var room = (result as IResultWriter)?.Room - 2L ?? long.MaxValue;
         var (count, bytes, hasMore) = (0, 0L, false);
         var chosen = new ArrayBufferWriter<byte>();

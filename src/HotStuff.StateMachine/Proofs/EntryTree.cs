@@ -3,12 +3,12 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine;
 
 /// <summary>
-/// The <see cref="MerkleTree"/> over a snapshot on disk. Memory holds only the levels above pages of <see cref="PageEntries"/>, about 2
-/// bytes per entry. Pages are reread and hashed on demand.
+/// The <see cref="MerkleTree"/> over a snapshot on disk. Entries form leaf groups of <see cref="PageEntries"/>. Memory holds only the
+/// levels above these groups, about 2 bytes per entry. A group is reread and hashed on demand.
 /// </summary>
 internal sealed class EntryTree(IProvableState state, int count, IReadOnlyList<EntryTree.Page> pages)
 {
-    /// <summary>A power of two, so that a page is a complete subtree.</summary>
+    /// <summary>A power of two, so that a leaf group is a complete subtree.</summary>
     public const int PageEntries = 64;
 
     private readonly Page[] _pages = [.. pages];
@@ -16,7 +16,7 @@ internal sealed class EntryTree(IProvableState state, int count, IReadOnlyList<E
 
     public int Count => count;
 
-    /// <summary>Equal for equal states.</summary>
+    /// <summary>The Merkle root, which is equal for equal states.</summary>
     public Digest Root => Count == 0 ? MerkleTree.Empty : _levels[^1][0];
 
     /// <summary>Proves a key's value, or its absence by up to two neighbours. The callback opens the snapshot at an offset.</summary>
@@ -35,7 +35,7 @@ internal sealed class EntryTree(IProvableState state, int count, IReadOnlyList<E
             : [page.Prove(before)];
     }
 
-    /// <summary>The last page starting at or before the key; negative if none.</summary>
+    /// <summary>The last leaf group that starts at or before the key; negative if none.</summary>
     private int PageOf(ReadOnlyMemory<byte> key)
     {
         var order = Comparer<Page>.Create((first, second) => first.FirstKey.AsSpan().SequenceCompareTo(second.FirstKey));
@@ -57,7 +57,7 @@ internal sealed class EntryTree(IProvableState state, int count, IReadOnlyList<E
     private static Digest[] LeavesOf(SnapshotEntry[] entries, Digest[] values) =>
         [.. entries.Zip(values, (entry, value) => MerkleTree.Leaf(entry.Key.Span, value))];
 
-    /// <summary>Consecutive entries, with their offset in the snapshot.</summary>
+    /// <summary>A leaf group: consecutive entries, with their offset in the snapshot.</summary>
     internal readonly record struct Page(long Start, byte[] FirstKey, Digest Root);
 
     private sealed record OpenPage(EntryTree Tree, int Number, SnapshotEntry[] Entries, Digest[] Values, List<Digest[]> Levels)
@@ -81,7 +81,7 @@ internal sealed class EntryTree(IProvableState state, int count, IReadOnlyList<E
 }
 
 /// <summary>Builds an <see cref="EntryTree"/> in one incremental pass over a snapshot.</summary>
-/// <remarks>Reads the state machine's part, which <see cref="EntryTree.Prove"/> finds again at <paramref name="start"/>.</remarks>
+/// <remarks>Reads the state machine's data, which <see cref="EntryTree.Prove"/> later finds at offset <paramref name="start"/>.</remarks>
 internal sealed class EntryTreeBuilder(IProvableState state, Stream snapshot, long start) : IDisposable
 {
     private readonly long _start = start;

@@ -4,9 +4,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>Access control on chains with authorities. It depends only on the chain, so all replicas decide alike.</summary>
+/// <summary>Access control on chains with authorities. It depends only on the chain, so all replicas reach the same decisions.</summary>
 /// <remarks>
-/// Revoked keys and denial messages are replicated state. Never reword the messages: replicas would diverge from older releases.
+/// Revoked keys and denial messages are replicated state. Never reword the messages: replicas would diverge from those of data formats 2
+/// and 3 (commits beb443a and c5f6b398).
 /// </remarks>
 internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
 {
@@ -19,7 +20,7 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
 
     public required ClientAuthorities Authorities { get; set; }
 
-    /// <summary>Why a grant is invalid at a time, or null.</summary>
+    /// <summary>Returns why a grant is invalid at the given time, or null if it is valid.</summary>
     public string? WhyNot(ClientGrant? grant, DateTimeOffset? now) =>
         grant is null ? RightsCommand.NoGrant
         : _revoked.Count > 0 && _revoked.Contains(NameOf(grant.ClientKey.Span)) ? $"the rights of {grant.Name} were revoked"

@@ -11,10 +11,10 @@ namespace HotStuff.StateMachine;
 /// </remarks>
 public sealed record ClientGrant
 {
-    /// <summary>The longest name, in bytes.</summary>
+    /// <summary>Maximum name length, in bytes.</summary>
     public const int MaxNameBytes = 64;
 
-    /// <summary>The longest scope, in bytes.</summary>
+    /// <summary>Maximum scope length, in bytes.</summary>
     public const int MaxScopeBytes = 1024;
 
     internal const int MaxBytes = Fixed + MaxNameBytes + MaxScopeBytes;
@@ -147,7 +147,7 @@ public delegate bool SignatureCheck(ReadOnlySpan<byte> key, ReadOnlySpan<byte> m
 [Flags]
 public enum ClientRights
 {
-    /// <summary>Nothing.</summary>
+    /// <summary>No permissions.</summary>
     None = 0,
 
     /// <summary>Read the state.</summary>

@@ -1,15 +1,16 @@
 namespace HotStuff.StateMachine;
 
-/// <summary>The store as one command or query sees it. Changes wait in an overlay until the command has succeeded.</summary>
+/// <summary>The store as one command or query sees it. Changes are buffered in an overlay until the command has succeeded.</summary>
 internal sealed class CommandStore(EntryStore store) : IStateStore
 {
     private Use _use;
     private EntryTable? _changes;
 
-    // All scans share one cursor, which ends with the command. An abandoned scan would otherwise hold files of the database.
+    // All scans share one cursor, which is closed when the command ends. An abandoned scan would otherwise pin database files.
     private IEntryCursor? _cursor;
 
-    // The key that the cursor is at, as the array that its scan remembers. Null after a change.
+    // The cursor's current key. It is the array instance that the scan holds, so a scan can tell whether the cursor has moved. Null after a
+    // change.
     private byte[]? _position;
 
     private enum Use

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>Writes entries that do not change as a snapshot, in pieces.</summary>
+/// <summary>Writes a fixed set of entries as a snapshot, in pieces.</summary>
 internal sealed class EntrySnapshot(IEntrySource entries, ISnapshotFormat format) : IStateSnapshot
 {
     private byte[]? _unread;

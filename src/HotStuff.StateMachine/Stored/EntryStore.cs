@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>A state machine that has all of its state in an <see cref="EntryStore"/>, so a replica may keep it on disk.</summary>
+/// <summary>A state machine that keeps all of its state in an <see cref="EntryStore"/>, so a replica may keep that state on disk.</summary>
 internal interface IStoredMachine
 {
     EntryStore Store { get; }
@@ -11,27 +11,29 @@ internal interface IStoredMachine
     /// <inheritdoc cref="StoredStateMachine.AddKeysToRead"/>
     void AddKeysToRead(ReadOnlySpan<byte> command, ICollection<byte[]> keys);
 
-    /// <summary>Runs when the entries have been replaced by those after a height.</summary>
+    /// <summary>Called after the entries have been replaced with the state at the given height.</summary>
     void OnRestored(Height height)
     {
     }
 }
 
-/// <summary>A state machine's entries, with their snapshots and digest. They are in memory until a replica moves them.</summary>
+/// <summary>
+/// A state machine's entries, with their snapshots and digest. The entries are in memory until a replica moves them to disk.
+/// </summary>
 internal sealed class EntryStore(ISnapshotFormat format)
 {
     private Digest? _digest;
 
     public ISnapshotFormat Format => format;
 
-    /// <summary>Change them only through <see cref="Put"/> and <see cref="Delete"/>.</summary>
+    /// <summary>Modify the entries only through <see cref="Put"/> and <see cref="Delete"/>.</summary>
     public IEntries Entries
     {
         get;
         set => (field, _digest) = (value, null);
     } = new MemoryEntries();
 
-    /// <summary>Makes the entries of a restored snapshot. If the enumeration throws, it leaves the present ones intact.</summary>
+    /// <summary>Builds the entries from a snapshot being restored. If the enumeration throws, the current entries stay intact.</summary>
     public Func<IEnumerable<SnapshotEntry>, IEntries> Load { get; set; } = MemoryEntries.Of;
 
     public static bool IsKey(ReadOnlySpan<byte> bytes) => bytes.Length is > 0 and <= IStateStore.MaxKeyBytes;
@@ -56,7 +58,7 @@ internal sealed class EntryStore(ISnapshotFormat format)
         }
     }
 
-    // A replica takes the snapshots of a state on disk from its files instead.
+    // For a state on disk, a replica takes snapshots from the database files instead of calling this method.
     public IStateSnapshot BeginSnapshot() =>
         Entries is MemoryEntries memory ? new EntrySnapshot(memory.Freeze(), format) : new WrittenSnapshot(Snapshot);
 

@@ -4,17 +4,17 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine;
 
 /// <summary>
-/// The bytes of a whole snapshot of a <see cref="StoredStateMachine"/>. A state machine with an existing chain keeps its bytes this way, so
-/// old and new replicas agree. Calls may come from any thread.
+/// The format of a <see cref="StoredStateMachine"/>'s full snapshots. It lets a state machine with an existing chain keep its snapshot
+/// bytes unchanged, so that old and new replicas agree. Calls may come from any thread.
 /// </summary>
 /// <remarks>
-/// <see cref="IProvableState.ReadEntries"/> restores the state. It needs to fill <see cref="SnapshotEntry.End"/> and to begin at an entry
-/// only for a state machine that is an <see cref="IProvableState"/> itself.
+/// <see cref="IProvableState.ReadEntries"/> restores the state. It must fill in <see cref="SnapshotEntry.End"/> and support starting at an
+/// entry only if the state machine itself is an <see cref="IProvableState"/>.
 /// </remarks>
 public interface ISnapshotFormat : IProvableState
 {
     /// <summary>Writes the bytes before the first entry; by default none.</summary>
-    /// <param name="count">Counts the entries. On disk this takes a pass over them.</param>
+    /// <param name="count">Counts the entries. On disk this takes a full scan.</param>
     /// <param name="destination">Receives the bytes.</param>
     void WriteStart(Func<long> count, IBufferWriter<byte> destination)
     {

@@ -6,13 +6,13 @@ namespace HotStuff.StateMachine;
 /// <remarks>A command sees its own changes. Results are copies. Queries may only read.</remarks>
 public interface IStateStore
 {
-    /// <summary>The longest key. A key has at least one byte.</summary>
+    /// <summary>Maximum key length, in bytes. A key has at least one byte.</summary>
     const int MaxKeyBytes = 1024;
 
-    /// <summary>The longest value.</summary>
+    /// <summary>Maximum value length, in bytes.</summary>
     const int MaxValueBytes = 16 * 1024 * 1024;
 
-    /// <summary>A key's value; null if it has none, or is empty or too long.</summary>
+    /// <summary>Returns a key's value; null if the key is absent, empty or too long.</summary>
     byte[]? Find(ReadOnlySpan<byte> key);
 
     /// <summary>Sets a key's value.</summary>
@@ -23,8 +23,8 @@ public interface IStateStore
     void Delete(ReadOnlySpan<byte> key);
 
     /// <summary>
-    /// The entries from <paramref name="first"/> up to but without <paramref name="limit"/>, which is unbounded if empty. The command may
-    /// change entries meanwhile: each step yields the next key above the last.
+    /// Enumerates the entries from <paramref name="first"/> (inclusive) to <paramref name="limit"/> (exclusive; unbounded if empty). The
+    /// command may change entries during the scan: each step yields the next key above the previous one.
     /// </summary>
     IEnumerable<KeyValuePair<byte[], byte[]>> Scan(ReadOnlySpan<byte> first, ReadOnlySpan<byte> limit);
 

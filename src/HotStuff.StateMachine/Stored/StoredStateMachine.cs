@@ -4,11 +4,11 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine;
 
 /// <summary>
-/// A state machine that keeps all of its state in <see cref="State"/>, and none in fields. Each replica chooses memory or disk for it.
-/// Snapshots, digests and checkpoints of pages come with it.
+/// A state machine that keeps all of its state in <see cref="State"/>, and none in fields. Each replica chooses whether to store the state
+/// in memory or on disk. This class provides full and incremental snapshots, and digests.
 /// </summary>
 /// <remarks>
-/// The rules of <see cref="IStateMachine"/> hold. A subclass that also declares <see cref="IProvableState"/> lets clients read any entry
+/// The rules of <see cref="IStateMachine"/> apply. A subclass that also declares <see cref="IProvableState"/> lets clients read any entry
 /// with a proof.
 /// </remarks>
 public abstract class StoredStateMachine : IStateMachine, IStoredMachine
@@ -35,7 +35,7 @@ public abstract class StoredStateMachine : IStateMachine, IStoredMachine
 
     EntryStore IStoredMachine.Store => _store;
 
-    /// <summary>The entries, during <see cref="OnCommand"/> and <see cref="OnQuery"/>.</summary>
+    /// <summary>The entries. Usable only during <see cref="OnCommand"/> and <see cref="OnQuery"/>.</summary>
     protected IStateStore State => _state;
 
     /// <inheritdoc/>
@@ -94,14 +94,18 @@ public abstract class StoredStateMachine : IStateMachine, IStoredMachine
 
     void IStoredMachine.AddKeysToRead(ReadOnlySpan<byte> command, ICollection<byte[]> keys) => AddKeysToRead(command, keys);
 
-    /// <summary>Applies one command and writes its result. After an exception none of its changes stay, and the replica stops.</summary>
+    /// <summary>
+    /// Applies one command and writes its result. An exception discards all of the command's changes, and stops the replica.
+    /// </summary>
     protected abstract void OnCommand(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result);
 
     /// <summary>Answers a query.</summary>
     protected abstract void OnQuery(ReadOnlySpan<byte> query, IBufferWriter<byte> result);
 
-    /// <summary>Names keys that a command will probably read, so that a replica on disk reads them during the vote.</summary>
-    /// <remarks>It runs on other threads, and must use only its arguments. Wrong keys and exceptions cost only time.</remarks>
+    /// <summary>
+    /// Lists the keys that a command will probably read, so that a replica with its state on disk can prefetch them during the vote.
+    /// </summary>
+    /// <remarks>This method runs on other threads, and must use only its arguments. Wrong keys and exceptions only cost time.</remarks>
     protected virtual void AddKeysToRead(ReadOnlySpan<byte> command, ICollection<byte[]> keys)
     {
     }
