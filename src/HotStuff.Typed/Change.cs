@@ -3,14 +3,16 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Typed;
 
-/// <summary>A command that wrote to a table or set a timer, with its answer. Commands of timers count, too.</summary>
+/// <summary>
+/// An item of the change feed: a command that wrote to a table or set a timer, with its response. Commands run by timers are included.
+/// </summary>
 public sealed class Change
 {
     internal Change()
     {
     }
 
-    /// <summary>One more than the number of the change before. The first is 1.</summary>
+    /// <summary>The change's sequence number. Numbers are consecutive and start at 1.</summary>
     public long Number { get; internal init; }
 
     /// <summary>The height of its block.</summary>
@@ -25,7 +27,7 @@ public sealed class Change
     /// <summary>The command as JSON in UTF-8.</summary>
     public ReadOnlyMemory<byte> Command { get; internal init; }
 
-    /// <summary>The answer as JSON in UTF-8; <c>null</c> for an <see cref="ICommand"/>.</summary>
+    /// <summary>The response as JSON in UTF-8; <c>null</c> for an <see cref="ICommand"/>.</summary>
     public ReadOnlyMemory<byte> Answer { get; internal init; }
 
     /// <summary>Whether the command is of this type.</summary>
@@ -36,7 +38,7 @@ public sealed class Change
         return isOfType;
     }
 
-    /// <summary>Whether the command is of this type. Also reads its answer.</summary>
+    /// <summary>Whether the command is of this type. Also reads its response.</summary>
     public bool Is<TCommand, TAnswer>([MaybeNullWhen(false)] out TCommand command, [MaybeNullWhen(false)] out TAnswer answer)
         where TCommand : ICommand<TAnswer>
     {
@@ -47,7 +49,8 @@ public sealed class Change
 }
 
 /// <summary>
-/// The replicas no longer keep the next change. Read the state with <see cref="TypedClient.ReadWithNumberAsync"/>, and go on from there.
+/// The replicas no longer retain the next change. Read the state with <see cref="TypedClient.ReadWithNumberAsync"/>, and continue from the
+/// returned change number.
 /// </summary>
 public sealed class ChangesGoneException : HotStuffException
 {

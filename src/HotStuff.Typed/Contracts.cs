@@ -1,31 +1,31 @@
 namespace HotStuff.Typed;
 
-/// <summary>A record that may change the state. Its type's name, without the namespace, identifies it for ever.</summary>
+/// <summary>A record that may change the state. Its type name, without the namespace, identifies it and must never change.</summary>
 /// <typeparam name="TAnswer">The return type of the state machine's <c>Apply</c> method for it.</typeparam>
 public interface ICommand<TAnswer>;
 
-/// <summary>A command without an answer. Its <c>Apply</c> method returns void.</summary>
+/// <summary>A command without a response. Its <c>Apply</c> method returns void.</summary>
 public interface ICommand : ICommand<Nothing>;
 
-/// <summary>A record that reads the state. Its type's name, without the namespace, identifies it for ever.</summary>
+/// <summary>A record that reads the state. Its type name, without the namespace, identifies it and must never change.</summary>
 /// <typeparam name="TAnswer">The return type of the state machine's <c>Query</c> method for it.</typeparam>
 public interface IQuery<TAnswer>;
 
-/// <summary>The answer of an <see cref="ICommand"/>.</summary>
+/// <summary>The empty response of an <see cref="ICommand"/>.</summary>
 public sealed record Nothing;
 
-/// <summary>The request that <see cref="TypedStateMachine.WhyDenied"/> gets for a client that follows the changes.</summary>
+/// <summary>The request that <see cref="TypedStateMachine.WhyDenied"/> receives when a client reads the change feed.</summary>
 public sealed record ReadChanges;
 
 /// <summary>
-/// The version of the rules in which a command, query, table, member or enum value begins. In earlier versions the program refuses it, as
-/// the older program does.
+/// The version of the rules that introduces a command, query, table, member or enum value. While an earlier version is active, the
+/// application rejects the marked item, just as a binary without it does.
 /// </summary>
 [AttributeUsage(
     AttributeTargets.Class | AttributeTargets.Struct | AttributeTargets.Field | AttributeTargets.Property | AttributeTargets.Parameter,
     Inherited = false)]
 public sealed class SinceAttribute(int version) : Attribute
 {
-    /// <summary>The first version that has it.</summary>
+    /// <summary>The first version that includes the marked item.</summary>
     public int Version => version;
 }

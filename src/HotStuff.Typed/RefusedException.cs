@@ -1,15 +1,15 @@
 namespace HotStuff.Typed;
 
-/// <summary>Why the state machine did not carry out a request.</summary>
+/// <summary>Why the state machine did not execute a request.</summary>
 public enum RefusalKind
 {
     /// <summary>The rules called <c>Refuse</c>.</summary>
     Refused,
 
-    /// <summary>The present version of the rules lacks the request's type, one of its members, or one of its enum values.</summary>
+    /// <summary>The current version of the rules lacks the request's type, one of its members, or one of its enum values.</summary>
     NotUnderstood,
 
-    /// <summary>The method threw an exception. The replicas' logs have it.</summary>
+    /// <summary>The method threw an exception. The replicas have logged it.</summary>
     Failed,
 
     /// <summary>The command was ordered after its deadline.</summary>
@@ -19,7 +19,7 @@ public enum RefusalKind
     RequestReused,
 }
 
-/// <summary>A request was not carried out, for certain. It changed nothing.</summary>
+/// <summary>A request was definitely not executed, and changed nothing.</summary>
 public sealed class RefusedException : HotStuffException
 {
     internal RefusedException(RefusalKind kind, string code, string message, Exception? cause = null)
@@ -28,10 +28,10 @@ public sealed class RefusedException : HotStuffException
     /// <summary>The kind of refusal.</summary>
     public RefusalKind Kind { get; }
 
-    /// <summary>The name of the enum value that the rules gave to <c>Refuse</c>; otherwise the name of <see cref="Kind"/>.</summary>
+    /// <summary>The name of the enum value that the rules passed to <c>Refuse</c>; otherwise the name of <see cref="Kind"/>.</summary>
     public string Code { get; }
 
-    /// <summary>Whether the rules refused with this value.</summary>
+    /// <summary>Whether the rules rejected the request with this code.</summary>
     public bool Is<TCode>(TCode code)
         where TCode : struct, Enum => Kind == RefusalKind.Refused && Code == code.ToString();
 }

@@ -7,20 +7,24 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Typed;
 
-/// <summary>Sends the records of a <see cref="TypedStateMachine"/>, and follows its changes. Thread-safe.</summary>
-/// <remarks>A refusal is a <see cref="RefusedException"/>. Every other failure is a <see cref="HotStuffClientException"/>.</remarks>
+/// <summary>Submits the commands and queries of a <see cref="TypedStateMachine"/>, and reads its change feed. Thread-safe.</summary>
+/// <remarks>
+/// A rejection by the state machine is a <see cref="RefusedException"/>. Every other failure is a <see cref="HotStuffClientException"/>.
+/// </remarks>
 public sealed class TypedClient
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
-    // A command that runs just before its deadline is answered a little later.
+    // Extra wait after the deadline: the response to a command that runs just before its deadline arrives a little later.
     private static readonly TimeSpan LastAnswer = TimeSpan.FromSeconds(2);
 
     private readonly IHotStuffClient _client;
     private readonly TimeProvider _clock;
 
-    /// <summary>Uses a client, which stays the caller's to dispose. With an <see cref="InMemoryClient"/> it shares the clock.</summary>
+    /// <summary>
+    /// Wraps a client, which the caller must still dispose. With an <see cref="InMemoryClient"/>, both use the same clock.
+    /// </summary>
     public TypedClient(IHotStuffClient client)
     {
         ArgumentNullException.ThrowIfNull(client);
@@ -28,7 +32,9 @@ public sealed class TypedClient
         _clock = (client as InMemoryClient)?.Clock ?? TimeProvider.System;
     }
 
-    /// <summary>How long a command is repeated: 30 seconds by default, an hour at most. It cannot run after this deadline.</summary>
+    /// <summary>
+    /// How long a command is retried: 30 seconds by default, an hour at most. The command cannot run after this deadline.
+    /// </summary>
     public TimeSpan Patience
     {
         get;
@@ -37,10 +43,11 @@ public sealed class TypedClient
             : throw new ArgumentOutOfRangeException(nameof(value), value, "Allowed is more than nothing, and an hour at most.");
     } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Sends a command until it is answered. It runs at most once.</summary>
+    /// <summary>Submits a command, and retries until there is a response. The command runs at most once.</summary>
     /// <param name="command">The command.</param>
     /// <param name="request">
-    /// An optional identifier, such as an <c>Idempotency-Key</c>. For 24 hours, the same command with it gets the first answer again.
+    /// An optional request id, such as an <c>Idempotency-Key</c>. For 24 hours, the same command with the same id gets the original
+    /// response again.
     /// </param>
     /// <param name="cancellationToken">Stops waiting. The command may still run until its deadline.</param>
     public async Task<TAnswer> SendAsync<TAnswer>(
@@ -50,7 +57,7 @@ public sealed class TypedClient
         var now = _clock.GetUtcNow();
         var bytes = Envelope.Command(
             request is null ? RequestKind.Command : RequestKind.NamedCommand,
-            // Ascending identifiers change few pages of a checkpoint.
+            // With ascending ids, only a few pages of an incremental snapshot change.
             request is null ? Guid.CreateVersion7(now).ToByteArray(bigEndian: true) : SHA256.HashData(Encoding.UTF8.GetBytes(request)),
             (now + Patience).ToUnixTimeMilliseconds(),
             CallOf(command));
@@ -61,11 +68,13 @@ public sealed class TypedClient
     public Task SendAsync(ICommand command, string? request = null, CancellationToken cancellationToken = default) =>
         SendAsync<Nothing>(command, request, cancellationToken);
 
-    /// <summary>Reads linearizably: the query is ordered like a command, and sees all that was answered before.</summary>
+    /// <summary>
+    /// Performs a linearizable read: the query is ordered like a command, and sees every command that completed before it.
+    /// </summary>
     public async Task<TAnswer> ReadAsync<TAnswer>(IQuery<TAnswer> query, CancellationToken cancellationToken = default) =>
         (await ReadWithNumberAsync(query, cancellationToken)).Answer;
 
-    /// <summary>Reads like <see cref="ReadAsync"/>, and also returns the number of the last change that the answer includes.</summary>
+    /// <summary>Reads like <see cref="ReadAsync"/>, and also returns the number of the last change that the response reflects.</summary>
     public async Task<(TAnswer Answer, long LastChange)> ReadWithNumberAsync<TAnswer>(
         IQuery<TAnswer> query, CancellationToken cancellationToken = default)
     {
@@ -75,31 +84,36 @@ public sealed class TypedClient
             : (TypedJson.ReadLeniently<TAnswer>(body.Span[8..]), BinaryPrimitives.ReadInt64BigEndian(body.Span));
     }
 
-    /// <summary>Asks the replicas' present states. It sees this client's commands, and may lack the latest ones of others.</summary>
+    /// <summary>
+    /// Queries the replicas' current states. The result reflects this client's commands, but may miss the latest commands of other clients.
+    /// </summary>
     public async Task<TAnswer> QueryAsync<TAnswer>(IQuery<TAnswer> query, CancellationToken cancellationToken = default) =>
         TypedJson.ReadLeniently<TAnswer>(BodyOf((await _client.QueryAsync(BytesOf(query), cancellationToken)).Result, query).Span);
 
     /// <summary>
-    /// All changes after a number, in order and without gaps, until canceled. f+1 replicas agree on each. It outlasts their outages.
+    /// Subscribes to the change feed: all changes after a number, in order and without gaps, until canceled. Each change is confirmed by
+    /// f+1 replicas. The subscription survives replica outages.
     /// </summary>
-    /// <param name="after">The <see cref="Change.Number"/> that the caller has; 0 for all.</param>
+    /// <param name="after">The last <see cref="Change.Number"/> that the caller has seen; 0 for all changes.</param>
     /// <param name="cancellationToken">Ends the enumeration.</param>
-    /// <exception cref="ChangesGoneException">The reader is more than 64 MiB behind.</exception>
+    /// <exception cref="ChangesGoneException">The subscriber is more than 64 MiB behind.</exception>
     public IAsyncEnumerable<Change> ChangesAsync(long after = 0, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(after);
         return FollowAsync(new PageRequest(after, 0, 0), cancellationToken);
     }
 
-    /// <summary>Follows the changes like <see cref="ChangesAsync"/>, from the block at a height on.</summary>
-    /// <exception cref="ChangesGoneException">The reader is more than 64 MiB behind.</exception>
+    /// <summary>Subscribes to the change feed like <see cref="ChangesAsync"/>, starting with the block at the given height.</summary>
+    /// <exception cref="ChangesGoneException">The subscriber is more than 64 MiB behind.</exception>
     public IAsyncEnumerable<Change> ChangesFromAsync(Height height, CancellationToken cancellationToken = default) =>
         FollowAsync(new PageRequest(-1, height.Number, 0), cancellationToken);
 
-    /// <summary>Sends a command that only runs due timers and begins a new version. Hosts of replicas do this by themselves.</summary>
+    /// <summary>Submits a command that only runs due timers and starts a new version. Replica hosts do this automatically.</summary>
     public Task TickAsync(CancellationToken cancellationToken = default) => SubmitAsync(Envelope.Tick, "a tick", cancellationToken);
 
-    /// <summary>Follows the changes after a number, or from now on. It first throws if they cannot be read at present.</summary>
+    /// <summary>
+    /// Subscribes to the changes after a number, or from now on. Throws up front if the change feed cannot currently be read.
+    /// </summary>
     internal async Task<IAsyncEnumerable<Change>> OpenChangesAsync(long? after, CancellationToken cancellation)
     {
         var request = new PageRequest(after ?? long.MaxValue, 0, 0);
@@ -122,7 +136,7 @@ public sealed class TypedClient
         }
         catch (Exception problem) when (problem is JsonException or InvalidOperationException or ArgumentException)
         {
-            // A web API gets records with missing values.
+            // A web API may pass on records with missing values.
             throw Refusal(RefusalKind.NotUnderstood, $"{request.GetType().Name} was not sent: {problem.Message}", problem);
         }
     }
@@ -205,8 +219,9 @@ public sealed class TypedClient
     }
 
     /// <summary>
-    /// Only the state machine knows whether an earlier call had the same identifier. Such a call may have run under a grant or a size limit
-    /// that no longer holds, so a rejection outside the state machine proves nothing, unless no epoch allowed the command's size.
+    /// Only the state machine knows whether an earlier call had the same request id. Such a call may have run under a grant or a size limit
+    /// that no longer applies. So a rejection outside the state machine does not show that the command never ran, unless no epoch allowed
+    /// the command's size.
     /// </summary>
     private bool MayHaveRunInEarlierCall(byte[] command) => command[0] == (byte)RequestKind.NamedCommand
         && command.Length <= ((_client as ICommandSizeHistory)?.MaxCommandBytesEver ?? int.MaxValue);

@@ -11,8 +11,8 @@ namespace HotStuff.Typed;
 /// <see cref="IQuery{TAnswer}"/>. All of its state is in its fields of type <see cref="Table{TKey, TRow}"/>.
 /// </summary>
 /// <remarks>
-/// Every replica must come to the same answers and rows, so use <see cref="Now"/> and <see cref="NewId"/>, and no clock, random numbers or
-/// I/O. A command that refuses or throws changes nothing.
+/// Every replica must compute the same responses and rows, so use <see cref="Now"/> and <see cref="NewId"/> instead of clocks and random
+/// numbers, and do no I/O. A command that is rejected or throws changes nothing.
 /// </remarks>
 [SuppressMessage("Design", "CA1033:Interface methods should be callable by child types", Justification = "Only replicas call them.")]
 public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine, IExplainedMachine
@@ -29,7 +29,7 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
         Declarations = new Declarations(this);
     }
 
-    /// <summary>The latest version of the rules that this program has. Override it with a constant.</summary>
+    /// <summary>The latest version of the rules that this binary supports. Override it with a constant.</summary>
     public virtual int LatestVersion => 1;
 
     EntryStore IStoredMachine.Store => _store;
@@ -40,13 +40,13 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
 
     internal int RulesVersion => Math.Max(1, _clock.Version);
 
-    /// <summary>The time of the command's block, in milliseconds. In a query it is the time of the last command.</summary>
+    /// <summary>The time of the command's block, with millisecond precision. In a query it is the time of the last command.</summary>
     protected DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(_clock.Time);
 
-    /// <summary>The version of the rules in force. In a query it is the version of the last command.</summary>
+    /// <summary>The active version of the rules. In a query it is the version of the last command.</summary>
     protected int Version => RulesVersion;
 
-    /// <summary>The client's grant. Null in timers, in the query of <c>QueryAsync</c>, and without authorities.</summary>
+    /// <summary>The client's grant. Null in timers, in queries sent with <c>QueryAsync</c>, and on chains without authorities.</summary>
     protected ClientGrant? Caller { get; private set; }
 
     string? IStateMachine.WhyDenied(ClientGrant grant, ReadOnlySpan<byte> command, bool isQuery)
@@ -78,9 +78,9 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     string IExplainedMachine.DescribeResult(ReadOnlySpan<byte> command, ReadOnlySpan<byte> result) =>
         Envelope.DescribeAnswer(command, result);
 
-    /// <summary>Ends the command or query if the condition holds. The client gets a <see cref="RefusedException"/>.</summary>
-    /// <param name="condition">Whether to refuse.</param>
-    /// <param name="code">The reason. Its name is part of the answer, so it must not change.</param>
+    /// <summary>Rejects the command or query if the condition holds. The client gets a <see cref="RefusedException"/>.</summary>
+    /// <param name="condition">Whether to reject the request.</param>
+    /// <param name="code">The reason. Its name is part of the response, so it must not change.</param>
     protected static void Refuse<TCode>([DoesNotReturnIf(true)] bool condition, TCode code)
         where TCode : struct, Enum
     {
@@ -88,7 +88,7 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
             throw new Refusal(code.ToString());
     }
 
-    /// <summary>A new identifier, the same on all replicas. A leader can predict it, so it is no secret.</summary>
+    /// <summary>Generates an id that is the same on all replicas. A leader can predict it, so do not use it as a secret.</summary>
     protected Guid NewId()
     {
         RequireCommand();
@@ -102,8 +102,11 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
         return new Guid(seed[..16], bigEndian: true);
     }
 
-    /// <summary>Sets a timer. Its command runs before all others of the first block of that time, and after <see cref="Now"/>.</summary>
-    /// <remarks>A timer cannot be canceled: let its command refuse when it has become pointless.</remarks>
+    /// <summary>
+    /// Sets a timer. Its command runs at the start of the first block whose time has reached the due time and is later than
+    /// <see cref="Now"/>.
+    /// </summary>
+    /// <remarks>A timer cannot be canceled: have the rules reject its command when it is no longer needed.</remarks>
     protected void Schedule<TAnswer>(DateTimeOffset at, ICommand<TAnswer> command)
     {
         ArgumentNullException.ThrowIfNull(command);
@@ -113,7 +116,7 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
             throw new InvalidOperationException($"The timer's command has {call.Length} bytes, and may have {MostAnswerBytes}.");
         if (TryRead(call, isQuery: false) is null)
             throw new InvalidOperationException($"Version {RulesVersion} has no method Apply({command.GetType().Name}) that reads it.");
-        // A timer that sets itself again for now would never let the block end.
+        // The timer is due at least 1 ms from now. Otherwise a timer that reschedules itself would never let the block finish.
         var due = Math.Max(_clock.Time + 1, at.ToUnixTimeMilliseconds() + (at.UtcTicks % TimeSpan.TicksPerMillisecond > 0 ? 1 : 0));
         Span<byte> number = stackalloc byte[8];
         BinaryPrimitives.WriteInt64BigEndian(number, ++_clock.Timers);
@@ -121,13 +124,18 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
         _clock.NextTimer = Math.Min(_clock.NextTimer, due);
     }
 
-    /// <summary>Runs once before the first command of each version, from 1 on. It may fill tables, and is no change.</summary>
-    /// <remarks>An exception stops the replicas, because they could not go on with half of the new rows.</remarks>
+    /// <summary>
+    /// Runs once before the first command of each version, starting with version 1. It may fill tables, and does not appear in the change
+    /// feed.
+    /// </summary>
+    /// <remarks>An exception stops the replicas, because they cannot continue with only some of the new rows.</remarks>
     protected virtual void Begin(int version)
     {
     }
 
-    /// <summary>On chains with authorities, the reason to deny a request that the grant's rights allow; by default null.</summary>
+    /// <summary>
+    /// On chains with authorities, returns a reason to deny a request that the grant's rights would allow; by default null.
+    /// </summary>
     /// <param name="grant">The client's grant.</param>
     /// <param name="request">A command, a query, or <see cref="ReadChanges"/>. Tables may be read.</param>
     protected virtual string? WhyDenied(ClientGrant grant, object request) => null;

@@ -3,24 +3,26 @@ using System.Text;
 
 namespace HotStuff.Typed;
 
-/// <summary>The first byte of a request (docs/versions.md, "Formats"). Old and new programs must agree on every byte sequence.</summary>
+/// <summary>
+/// The first byte of a request (docs/versions.md, "Formats"). Old and new binaries must interpret every byte sequence identically.
+/// </summary>
 internal enum RequestKind : byte
 {
     Invalid = 0,
 
-    /// <summary>A command with an identifier that the client made.</summary>
+    /// <summary>A command with a request id that the client generated.</summary>
     Command = 1,
 
-    /// <summary>A command with an identifier of the caller, which is remembered longer.</summary>
+    /// <summary>A command with a request id that the caller supplied. Such ids are remembered longer.</summary>
     NamedCommand = 2,
     Query = 3,
 
-    /// <summary>A command that only lets time pass.</summary>
+    /// <summary>A command that only advances the time.</summary>
     Tick = 4,
     Changes = 5,
 }
 
-/// <summary>The first byte of an answer.</summary>
+/// <summary>The first byte of a response.</summary>
 internal enum AnswerKind : byte
 {
     Answer = 0,
@@ -31,12 +33,17 @@ internal enum AnswerKind : byte
     RequestReused = 5,
     Denied = 6,
 
-    /// <summary>The deadline is so far from the chain's time that an earlier attempt may be forgotten, or a later one may run.</summary>
+    /// <summary>
+    /// The deadline is so far from the chain's time that an earlier attempt may have been forgotten, or a later attempt may still run.
+    /// </summary>
     OutOfTime = 7,
     Gone = 8,
 }
 
-/// <summary>A request: kind, for commands identifier (16) and deadline (8), and a call: length of the name (1), name, JSON.</summary>
+/// <summary>
+/// A request. Encoding: the kind; for commands, the request id (16) and deadline (8); and a call, which consists of the name's length (1),
+/// the name and JSON.
+/// </summary>
 internal readonly ref struct Envelope
 {
     public const int IdBytes = 16;
@@ -82,7 +89,7 @@ internal readonly ref struct Envelope
         return bytes;
     }
 
-    /// <summary>Writes a record as a call, in a version of the rules.</summary>
+    /// <summary>Encodes a record as a call, for the given version of the rules.</summary>
     public static byte[] Call(object record, int version)
     {
         var name = Encoding.UTF8.GetBytes(record.GetType().Name);
@@ -95,7 +102,7 @@ internal readonly ref struct Envelope
 
     public static bool IsCall(ReadOnlySpan<byte> call) => !call.IsEmpty && call.Length > call[0];
 
-    /// <summary>A request as text, for people.</summary>
+    /// <summary>Formats a request as human-readable text.</summary>
     public static string Describe(ReadOnlySpan<byte> bytes) => Read(bytes) switch
     {
         { Kind: RequestKind.Tick } => "the due timers",
@@ -103,7 +110,7 @@ internal readonly ref struct Envelope
         var request => Encoding.UTF8.GetString(request.Body[1..]),
     };
 
-    /// <summary>An answer as text, for people.</summary>
+    /// <summary>Formats a response as human-readable text.</summary>
     public static string DescribeAnswer(ReadOnlySpan<byte> request, ReadOnlySpan<byte> answer) => (AnswerKind)answer[0] switch
     {
         AnswerKind.Answer => Encoding.UTF8.GetString(answer[(Read(request).Kind == RequestKind.Query ? 1 + 8 : 1)..]),
@@ -112,9 +119,10 @@ internal readonly ref struct Envelope
 }
 
 /// <summary>
-/// Asks for the changes after a number, within two heights. All replicas that have reached <paramref name="UpTo"/> give the same page.
+/// Requests the changes after a change number, between two heights. All replicas that have reached <paramref name="UpTo"/> return the same
+/// page of results.
 /// </summary>
-/// <param name="After">The last number that the reader has; negative to begin at the height <paramref name="From"/>.</param>
+/// <param name="After">The last change number that the subscriber has; negative to start at the height <paramref name="From"/>.</param>
 /// <param name="From">The lowest height.</param>
 /// <param name="UpTo">The highest height.</param>
 internal readonly record struct PageRequest(long After, long From, long UpTo)

@@ -7,12 +7,12 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace HotStuff.Typed;
 
-/// <summary>Finds the types within records. Refuses types with lossy or machine-dependent JSON.</summary>
+/// <summary>Finds the types that records contain. Rejects types with lossy or machine-dependent JSON.</summary>
 internal static class RecordTypes
 {
     private const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    // Their order may follow hash codes, which differ in each process.
+    // The iteration order of these types may depend on hash codes, which differ between processes.
     private static readonly Type[] Unordered =
     [
         typeof(ImmutableDictionary<,>), typeof(IImmutableDictionary<,>), typeof(ImmutableHashSet<>), typeof(IImmutableSet<>),
@@ -22,13 +22,13 @@ internal static class RecordTypes
 
     private static readonly Type[] SortedByCulture = [typeof(SortedDictionary<,>), typeof(SortedList<,>), typeof(SortedSet<>)];
 
-    // ValueConverters orders these if their keys are plain strings.
+    // ValueConverters sorts these types ordinally if their keys are plain strings.
     private static readonly Type[] SortedImmutable = [typeof(ImmutableSortedDictionary<,>), typeof(ImmutableSortedSet<>)];
 
     private static readonly Type[] Stacks =
         [typeof(Stack<>), typeof(ImmutableStack<>), typeof(IImmutableStack<>), typeof(ConcurrentStack<>)];
 
-    /// <summary>The roots and all types within them in a version, each once.</summary>
+    /// <summary>Returns the roots and all types that they contain in a version, without duplicates.</summary>
     public static List<Type> Within(IEnumerable<Type> roots, int version)
     {
         var found = roots.Distinct().ToList();
@@ -37,14 +37,14 @@ internal static class RecordTypes
         return found;
     }
 
-    /// <summary>The members of a record in a version, in the order of the JSON.</summary>
+    /// <summary>The members of a record in a version, in JSON order.</summary>
     public static IEnumerable<JsonPropertyInfo> MembersOf(Type type, int version) =>
         TypedJson.In(version).GetTypeInfo(type).Properties.Where(member => member.Get is not null && TypedJson.SinceOf(member) <= version);
 
     public static IEnumerable<JsonDerivedType> DerivedFrom(Type type, int version) =>
         TypedJson.In(version).GetTypeInfo(type).PolymorphismOptions?.DerivedTypes ?? [];
 
-    /// <summary>The first mistake in a type itself; null if it has none.</summary>
+    /// <summary>Describes the first problem of a type, ignoring the types that it contains; null if there is none.</summary>
     public static string? Problem(Type type, int latestVersion)
     {
         var kind = type.IsGenericType ? type.GetGenericTypeDefinition() : type;

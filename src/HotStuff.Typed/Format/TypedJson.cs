@@ -7,12 +7,12 @@ using System.Text.Json.Serialization.Metadata;
 namespace HotStuff.Typed;
 
 /// <summary>
-/// The JSON of records in each version of the rules. Later members are as unknown as they are to an older program. These options are part
-/// of every user's state (docs/versions.md, "Formats").
+/// The JSON format of records in each version of the rules. Members of later versions are treated as unknown, just as an older binary
+/// treats them. These options determine the bytes of every user's state (docs/versions.md, "Formats").
 /// </summary>
 internal static class TypedJson
 {
-    /// <summary>The version in which clients write. They leave out later members that have their default.</summary>
+    /// <summary>The version that clients serialize with. They omit members of later versions that have their default value.</summary>
     public const int Latest = int.MaxValue;
 
     private static readonly ConcurrentDictionary<int, JsonSerializerOptions> ByVersion = new();
@@ -23,7 +23,7 @@ internal static class TypedJson
 
     public static byte[] Write(object? value, JsonTypeInfo type) => JsonSerializer.SerializeToUtf8Bytes(value, type);
 
-    /// <summary>Reads for a client, which may be older than the rules.</summary>
+    /// <summary>Deserializes for a client, which may be older than the rules, so unknown members are ignored.</summary>
     public static T ReadLeniently<T>(ReadOnlySpan<byte> json) => JsonSerializer.Deserialize<T>(json, Lenient)!;
 
     public static int SinceOf(ICustomAttributeProvider? member) =>
@@ -71,7 +71,7 @@ internal static class TypedJson
             type.OnSerializing += value => RequireExact(value, type.Type);
         foreach (var member in type.Properties.ToList())
         {
-            // Computed properties are no data, so a new program may add them.
+            // Computed properties are not data, so a new binary may add them.
             if (member.Set is null && member.AssociatedParameter is null)
                 type.Properties.Remove(member);
             else if (SinceOf(member) > version)
@@ -94,7 +94,9 @@ internal static class TypedJson
         member.CustomConverter = (JsonConverter)Activator.CreateInstance(typeof(Unknown<>).MakeGenericType(member.PropertyType))!;
     }
 
-    /// <summary>Leaves out nulls, and defaults of later members, so that a new client's commands suit the old rules.</summary>
+    /// <summary>
+    /// Omits nulls, and the default values of members of later versions, so that the old rules accept a new client's commands.
+    /// </summary>
     private static void LeaveOutDefault(JsonPropertyInfo member)
     {
         if (member.AssociatedParameter is not { IsMemberInitializer: false } parameter)

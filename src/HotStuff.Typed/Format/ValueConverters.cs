@@ -5,7 +5,7 @@ using System.Text.Json.Serialization;
 
 namespace HotStuff.Typed;
 
-/// <summary>Converts the types that System.Text.Json would read differently in two programs, or on two machines.</summary>
+/// <summary>Converts the types that System.Text.Json would read differently in two binaries, or on two machines.</summary>
 internal sealed class ValueConverters(int version) : JsonConverterFactory
 {
     public override bool CanConvert(Type typeToConvert) => typeToConvert.IsEnum || typeToConvert == typeof(ImmutableSortedSet<string>)
@@ -17,7 +17,10 @@ internal sealed class ValueConverters(int version) : JsonConverterFactory
         : typeToConvert.GenericTypeArguments is [_, var value] ? Activator.CreateInstance(typeof(OrdinalKeys<>).MakeGenericType(value))!
         : new OrdinalSet());
 
-    /// <summary>Writes the names of a version's values. Flags are numbers with its bits.</summary>
+    /// <summary>
+    /// Serializes an enum by name, and allows only the values of one version. A flags enum is serialized as a number, restricted to that
+    /// version's bits.
+    /// </summary>
     private sealed class Names<T> : JsonConverter<T>
         where T : struct, Enum
     {
@@ -83,7 +86,7 @@ internal sealed class ValueConverters(int version) : JsonConverterFactory
     }
 }
 
-/// <summary>Refuses a time without an offset, which each machine would read in its own time zone.</summary>
+/// <summary>Rejects a time without an offset, which each machine would read in its own time zone.</summary>
 internal sealed class OffsetConverter : JsonConverter<DateTimeOffset>
 {
     private static readonly JsonConverter<DateTimeOffset> Default = System.Text.Json.Serialization.Metadata.JsonMetadataServices

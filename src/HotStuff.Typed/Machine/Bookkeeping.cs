@@ -5,7 +5,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Typed;
 
-/// <summary>The second byte of the keys that are no rows. Their first byte is 0 (docs/versions.md, "Formats").</summary>
+/// <summary>The second byte of internal keys, which are not table rows. Their first byte is 0 (docs/versions.md, "Formats").</summary>
 internal enum OwnEntry : byte
 {
     Clock = (byte)'c',
@@ -15,16 +15,16 @@ internal enum OwnEntry : byte
     Timer = (byte)'t',
 }
 
-/// <summary>The counters of a state, in one entry. Times are Unix milliseconds.</summary>
+/// <summary>The state's counters, stored in one entry. Times are Unix milliseconds.</summary>
 /// <param name="Version">The version of the last command; 0 before the first.</param>
 /// <param name="Time">The time of the last command.</param>
 /// <param name="Timers">The number of timers ever set.</param>
-/// <param name="NextTimer">The time of the earliest timer. With it, most commands need no scan.</param>
-/// <param name="NextExpiry">The time at which the next answer is forgotten.</param>
+/// <param name="NextTimer">The due time of the earliest timer. Storing it saves most commands a scan.</param>
+/// <param name="NextExpiry">The time at which the next stored response expires.</param>
 /// <param name="LastChange">The number of the last change.</param>
-/// <param name="LastDropped">The number of the last change that is no longer kept.</param>
+/// <param name="LastDropped">The number of the last change that is no longer retained.</param>
 /// <param name="DroppedHeight">The height of that change.</param>
-/// <param name="ChangeBytes">The size of the kept changes.</param>
+/// <param name="ChangeBytes">The size of the retained changes.</param>
 internal record struct Clock(
     int Version,
     long Time,
@@ -61,7 +61,7 @@ internal record struct Clock(
     }
 }
 
-/// <summary>Keys that a number orders.</summary>
+/// <summary>Internal keys that are ordered by a number.</summary>
 internal static class OwnKeys
 {
     private const int HeadBytes = 2 + 8;
@@ -77,7 +77,10 @@ internal static class OwnKeys
 
     public static ReadOnlySpan<byte> RestOf(byte[] key) => key.AsSpan(HeadBytes);
 
-    /// <summary>The first key of a kind from a key on, and its number. Beginning there skips the disk's markers of deleted keys.</summary>
+    /// <summary>
+    /// Finds the first key of the same kind at or after the given key, and its number. Starting at that key skips the tombstones of deleted
+    /// keys on disk.
+    /// </summary>
     public static (byte[]? Key, long Number) FirstFrom(EntryStore store, byte[] first)
     {
         using var cursor = store.Entries.OpenCursor();
@@ -88,26 +91,29 @@ internal static class OwnKeys
     }
 }
 
-/// <summary>The answers of recent commands by their identifiers, so that a repeated command runs once.</summary>
+/// <summary>Stores the responses of recent commands by request id, so that a retried command runs only once.</summary>
 internal sealed class Requests(EntryStore store)
 {
-    // For so long after its deadline, a client still learns for certain whether its command ran.
+    // For this many milliseconds after the deadline, a client can still learn for certain whether its command ran.
     private const long Grace = 60_000;
 
     private const long Day = 24 * 60 * 60_000;
     private const int FingerprintBytes = 16;
 
-    // After a quiet time many answers are due. A command forgets only some, so that none waits long.
+    // After an idle period, many responses expire at once. Each command removes at most this many, so that no command is delayed for long.
     private const int MostForgotten = 16;
 
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly byte[] _fingerprint = new byte[SHA256.HashSizeInBytes];
     private byte[] _key = [];
 
-    /// <summary>The answer for a command that must not run; otherwise null, and <see cref="Add"/> follows.</summary>
+    /// <summary>
+    /// Returns the response if the command must not run. Otherwise returns null, and the caller runs the command and calls
+    /// <see cref="Add"/>.
+    /// </summary>
     public byte[]? Find(in Envelope command, ClientGrant? grant, long now)
     {
-        // Clients with different names cannot see or take each other's requests.
+        // The key includes the client's name, so clients with different names cannot see or claim each other's request ids.
         _key = [0, (byte)OwnEntry.Request, .. command.Id, .. grant is null ? [] : Encoding.UTF8.GetBytes(grant.Name)];
         _hash.AppendData(command.Body);
         _hash.GetHashAndReset(_fingerprint);

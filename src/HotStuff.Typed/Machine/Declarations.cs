@@ -5,7 +5,9 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace HotStuff.Typed;
 
-/// <summary>The methods and tables of a state machine. Mistakes in them fail its constructor, and so its first test.</summary>
+/// <summary>
+/// The methods and tables of a state machine. Invalid declarations make its constructor throw, so its first test finds them.
+/// </summary>
 internal sealed class Declarations
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
@@ -13,7 +15,7 @@ internal sealed class Declarations
     private readonly Dictionary<string, Handler> _handlers = new(StringComparer.Ordinal);
     private readonly string _machine;
 
-    /// <exception cref="InvalidOperationException">A declaration is wrong.</exception>
+    /// <exception cref="InvalidOperationException">A declaration is invalid.</exception>
     public Declarations(TypedStateMachine machine)
     {
         _machine = machine.GetType().Name;
@@ -36,7 +38,7 @@ internal sealed class Declarations
 
     public List<(ITable Table, int Since)> Tables { get; } = [];
 
-    /// <summary>The types of requests, answers and rows in a version.</summary>
+    /// <summary>The types of requests, responses and rows in a version.</summary>
     public IEnumerable<Type> RootsIn(int version) =>
     [
         .. Handlers.Where(handler => handler.Since <= version).SelectMany(handler => (Type[])[handler.Request, handler.Answer]),

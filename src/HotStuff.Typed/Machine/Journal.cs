@@ -5,7 +5,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Typed;
 
-/// <summary>The latest changes, as part of the state. Each is height (8), time (8), length of the call (4), call, answer.</summary>
+/// <summary>
+/// The change feed: the latest changes, stored as part of the state. Each is encoded as height (8), time (8), length of the call (4), call,
+/// response.
+/// </summary>
 internal static class Journal
 {
     /// <summary>Part of the format: all replicas drop the same changes.</summary>
@@ -13,7 +16,7 @@ internal static class Journal
 
     private const int HeadBytes = 8 + 8 + 4;
 
-    // About the memory of an entry beside its value.
+    // The approximate memory overhead of an entry, in addition to its value.
     private const int EntryBytes = 44;
     private const int PageBytes = 256 * 1024;
 
@@ -34,7 +37,9 @@ internal static class Journal
         }
     }
 
-    /// <summary>Writes the answer's kind, whether more follows (1), and for each change its number (8), length (4) and bytes.</summary>
+    /// <summary>
+    /// Writes a page of results: the response kind, whether more changes follow (1), and each change's number (8), length (4) and bytes.
+    /// </summary>
     public static void WritePage(EntryStore store, in Clock clock, PageRequest request, IBufferWriter<byte> page)
     {
         if (request.After >= 0 ? request.After < clock.LastDropped : clock.LastDropped > 0 && request.From <= clock.DroppedHeight)
@@ -59,7 +64,7 @@ internal static class Journal
         page.Write(changes.WrittenSpan);
     }
 
-    /// <summary>Reads a page after its first byte; null if it is malformed.</summary>
+    /// <summary>Parses a page of results without its first byte; null if it is malformed.</summary>
     public static (List<Change> Changes, bool HasMore)? TryReadPage(ReadOnlySpan<byte> page)
     {
         var reader = new CanonicalReader(page);

@@ -6,25 +6,25 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Typed;
 
-/// <content>Runs requests and timers. The order of its checks is part of the format.</content>
+/// <content>Runs requests and timers. The order of the checks is part of the format.</content>
 public abstract partial class TypedStateMachine
 {
-    // An answer is kept twice: for its request, and in the journal.
+    // A response is stored twice: under its request id, and in the journal.
     private const int MostAnswerBytes = 1024 * 1024;
 
-    // A call and its answer share one entry of the journal.
+    // A call and its response share one journal entry.
     private const int MostCallBytes = 8 * 1024 * 1024;
 
-    // A copy of the state's entry, read at the start of each request.
+    // A copy of the stored counters, read at the start of each request.
     private Clock _clock;
     private CommandContext _context;
     private int _ids;
 
-    // For the host's thread. Version 0 stands for unknown.
+    // Read by the host's thread. Version 0 means unknown.
     private volatile int _lastVersion;
     private long _nextTimer = Clock.Never;
 
-    /// <summary>Gets the name and the exception of a request that failed.</summary>
+    /// <summary>Called with the name and the exception of each request that fails.</summary>
     internal Action<string, Exception>? Failed { get; set; }
 
     Exception? IExplainedMachine.LastFailure => LastFailure;
@@ -65,11 +65,13 @@ public abstract partial class TypedStateMachine
 
     void IStoredMachine.OnRestored(Height height) => _lastVersion = 0;
 
-    /// <summary>Whether a timer or the beginning of a version may wait for a command. Thread-safe.</summary>
+    /// <summary>Whether a due timer or the start of a version may be waiting for a command to trigger it. Thread-safe.</summary>
     internal bool NeedsTick(DateTimeOffset now, int version) =>
         _lastVersion < version || Volatile.Read(ref _nextTimer) <= now.ToUnixTimeMilliseconds();
 
-    /// <summary>These need not happen on other replicas, so this one stops before its state differs.</summary>
+    /// <summary>
+    /// Whether the exception depends on the machine. It may not occur on other replicas, so this replica stops before its state diverges.
+    /// </summary>
     private static bool IsOfMachine(Exception? exception) => exception is not null
         && (exception is OutOfMemoryException or InsufficientExecutionStackException or TypeLoadException or MissingMemberException
             or (IOException and not EndOfStreamException) or BadImageFormatException or ThreadInterruptedException
@@ -117,7 +119,7 @@ public abstract partial class TypedStateMachine
         return answer;
     }
 
-    /// <summary>An ordered query's answer has the number of the last change, after its kind.</summary>
+    /// <summary>Inserts the number of the last change into an ordered query's response, after the kind byte.</summary>
     private byte[] WithNumber(byte[] answer)
     {
         Span<byte> number = stackalloc byte[8];
@@ -170,7 +172,7 @@ public abstract partial class TypedStateMachine
         catch (Exception exception) when (!IsOfMachine(exception))
         {
             _store.Entries.ThrowIfFailed();
-            // The message may differ between programs, so it stays out of the answer.
+            // The exception's message may differ between binaries, so it is not included in the response.
             Failed?.Invoke(handler.Request.Name, exception);
             LastFailure = exception;
             return [(byte)AnswerKind.Failed];

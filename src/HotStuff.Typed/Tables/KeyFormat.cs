@@ -6,15 +6,17 @@ using System.Text;
 
 namespace HotStuff.Typed;
 
-/// <summary>Writes keys as bytes that have the keys' order. No key's bytes begin with those of another.</summary>
+/// <summary>
+/// An order-preserving, prefix-free encoding of keys: the bytes sort like the keys, and no key's bytes start with another's.
+/// </summary>
 internal abstract class KeyFormat
 {
     private const int MostDepth = 4;
 
-    /// <summary>The format as a contract names it.</summary>
+    /// <summary>The format's name in a contract file.</summary>
     public abstract string Name { get; }
 
-    /// <summary>The enums in a key. Their numbers are stored.</summary>
+    /// <summary>The enum types in a key. Keys store their numeric values.</summary>
     public virtual IEnumerable<Type> Enums => [];
 
     /// <exception cref="InvalidOperationException">The type cannot be a key.</exception>
@@ -36,10 +38,10 @@ internal abstract class KeyFormat
 
     public abstract void Write(object key, IBufferWriter<byte> bytes);
 
-    /// <summary>Reads a key, and advances the bytes.</summary>
+    /// <summary>Reads a key, and advances the span past it.</summary>
     public abstract object Read(ref ReadOnlySpan<byte> bytes);
 
-    /// <summary>Writes the first part of a key that has several.</summary>
+    /// <summary>Writes the first part of a composite key.</summary>
     public virtual void WriteFirst(object first, IBufferWriter<byte> bytes) =>
         throw new InvalidOperationException("Only a key that is a tuple or a record has a first part.");
 
@@ -85,7 +87,7 @@ internal abstract class KeyFormat
     /// <summary>UTF-8 with 1 added to each byte, and a 0 at the end. UTF-8 has no byte 255.</summary>
     private sealed class Text : KeyFormat
     {
-        // Replacing invalid surrogates would give two strings one key.
+        // Strict, because replacing invalid surrogates would map two strings to the same key.
         private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
         public override string Name => nameof(String);

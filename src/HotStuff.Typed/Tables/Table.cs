@@ -9,10 +9,12 @@ using System.Text.Json.Serialization.Metadata;
 namespace HotStuff.Typed;
 
 /// <summary>
-/// Rows in the order of their keys. A table is a read-only field of a <see cref="TypedStateMachine"/>, and usable in its commands and
-/// queries. Each replica keeps it in memory or on disk.
+/// Rows in key order. A table is a read-only field of a <see cref="TypedStateMachine"/>, and is usable in its commands and queries. Each
+/// replica keeps its tables in memory or on disk.
 /// </summary>
-/// <remarks>Each read returns a copy of the row. To change a row, set it again. A loop may change the table.</remarks>
+/// <remarks>
+/// Each read returns a copy of the row. To change a row, set it again. The table may be modified while it is being enumerated.
+/// </remarks>
 /// <typeparam name="TKey">
 /// A string, Guid, bool, integer, enum, DateOnly or DateTimeOffset, or a tuple or record of these. Strings are ordered by code point. Table
 /// name and key have up to 1,000 bytes together.
@@ -34,7 +36,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     private int _jsonVersion;
     private int _since;
 
-    /// <summary>Declares a table. Its name identifies its rows for ever.</summary>
+    /// <summary>Declares a table. The name identifies its stored rows, and must never change.</summary>
     /// <exception cref="ArgumentException">The name does not have 1 to 64 visible ASCII characters.</exception>
     public Table(string name)
     {
@@ -46,7 +48,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         _countKey = [.. Encoding.ASCII.GetBytes(name), 1];
     }
 
-    /// <summary>The number of rows. It is stored, and takes no pass.</summary>
+    /// <summary>The number of rows. The count is stored, so reading it takes no scan.</summary>
     public int Count => State.Find(_countKey) is { } count ? checked((int)BinaryPrimitives.ReadInt64BigEndian(count)) : 0;
 
     /// <inheritdoc/>
@@ -116,14 +118,14 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         return true;
     }
 
-    /// <summary>The rows from a key on.</summary>
+    /// <summary>The rows starting at a key, inclusive.</summary>
     public IEnumerable<KeyValuePair<TKey, TRow>> From(TKey first) => RowsOf(State.Scan(BytesOf(first), _countKey));
 
-    /// <summary>The rows from a key on, up to but without another.</summary>
+    /// <summary>The rows from one key (inclusive) to another (exclusive).</summary>
     public IEnumerable<KeyValuePair<TKey, TRow>> Between(TKey first, TKey limit) =>
         RowsOf(State.Scan(BytesOf(first).ToArray(), BytesOf(limit)));
 
-    /// <summary>The rows of one first part of the key, which is a tuple or a record.</summary>
+    /// <summary>The rows whose key has the given first part. The key must be a tuple or a record.</summary>
     public IEnumerable<KeyValuePair<TKey, TRow>> Within<TFirst>(TFirst first)
         where TFirst : notnull
     {
@@ -145,7 +147,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         _key.Write(_prefix);
     }
 
-    /// <summary>Valid until the next call.</summary>
+    /// <summary>Encodes a key. The span is valid until the next call.</summary>
     private ReadOnlySpan<byte> BytesOf(TKey key)
     {
         ArgumentNullException.ThrowIfNull(key);
