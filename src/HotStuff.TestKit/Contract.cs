@@ -7,17 +7,21 @@ using System.Text.Json.Serialization.Metadata;
 namespace HotStuff.TestKit;
 
 /// <summary>
-/// The commands, queries, tables and records of each version of the rules, as a text file beside the tests. The lines of a version that has
-/// run on a chain must never change, so the file shows a forgotten <see cref="SinceAttribute"/>.
+/// Records the commands, queries, tables and records of each version of the rules in a text file next to the tests. The lines of a version
+/// that has run on a chain must never change, so the file reveals a forgotten <see cref="SinceAttribute"/>.
 /// </summary>
 public static class Contract
 {
-    /// <summary>Compares the state machine with its file. It adds versions that the file lacks; commit it then.</summary>
+    /// <summary>
+    /// Compares the state machine with its contract file. Adds any versions that the file lacks; commit the updated file.
+    /// </summary>
     /// <param name="machine">A new state machine.</param>
-    /// <param name="file">The file, relative to the caller's source. By default the machine's name with <c>.contract.txt</c>.</param>
-    /// <param name="source">The compiler fills it in.</param>
+    /// <param name="file">
+    /// The file, relative to the caller's source file. By default the state machine's name followed by <c>.contract.txt</c>.
+    /// </param>
+    /// <param name="source">The caller's source file, which the compiler fills in.</param>
     /// <exception cref="TestKitException">
-    /// A version in the file has changed, or the file is incomplete where the environment variable CI is set.
+    /// A version in the file has changed, or the file is incomplete and the environment variable CI is set.
     /// </exception>
     public static void Check(TypedStateMachine machine, string? file = null, [CallerFilePath] string source = "")
     {
@@ -48,7 +52,7 @@ public static class Contract
         File.WriteAllText(path, string.Concat(present.Select(line => line + "\n")));
     }
 
-    /// <summary>The lines of the contract. Each begins with its version.</summary>
+    /// <summary>The lines of the contract. Each starts with its version.</summary>
     public static IReadOnlyList<string> Of(TypedStateMachine machine)
     {
         ArgumentNullException.ThrowIfNull(machine);
@@ -110,12 +114,12 @@ public static class Contract
         }
         catch (TargetInvocationException)
         {
-            // The constructor refuses empty values.
+            // The constructor rejects empty values.
             return null;
         }
     }
 
-    /// <summary>The attributes that change JSON in ways that the line does not show otherwise.</summary>
+    /// <summary>Describes the attributes that change the JSON in ways that the line would not otherwise show.</summary>
     private static string OptionsOf(ICustomAttributeProvider owner) => string.Concat(owner.GetCustomAttributes(inherit: true).Select(
         attribute => attribute switch
         {

@@ -2,12 +2,14 @@ using HotStuff.Cluster;
 
 namespace HotStuff.TestKit;
 
-/// <summary><c>hotstuff rehearse</c> for two state machines of one program.</summary>
+/// <summary>An upgrade replay test like <c>hotstuff rehearse</c>, for two state machines in the same process.</summary>
 public static class Rehearsal
 {
-    /// <summary>Runs two new state machines over the blocks in a copy of a data directory, or in that of a stopped replica.</summary>
+    /// <summary>
+    /// Replays the stored blocks on two new state machines. Use a copy of a data directory, or the data directory of a stopped replica.
+    /// </summary>
     /// <returns>One line with the number of commands.</returns>
-    /// <exception cref="TestKitException">They differ; the message names the first such command.</exception>
+    /// <exception cref="TestKitException">The state machines diverge; the message names the first command on which they do.</exception>
     public static string Check(IStateMachine old, IStateMachine next, string genesisFile, string dataDirectory)
     {
         var folder = Directory.CreateTempSubdirectory("hotstuff-rehearsal-");

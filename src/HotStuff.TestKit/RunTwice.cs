@@ -12,11 +12,14 @@ public sealed class TestKitException : HotStuffException
 }
 
 /// <summary>
-/// Finds the commands on which replicas would differ. It runs each command and query a second time, on a state machine just restored from a
-/// snapshot, and throws a <see cref="TestKitException"/> for another answer or state. Give it to an <c>InMemoryClient</c>.
+/// Finds commands on which replicas would diverge. Runs each command and query a second time, on a state machine just restored from a
+/// snapshot, and throws a <see cref="TestKitException"/> if the response or the state differs. Pass it to an <c>InMemoryClient</c>.
 /// </summary>
-/// <remarks>Both run in one process, so it cannot see hash codes of strings or the machine's culture. The analyzer finds those.</remarks>
-/// <param name="create">Makes a new state machine.</param>
+/// <remarks>
+/// Both runs are in one process, so this class cannot detect a dependence on string hash codes or the machine's culture. The analyzer finds
+/// those.
+/// </remarks>
+/// <param name="create">Creates a new state machine.</param>
 public sealed class RunTwice(Func<IStateMachine> create) : IStateMachine, IExplainedMachine
 {
     private readonly IStateMachine _machine = create();
@@ -75,7 +78,7 @@ public sealed class RunTwice(Func<IStateMachine> create) : IStateMachine, IExpla
 
     private static EntryDifference? Watch(IStateMachine machine) => machine is IStoredMachine stored ? new(stored.Store) : null;
 
-    // A state machine that reads the clock may keep only milliseconds.
+    // Sleep for a millisecond, because a state machine that reads the clock may store only whole milliseconds.
     private static void LetClocksMove() => Thread.Sleep(1);
 
     private static ReadOnlySpan<byte> SnapshotOf(IStateMachine machine)

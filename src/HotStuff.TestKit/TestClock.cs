@@ -1,6 +1,6 @@
 namespace HotStuff.TestKit;
 
-/// <summary>The time of blocks for an <c>InMemoryClient</c>. It stands still until the test moves it.</summary>
+/// <summary>A manual clock that provides the block time for an <c>InMemoryClient</c>. It stands still until the test advances it.</summary>
 /// <remarks>Due timers run with the next command, <c>ReadAsync</c> or <c>TickAsync</c>.</remarks>
 public sealed class TestClock : TimeProvider
 {
@@ -9,6 +9,6 @@ public sealed class TestClock : TimeProvider
     /// <inheritdoc/>
     public override DateTimeOffset GetUtcNow() => new(Interlocked.Read(ref _ticks), TimeSpan.Zero);
 
-    /// <summary>Moves the time on.</summary>
+    /// <summary>Advances the clock.</summary>
     public void Advance(TimeSpan duration) => Interlocked.Add(ref _ticks, duration.Ticks);
 }

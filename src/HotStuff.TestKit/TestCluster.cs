@@ -8,19 +8,23 @@ using Microsoft.Extensions.Logging;
 
 namespace HotStuff.TestKit;
 
-/// <summary>The shape of a <see cref="TestCluster"/>.</summary>
+/// <summary>Options for a <see cref="TestCluster"/>.</summary>
 public sealed record TestClusterOptions
 {
-    /// <summary>1 to 12.</summary>
+    /// <summary>The number of replicas, 1 to 12.</summary>
     public int Replicas { get; init; } = 4;
 
-    /// <summary>The chain's limits. By default snapshots come every 100 blocks, so that a replica with a new disk fetches one.</summary>
+    /// <summary>
+    /// The chain's limits. By default a snapshot is taken every 100 blocks, so that a replica with an empty disk fetches one.
+    /// </summary>
     public ProtocolLimits Limits { get; init; } = new() { SnapshotBlocks = 100 };
 
-    /// <summary>Adds services, loggers or settings to the host of the replica with an index, at each start.</summary>
+    /// <summary>
+    /// Adds services, loggers or settings to a replica's host. Called with the replica's index each time the replica starts.
+    /// </summary>
     public Action<int, HostApplicationBuilder>? Configure { get; init; }
 
-    /// <summary>The longest wait of a method.</summary>
+    /// <summary>The timeout of methods that wait.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(2);
 }
 
@@ -50,7 +54,7 @@ public sealed class TestCluster : IAsyncDisposable
         _client = new ReconnectingClient(new ClientOptions { Genesis = _genesis });
     }
 
-    /// <summary>The genesis file, for further clients.</summary>
+    /// <summary>The genesis file, for additional clients.</summary>
     public string GenesisFile => Path.Combine(_directory, "genesis.json");
 
     /// <summary>A client, which the cluster disposes.</summary>
@@ -61,7 +65,7 @@ public sealed class TestCluster : IAsyncDisposable
             .Select(host => (host.Index, host.Item!.Services.GetRequiredService<ReplicaService>()));
 
     /// <summary>Starts the replicas, and returns when they are ready.</summary>
-    /// <typeparam name="TStateMachine">Any state machine. Each host makes one by dependency injection.</typeparam>
+    /// <typeparam name="TStateMachine">Any state machine. Each host creates one by dependency injection.</typeparam>
     public static async Task<TestCluster> CreateAsync<TStateMachine>(TestClusterOptions? options = null)
         where TStateMachine : class, IStateMachine
     {
@@ -82,11 +86,11 @@ public sealed class TestCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>A replica's data directory, for a <see cref="Rehearsal"/> while it is down.</summary>
+    /// <summary>A replica's data directory, for a <see cref="Rehearsal"/> while the replica is down.</summary>
     public string DataDirectoryOf(int replica) => Path.Combine(_directory, $"data-{replica}");
 
-    /// <summary>Ends a replica at once. Unlike a killed process it closes its files.</summary>
-    /// <param name="replica">Its index, from 0.</param>
+    /// <summary>Stops a replica immediately. Unlike a killed process, the replica closes its files.</summary>
+    /// <param name="replica">The replica's zero-based index.</param>
     /// <param name="loseDisk">Whether to delete its data directory.</param>
     public async Task KillAsync(int replica, bool loseDisk = false)
     {
@@ -96,7 +100,7 @@ public sealed class TestCluster : IAsyncDisposable
             Directory.Delete(DataDirectoryOf(replica), recursive: true);
     }
 
-    /// <summary>Starts or restarts a replica. If a quorum runs then, it returns when the replicas are ready.</summary>
+    /// <summary>Starts or restarts a replica. If a quorum is then running, waits until the replicas are ready.</summary>
     public async Task StartAsync(int replica)
     {
         await KillAsync(replica);
@@ -105,7 +109,7 @@ public sealed class TestCluster : IAsyncDisposable
             await WhenReadyAsync();
     }
 
-    /// <summary>Restarts a replica with another state machine from now on, as a rolling upgrade does.</summary>
+    /// <summary>Restarts a replica with another state machine, as a rolling upgrade does. Later restarts keep that state machine.</summary>
     public Task UpgradeAsync<TStateMachine>(int replica)
         where TStateMachine : class, IStateMachine
     {
@@ -113,7 +117,7 @@ public sealed class TestCluster : IAsyncDisposable
         return StartAsync(replica);
     }
 
-    /// <summary>Begins an epoch with a version of the rules. Commands that are sent afterwards have it.</summary>
+    /// <summary>Starts an epoch with the given version of the rules. Commands submitted afterwards run under that version.</summary>
     public async Task BeginVersionAsync(int version)
     {
         var options = new ClientOptions { Genesis = _genesis };
@@ -138,7 +142,7 @@ public sealed class TestCluster : IAsyncDisposable
             await new TypedClient(_client).TickAsync();
     }
 
-    /// <summary>Returns when all replicas that were not killed have the same state. End the load first.</summary>
+    /// <summary>Waits until all replicas that were not killed have the same state. Stop submitting commands first.</summary>
     public Task WhenSameStateAsync() => WaitAsync(async () =>
     {
         var states = new List<(int Index, NodeStatus Status)>();
@@ -152,7 +156,7 @@ public sealed class TestCluster : IAsyncDisposable
                 $"r{one.Index} has {one.Status.StateDigest?.ToString()[..8] ?? "no digest"} at height {one.Status.Executed.Number}"));
     });
 
-    /// <summary>Ends the replicas and the client, and deletes their files.</summary>
+    /// <summary>Stops the replicas and the client, and deletes their files.</summary>
     public async ValueTask DisposeAsync()
     {
         await _client.DisposeAsync();
@@ -166,7 +170,7 @@ public sealed class TestCluster : IAsyncDisposable
 
     private async Task LaunchAsync(int replica)
     {
-        // Without defaults, the settings of the tested application stay out.
+        // An empty builder has no defaults, so the settings of the application under test do not leak in.
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { ContentRootPath = _directory });
         builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Error);
         builder.Services.AddSingleton<IHostLifetime, NoSignals>();
@@ -195,7 +199,7 @@ public sealed class TestCluster : IAsyncDisposable
         return null;
     });
 
-    /// <summary>Waits until there is no obstacle.</summary>
+    /// <summary>Polls until the function returns null instead of a reason to keep waiting.</summary>
     private async Task WaitAsync(Func<Task<string?>> obstacle)
     {
         var start = TimeProvider.System.GetTimestamp();
@@ -215,7 +219,7 @@ public sealed class TestCluster : IAsyncDisposable
         }
     }
 
-    // The console's lifetime would keep Ctrl-C from ending the tests.
+    // The default console lifetime would keep Ctrl-C from stopping the tests.
     private sealed class NoSignals : IHostLifetime
     {
         public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -4,7 +4,10 @@ using HotStuff.Crypto;
 
 namespace HotStuff.TestKit;
 
-/// <summary>Free ports on the loopback address for one cluster. It listens on one of them, so other test processes take others.</summary>
+/// <summary>
+/// Reserves a range of free loopback ports for one cluster. It listens on one port of the range, so that other test processes choose other
+/// ranges.
+/// </summary>
 internal sealed class TestPorts(Socket reservation, int first) : IDisposable
 {
     public const int MostReplicas = 12;
@@ -12,7 +15,7 @@ internal sealed class TestPorts(Socket reservation, int first) : IDisposable
     private const int PerReplica = 5;
     private const int Block = (MostReplicas * PerReplica) + 1;
 
-    // Above the ports that Linux gives to outgoing connections, which could take the port of a stopped replica.
+    // Above Linux's ephemeral port range, because an outgoing connection could otherwise take the port of a stopped replica.
     private const int Lowest = 61_000;
     private const int Blocks = (IPEndPoint.MaxPort - Lowest) / Block;
 
