@@ -6,8 +6,11 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace HotStuff.Analyzers;
 
-/// <summary>Finds clocks, random numbers, I/O and the like in state machines, and in the members of the project that they use.</summary>
-/// <remarks>Outside of typed state machines its findings are suggestions, so that programs of earlier releases still build.</remarks>
+/// <summary>Finds clocks, random numbers, I/O and the like in state machines, and in the project's members that they use.</summary>
+/// <remarks>
+/// Outside typed state machines, findings are only suggestions, so that applications written for data formats 1 and 2 (commits 3908e13 and
+/// beb443a), which had no analyzer, still build.
+/// </remarks>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
 {
@@ -51,7 +54,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         public void AddType(SymbolAnalysisContext context)
         {
             var type = (INamedTypeSymbol)context.Symbol;
-            // An implementation runs wherever its interface or base is called.
+            // An override or implementation may run wherever its base or interface member is called.
             foreach (var own in type.GetMembers())
             {
                 if (own is IMethodSymbol { OverriddenMethod: { } overridden })
@@ -80,7 +83,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
                 var open = new Stack<ISymbol>(type.GetMembers());
                 foreach (var field in type.GetMembers().OfType<IFieldSymbol>())
                     AddRow(field);
-                // Each replica runs the initializers of a command when it reads it.
+                // Each replica runs a command's initializers when it deserializes the command.
                 var commands = type.GetMembers("Apply").OfType<IMethodSymbol>().SelectMany(apply => apply.Parameters);
                 foreach (var constructor in commands.SelectMany(command => command.Type.GetMembers(".ctor")))
                     open.Push(constructor);

@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace HotStuff.Analyzers;
 
-/// <summary>The operations on which replicas may differ (docs/services.md, "Determinism").</summary>
+/// <summary>The operations on which replicas may diverge (docs/services.md, "Determinism").</summary>
 internal static class Rules
 {
     public static readonly DiagnosticDescriptor Clock = Rule(1, "Clock", "differs between replicas: use Now, or the context's time");
@@ -43,7 +43,7 @@ internal static class Rules
     private static readonly string[] FileTypes =
         ["File", "FileInfo", "FileStream", "Directory", "DirectoryInfo", "DriveInfo", "RandomAccess", "FileSystemWatcher"];
 
-    /// <summary>The rule that an operation breaks, and the name for its message.</summary>
+    /// <summary>The rule that an operation violates, and the name to show in the diagnostic.</summary>
     public static (DiagnosticDescriptor Rule, string Name)? Check(IOperation operation) => operation switch
     {
         { Parent: INameOfOperation } => null,
@@ -200,7 +200,7 @@ internal static class Rules
             : null;
     }
 
-    /// <summary>Snapshots have no static members.</summary>
+    /// <summary>Detects a write to a static member, which snapshots do not include.</summary>
     private static string? Forgotten(IOperation target) =>
         target is IMemberReferenceOperation { Member: { IsStatic: true } member } ? $"The static {member.Name}" : null;
 
