@@ -34,7 +34,7 @@ internal static class CommonOptions
             RequireWritable(arguments, option);
     }
 
-    /// <summary>Checks an output file before there is a result to lose. Preserves its content.</summary>
+    /// <summary>Checks that an output file is writable before there is a result to lose. Preserves the file's content.</summary>
     public static void RequireWritable(ParseResult arguments, Option<string?> option)
     {
         if (arguments.GetValue(option) is not { } path)

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>A command of the program: its options, and examples for its help.</summary>
+/// <summary>A subcommand of the executable, with its options and the examples for its help.</summary>
 internal abstract class HostCommand : Command
 {
     protected HostCommand(string name, string description)
@@ -10,7 +10,7 @@ internal abstract class HostCommand : Command
 
     public virtual IReadOnlyList<string> Examples => [];
 
-    /// <summary>Adds options, in the order of the help.</summary>
+    /// <summary>Adds options, in the order in which the help lists them.</summary>
     protected void Add(params IEnumerable<Option> options)
     {
         foreach (var option in options)

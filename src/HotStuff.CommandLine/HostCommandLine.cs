@@ -67,7 +67,7 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
             ? replaced
             : null;
 
-    // A typo is more informative than the errors that it causes.
+    // Report an unknown word first: a typo is more informative than the errors that it causes.
     private static string Problem(ParseResult parsed, string[] arguments)
     {
         if (parsed.UnmatchedTokens.Count == 0)
@@ -110,7 +110,7 @@ internal sealed class HelpWithExamples(HelpAction help) : SynchronousCommandLine
 }
 
 /// <summary>
-/// Turns the first SIGINT, SIGTERM or SIGHUP into a cancellation, so that commands can clean up. A further SIGINT or SIGTERM ends the
+/// Turns the first SIGINT, SIGTERM or SIGHUP into a cancellation, so that commands can clean up. A second SIGINT or SIGTERM terminates the
 /// process immediately; its children notice the closed parent pipe.
 /// </summary>
 internal sealed class Interruption : IDisposable
@@ -144,7 +144,7 @@ internal sealed class Interruption : IDisposable
         }
 
         context.Cancel = true;
-        // Leaves the signal thread, because cancellation callbacks could wait for another signal.
+        // Cancel off the signal thread, because cancellation callbacks could wait for another signal.
         ThreadPool.QueueUserWorkItem(static source => source.Cancel(), _source, preferLocal: false);
     }
 }

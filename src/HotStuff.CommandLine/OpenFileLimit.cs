@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>Warns of a low limit on open files, because .NET reports its exhaustion as a missing assembly.</summary>
+/// <summary>Warns about a low limit on open files, because .NET reports running out of file descriptors as a missing assembly.</summary>
 internal static class OpenFileLimit
 {
     private const string Limits = "/proc/self/limits";

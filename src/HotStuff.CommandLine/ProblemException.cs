@@ -6,7 +6,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>An error that the user can fix. Ends the program with one line and no stack trace.</summary>
+/// <summary>An error that the user can fix. The process exits with a one-line message and no stack trace.</summary>
 internal sealed class ProblemException(string message, int exitCode = ExitCode.Failed, Exception? inner = null) : Exception(message, inner)
 {
     public ProblemException(string message, Exception inner)

@@ -4,7 +4,9 @@ using HotStuff.Crypto;
 namespace HotStuff.CommandLine;
 
 /// <summary>Runs one operator's part of a key ceremony.</summary>
-/// <remarks>The exchange holds public messages. <paramref name="directory"/> holds this operator's secrets between rounds.</remarks>
+/// <remarks>
+/// The exchange directory holds the public messages. <paramref name="directory"/> holds this operator's secrets between rounds.
+/// </remarks>
 internal sealed class CeremonyRounds(ReplicaId replica, string exchangePath, string directory)
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);

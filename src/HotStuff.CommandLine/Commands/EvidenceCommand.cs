@@ -94,6 +94,6 @@ internal sealed class EvidenceCommand : HostCommand
     }
 
     /// <summary>A piece of evidence, as <c>--json</c> writes it.</summary>
-    /// <remarks>View is 0 if none applies. Proven means that third parties can verify it. Encoded is hexadecimal.</remarks>
+    /// <remarks>View is 0 if no view applies. Proven says whether third parties can verify the evidence. Encoded is hexadecimal.</remarks>
     internal sealed record EvidenceReport(int Culprit, string Kind, long View, IReadOnlyList<int> KeptBy, bool Proven, string Encoded);
 }

@@ -48,7 +48,10 @@ internal sealed partial class KvCommand
             return ExitCode.Ok;
         }
 
-        /// <summary>Lists the keys in place of lost changes. The watch then goes on from before the list, so it misses nothing.</summary>
+        /// <summary>
+        /// Lists all keys in place of the changes that are no longer available. The watch then resumes from the height before the listing,
+        /// so it misses nothing.
+        /// </summary>
         private static async Task<KeyValueWatch> ListAsync(
             HotStuffClient client, byte[] prefix, long lost, bool isHex, CancellationToken cancellation)
         {
@@ -66,7 +69,7 @@ internal sealed partial class KvCommand
             return new KeyValueWatch(client, prefix, now);
         }
 
-        // Each change is one line, whatever its bytes.
+        // Each change is printed as one line, whatever bytes it contains.
         private static void Print(long height, string kind, byte[] key, byte[]? value, bool isHex)
         {
             Console.Out.WriteLine($"{height}\t{kind}\t{Text(key)}{(value is null ? "" : $"\t{Text(value)}")}");

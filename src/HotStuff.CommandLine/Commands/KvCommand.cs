@@ -156,7 +156,7 @@ internal sealed partial class KvCommand : HostCommand
             return Problem(result, isHex) is { } problem ? throw new ProblemException(problem) : ExitCode.Ok;
         }
 
-        /// <summary>Collects all pages of a scan. Replicas return at most 64 KiB at once.</summary>
+        /// <summary>Collects all pages of results of a scan. Replicas return at most 64 KiB at a time.</summary>
         private async Task<KeyValueResult> AskAllAsync(
             HotStuffClient client, byte[] command, ParseResult arguments, CancellationToken cancellation)
         {
@@ -262,7 +262,7 @@ internal sealed partial class KvCommand : HostCommand
                 : "--limit is at its maximum";
             Console.Error.WriteLine($"hotstuff: there are more; --from KEY goes on at a key, and {bound}");
 
-            // A file or a pipe gets the bytes unchanged, a terminal printable text.
+            // A file or a pipe gets the raw bytes, and a terminal gets printable text.
             byte[] Bytes(ReadOnlyMemory<byte> bytes, bool keepsLines) =>
                 isHex ? encoding.GetBytes(Convert.ToHexStringLower(bytes.Span))
                 : Console.IsOutputRedirected ? bytes.ToArray()
@@ -318,7 +318,7 @@ internal static class Checkpoints
                 // Keep waiting for the first checkpoint.
             }
 
-            // A chain without commands makes no blocks, and so no checkpoints.
+            // An idle chain produces no blocks and so no checkpoints. Ordered reads keep it producing blocks.
             var round = time.GetTimestamp();
             while (time.GetElapsedTime(round) < Interval)
                 await client.ReadAsync(get, cancellation);

@@ -46,7 +46,7 @@ internal sealed class NodeCommand : HostCommand
         _extension = extension;
         foreach (var option in (Option[])[_config, _genesis, _key, _signer, _epoch, _movedTo, _data, _state, _record])
             Options.Add(option);
-        // For the commands that start replicas.
+        // Hidden options, used by the commands that start replicas.
         foreach (var option in (Option[])[_logFile, _parentPipe, _ownSession, .. extension?.Options ?? []])
         {
             option.Hidden = true;
@@ -91,7 +91,7 @@ internal sealed class NodeCommand : HostCommand
         var setup = new ReplicaSetup(settings, files, identity, new KeyValueStore(), new SerilogLoggers(), control);
         var starting = HostedReplica.StartAsync(_extension?.Change(setup, arguments, log) ?? setup, stop);
         await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        // A warm-up makes the start long enough for a signal.
+        // Warm-up makes startup long enough for a signal to arrive during it.
         if (starting.IsCanceled && stop.IsCancellationRequested)
             return ExitCode.Ok;
         await using var replica = await starting;

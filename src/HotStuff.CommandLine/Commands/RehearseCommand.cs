@@ -6,7 +6,10 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff rehearse</c>: compares two programs over the blocks of a chain. Each runs as its own process.</summary>
+/// <summary>
+/// <c>hotstuff rehearse</c>: an upgrade replay test, which compares two binaries on the blocks of a chain. Each binary runs in its own
+/// process.
+/// </summary>
 internal sealed class RehearseCommand : HostCommand
 {
     private readonly Argument<string> _old = new("OLD") { Description = "The program that runs now: its .dll or its executable" };
@@ -57,7 +60,7 @@ internal sealed class RehearseCommand : HostCommand
         var start = program.EndsWith(".dll", StringComparison.OrdinalIgnoreCase) ? new ProcessStartInfo("dotnet", [program]) : new(program);
         (start.WorkingDirectory, start.RedirectStandardOutput, start.RedirectStandardError) = (folder, true, true);
         start.Environment[RehearsalPlan.Variable] = planFile;
-        // A program may ask for its client before it starts the host, and the client reads this file.
+        // An application may resolve its client before it starts the host, and the client reads this file.
         start.Environment["HOTSTUFF__GENESIS_FILE"] = plan.GenesisFile;
         start.Environment["DOTNET_CONTENTROOT"] = Path.GetDirectoryName(program);
         using var process = Start(start, program);

@@ -3,7 +3,9 @@ using HotStuff.Cluster;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff settings</c>: the settings of a node with their defaults, as a file for <c>hotstuff node --config</c>.</summary>
+/// <summary>
+/// <c>hotstuff settings</c>: prints the settings of a node with their defaults, as a file for <c>hotstuff node --config</c>.
+/// </summary>
 internal sealed class SettingsCommand : HostCommand
 {
     private readonly Argument<string> _text = new("TEXT")

@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff signer</c>: a replica's keys in a process of their own.</summary>
+/// <summary><c>hotstuff signer</c>: holds a replica's keys in a separate process.</summary>
 internal sealed class SignerCommand : HostCommand
 {
     private readonly Option<string> _genesis = NewOption.Text("--genesis", "The genesis file", "genesis.json", "FILE");
@@ -22,7 +22,7 @@ internal sealed class SignerCommand : HostCommand
         : base("signer", "Signs for a replica's node, and refuses what contradicts an earlier signature, until SIGTERM or Ctrl-C.")
     {
         Add(_genesis, _key, _record, _listen, _tokenFile, _parentPipe);
-        // For the commands that start replicas.
+        // A hidden option, used by the commands that start replicas.
         _parentPipe.Hidden = true;
     }
 

@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff status</c>: one table of all replicas.</summary>
+/// <summary><c>hotstuff status</c>: shows the status of all replicas in one table.</summary>
 internal sealed class StatusCommand : HostCommand
 {
     private readonly PresentReplicas _present = new();
@@ -35,7 +35,7 @@ internal sealed class StatusCommand : HostCommand
             : throw new ProblemException($"{answers.Count - reachable} of {answers.Count} replicas do not answer {PresentReplicas.InTime}");
     }
 
-    /// <summary>One replica in the output of <c>--json</c>. The figures are null if it does not answer.</summary>
+    /// <summary>One replica in the output of <c>--json</c>. The values are null if the replica does not respond.</summary>
     private static object Report(Validator validator, NodeStatus? status, long highest) => new
     {
         Id = validator.Replica.Index,

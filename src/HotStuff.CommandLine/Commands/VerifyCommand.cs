@@ -7,7 +7,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff verify</c>: checks a receipt or a proof of a value with nothing but the genesis file.</summary>
+/// <summary><c>hotstuff verify</c>: verifies a receipt or a proof of a value, using only the genesis file.</summary>
 internal sealed class VerifyCommand : HostCommand
 {
     private const int MostShown = 1000;

@@ -26,7 +26,7 @@ internal sealed class ClusterDirectory(string root)
 
     public string LogFile(ReplicaId id) => Path.Combine(Root, "log", $"replica-{id.Index}.log");
 
-    /// <summary>The file of the latest epoch, once replicas were replaced.</summary>
+    /// <summary>The file of the latest epoch, which exists once replicas have been replaced.</summary>
     public string EpochFile(ReplicaId id) => Path.Combine(Root, $"replica-{id.Index}.epoch.json");
 
     public string PidFile(ReplicaId id) => Path.Combine(Root, $"replica-{id.Index}.pid");

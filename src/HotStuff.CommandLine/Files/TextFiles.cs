@@ -14,7 +14,7 @@ internal static class TextFiles
     /// <summary>Writes a file that only its owner can read.</summary>
     public static void CreateSecret(string path, string text) => ConfigurationFile.CreateSecret(path, Encoding.UTF8.GetBytes(text));
 
-    /// <summary>Makes a folder that only its owner can enter.</summary>
+    /// <summary>Creates a directory that only its owner can access.</summary>
     public static string MakeSecretFolder(string path)
     {
         if (OperatingSystem.IsWindows())

@@ -67,7 +67,9 @@ internal sealed class LogFile : TextWriter
         _file.Seek(0, SeekOrigin.End);
     }
 
-    /// <summary>Reopens the path if the file was replaced. This is the only writer, so a different length reveals that.</summary>
+    /// <summary>
+    /// Reopens the path if the file was replaced. This object is the only writer, so a different length reveals a replacement.
+    /// </summary>
     private void Follow()
     {
         if (new FileInfo(_path) is { Exists: true } named && named.Length == _file.Length)

@@ -55,7 +55,7 @@ internal static class NodeLog
         }
     }
 
-    /// <summary>Writes to standard error and the optional log file before a logger exists.</summary>
+    /// <summary>Writes to standard error and the optional log file, for use before a logger exists.</summary>
     public static void Note(string? path, string line)
     {
         Console.Error.WriteLine($"hotstuff: {line}");

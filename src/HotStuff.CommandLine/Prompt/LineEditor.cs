@@ -3,7 +3,9 @@ using System.Text;
 namespace HotStuff.CommandLine;
 
 /// <summary>A line editor for ANSI terminals, with history and Tab completion of the last word.</summary>
-/// <remarks>RadLine needs an old Spectre.Console. A read of PrettyPrompt cannot be cancelled, so it would ignore SIGTERM.</remarks>
+/// <remarks>
+/// Libraries do not fit: RadLine needs an old Spectre.Console, and PrettyPrompt's reads cannot be cancelled, so it would ignore SIGTERM.
+/// </remarks>
 internal sealed class LineEditor(
     Func<CancellationToken, Task<ConsoleKeyInfo>> nextKey, TextWriter output, Func<int> width, Func<string, IReadOnlyList<string>> complete)
 {
@@ -58,7 +60,7 @@ internal sealed class LineEditor(
         return line;
     }
 
-    /// <summary>Has the usual bindings of readline.</summary>
+    /// <summary>Handles a key with the usual readline bindings.</summary>
     private void Apply(ConsoleKeyInfo key)
     {
         Action edit = (key.Key, Control: key.Modifiers.HasFlag(ConsoleModifiers.Control)) switch

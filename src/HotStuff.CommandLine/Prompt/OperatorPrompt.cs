@@ -94,7 +94,7 @@ internal sealed class Keyboard : IDisposable
 
     public async Task<ConsoleKeyInfo> NextAsync(CancellationToken cancellationToken)
     {
-        // A console read cannot be cancelled, so the next caller inherits it.
+        // A console read cannot be cancelled, so the next caller takes over the pending read.
         _pending ??= Task.Run(() => Console.ReadKey(intercept: true), CancellationToken.None);
         var key = await _pending.WaitAsync(cancellationToken);
         _pending = null;

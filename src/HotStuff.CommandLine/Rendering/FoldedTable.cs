@@ -8,7 +8,7 @@ internal sealed class FoldedTable(params string[] columns) : Renderable
 {
     private readonly List<string[]> _rows = [];
 
-    /// <summary>Adds a row of markup; cells at its end may be left out.</summary>
+    /// <summary>Adds a row of markup; trailing cells may be omitted.</summary>
     public void AddRow(params string[] cells) => _rows.Add(cells);
 
     protected override IEnumerable<Segment> Render(RenderOptions options, int maxWidth) =>
@@ -19,7 +19,7 @@ internal sealed class FoldedTable(params string[] columns) : Renderable
         var next = 1;
         while (next < columns.Length)
         {
-            // At least one more column in each part, however narrow the terminal is.
+            // Each part takes at least one new column, however narrow the terminal is.
             var end = next + 1;
             while (end < columns.Length && WidthOf(Part(next, end + 1), options) <= maxWidth)
                 end++;

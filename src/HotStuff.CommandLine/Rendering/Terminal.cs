@@ -15,7 +15,7 @@ internal static class Terminal
     /// <summary>Whether lines can be redrawn.</summary>
     public static bool IsLive => Output.Profile.Capabilities.Interactive && Output.Profile.Capabilities.Ansi && !Console.IsOutputRedirected;
 
-    /// <summary>Writes a line as it is, without markup.</summary>
+    /// <summary>Writes a line verbatim, without markup.</summary>
     public static void Line(string text)
     {
         // Outside live displays, write directly: wrapping would break copied commands and paths.

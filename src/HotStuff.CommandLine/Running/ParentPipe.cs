@@ -1,6 +1,8 @@
 namespace HotStuff.CommandLine;
 
-/// <summary>Watches the pipe from the parent. It closes when the parent requests a stop or dies, so no child outlives it.</summary>
+/// <summary>
+/// Watches the pipe from the parent process. The pipe closes when the parent requests a stop or dies, so no child outlives its parent.
+/// </summary>
 internal static class ParentPipe
 {
     /// <summary>Cancels <paramref name="stop"/> when standard input ends.</summary>

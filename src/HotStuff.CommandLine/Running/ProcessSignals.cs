@@ -8,7 +8,7 @@ internal static partial class ProcessSignals
 {
     private const int SigTerm = 15;
 
-    // These two have other numbers on BSD.
+    // These two signals have different numbers on BSD systems.
     private static readonly int SigStop = OperatingSystem.IsMacOS() ? 17 : 19;
     private static readonly int SigContinue = OperatingSystem.IsMacOS() ? 19 : 18;
 

@@ -38,7 +38,9 @@ internal sealed class ChangedLimits
     public static Option<bool> WideOption() => NewOption.Flag(
         "--wide", "Limits for replicas on several continents: blocks of 16 MiB and 32,000 commands; other options override them");
 
-    /// <summary>Blocks for a long round trip at 1 Gbit/s. Results and snapshots get limits that do not grow with them.</summary>
+    /// <summary>
+    /// Limits with large blocks, for a long round trip at 1 Gbit/s. Results and snapshots get limits that do not grow with the block size.
+    /// </summary>
     public static ProtocolLimits Wide(ProtocolLimits limits) => limits with
     {
         MaxBlockCommands = 32_000,

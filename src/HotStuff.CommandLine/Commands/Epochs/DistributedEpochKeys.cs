@@ -15,8 +15,8 @@ internal sealed class DistributedEpochKeys
     private readonly CeremonyRounds _rounds;
 
     /// <summary>
-    /// A remaining replica passes its key file, a new one its id. The private <paramref name="directory"/> receives the ceremony state and
-    /// a new replica's key.
+    /// An existing replica passes its key file, and a new replica its id. The private <paramref name="directory"/> receives the ceremony
+    /// state and a new replica's key.
     /// </summary>
     public DistributedEpochKeys(string file, string? presentKeyFile, ReplicaId? replica, string exchange, string directory)
     {

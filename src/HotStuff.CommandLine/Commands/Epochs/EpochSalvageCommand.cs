@@ -41,7 +41,7 @@ internal sealed class EpochSalvageCommand : HostCommand
 
         if (replicas.All(replica => replica.Floor is null && !replica.IsRemembering))
         {
-            // An idle chain may not have noticed the loss yet.
+            // An idle chain may not have noticed the lost records yet.
             Console.Out.WriteLine("No replica says that it forgot what it signed: while commands are answered, nothing is to be salvaged.");
         }
 

@@ -11,7 +11,7 @@ internal sealed class EpochSubmitCommand : HostCommand
     private readonly PresentReplicas _present = new();
     private readonly Option<double> _wait = NewOption.Seconds("--wait", "How long the next epoch may take to begin", 60, 1, 3600);
 
-    // Without it, a lying replica could prevent every change of its keys.
+    // Without this option, a lying replica could prevent every change of its keys.
     private readonly Option<bool> _force = NewOption.Flag(
         "--force", "Begins the epoch even if replicas are down or lack their new keys; more than f of them stop the chain");
 
@@ -45,7 +45,7 @@ internal sealed class EpochSubmitCommand : HostCommand
             throw new ProblemException(tooOld);
         if (present.Behind is { } behind)
         {
-            // The new replica may have started uninvited, in which case the validators refuse it.
+            // The new replica may have started without an invitation, in which case the validators reject it.
             var invitation = next.ToInvitation(present.Configuration);
             await HotStuffClient.ProposeEpochAsync(options, invitation, PresentReplicas.AnswerBound, cancellationToken);
             throw new ProblemException(
@@ -98,10 +98,10 @@ internal sealed class EpochSubmitCommand : HostCommand
         var (hasBegun, outcome) = (false, "");
         while (TimeProvider.System.GetElapsedTime(started) < bound)
         {
-            // The change is under way, so one round without answers is no failure.
+            // The epoch change is in progress, so one poll without responses is not a failure.
             var status = await HotStuffClient.AskStatusAsync(
                 options, includeDigest: false, PresentReplicas.AnswerBound, cancellation: cancellationToken);
-            // The handover may arrive during the round, when the answers are still those of the old validators.
+            // The handover may arrive during a poll, while the responses still come from the old validators.
             if (HasBegun(next, status) && status.Configuration.Epoch >= next.Configuration.Epoch)
             {
                 if (status.WhyItStands is not { } why)

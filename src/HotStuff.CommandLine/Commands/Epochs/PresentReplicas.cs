@@ -6,7 +6,7 @@ namespace HotStuff.CommandLine;
 /// <summary>Locates the current epoch's replicas from options, and queries them.</summary>
 internal sealed class PresentReplicas
 {
-    /// <summary>The response timeout. Refused connections fail sooner.</summary>
+    /// <summary>The response timeout. A refused connection fails sooner.</summary>
     public static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
 
     private readonly Option<string> _directory = CommonOptions.Directory();
@@ -21,7 +21,7 @@ internal sealed class PresentReplicas
         "--epoch", "The file of a later epoch, when the replicas of the genesis file are all gone", "FILE");
 
     /// <summary>Queries the current replicas, whether or not any responds.</summary>
-    /// <exception cref="ProblemException">The current epoch is not proven.</exception>
+    /// <exception cref="ProblemException">The current epoch cannot be verified.</exception>
     public static async Task<ChainStatus> AskAsync(ClientOptions options, bool includeEvidence, CancellationToken cancellationToken)
     {
         var status = await HotStuffClient.AskStatusAsync(options, includeDigest: false, AnswerBound, includeEvidence, cancellationToken);
@@ -42,7 +42,7 @@ internal sealed class PresentReplicas
     };
 
     /// <summary>Queries the current replicas, and any new ones in the epoch file <paramref name="next"/>.</summary>
-    /// <exception cref="ProblemException">No current replica responds, or the current epoch is not proven.</exception>
+    /// <exception cref="ProblemException">No current replica responds, or the current epoch cannot be verified.</exception>
     public async Task<ChainStatus> AskAsync(ParseResult arguments, CancellationToken cancellationToken, string? next = null)
     {
         var options = Read(arguments);

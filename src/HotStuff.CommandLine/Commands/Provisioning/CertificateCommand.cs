@@ -57,7 +57,9 @@ internal sealed class CertificateCommand : HostCommand
         return Task.FromResult(ExitCode.Ok);
     }
 
-    /// <summary>A missing key is usually offline or misspelt, and no node would trust a new authority in its place.</summary>
+    /// <summary>
+    /// A missing key file is usually kept offline or misspelt, and no node would trust a new authority created in its place.
+    /// </summary>
     private void CheckAuthority(string file, bool isNew)
     {
         if (!isNew && !File.Exists(file))

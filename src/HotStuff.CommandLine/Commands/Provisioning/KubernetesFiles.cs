@@ -21,7 +21,7 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
 
     public static string ServiceOf(string host) => host.Split('.')[0];
 
-    /// <summary>Null for a host in the namespace of kubectl's context.</summary>
+    /// <summary>The host's namespace; null if the host uses the namespace of kubectl's context.</summary>
     public static string? NamespaceOf(string host) => host.Split('.').ElementAtOrDefault(1);
 
     public void Write(string folder)

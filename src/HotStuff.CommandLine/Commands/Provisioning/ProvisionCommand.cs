@@ -62,7 +62,7 @@ internal sealed class ProvisionCommand : HostCommand
             throw ProblemException.Usage($"{_out.Name} names no new folder");
         if (Path.Exists(directory))
             throw ProblemException.Usage($"{directory} exists, and nothing in it is changed; --out DIR writes elsewhere");
-        // The folder gets its final name only when complete.
+        // The directory gets its final name only when it is complete.
         var unfinished = $"{directory}.{Environment.ProcessId}.tmp";
         try
         {
@@ -112,7 +112,7 @@ internal sealed class ProvisionCommand : HostCommand
     }
 
     private int? SignerPort(ParseResult arguments) => !arguments.GetValue(_signers) ? null
-        // The second replica's port is free, since each machine runs only one.
+        // The second replica's port is free, since each machine runs only one replica.
         : arguments.GetValue(_basePort) is { } first ? PortPlan.From(first).Of(1).Command
         : DefaultSignerPort;
 

@@ -24,7 +24,7 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
     /// <summary>The subfolder names.</summary>
     public IReadOnlyList<string> Roles => HasSigner ? [Signer, Node] : [Node];
 
-    // The manual uses the same name.
+    // The manual uses the same file name.
     private string KeyFile { get; } = $"replica-{validator.Replica.Index}.key";
 
     // Replicas on one machine share port numbers, so each binds its own loopback address.

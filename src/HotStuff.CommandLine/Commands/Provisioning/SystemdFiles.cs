@@ -8,7 +8,7 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
 
     private const string Program = "/usr/local/bin/hotstuff";
 
-    // The JIT compiler needs memory that is writable and executable.
+    // Omits MemoryDenyWriteExecute, because the JIT compiler needs memory that is writable and executable.
     private const string Sandbox =
         """
         CapabilityBoundingSet=

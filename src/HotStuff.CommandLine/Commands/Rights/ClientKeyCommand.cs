@@ -3,7 +3,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff client-key</c>: makes the key of a client, or of an authority.</summary>
+/// <summary><c>hotstuff client-key</c>: generates the key of a client or an authority.</summary>
 internal sealed class ClientKeyCommand : HostCommand
 {
     private readonly Argument<string> _file = new("FILE") { Description = "Where the key is written; only you can read it" };

@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff revoke</c>: takes all rights from a client, on all replicas at one height.</summary>
+/// <summary><c>hotstuff revoke</c>: revokes all rights of a client, at the same height on all replicas.</summary>
 internal sealed class RevokeCommand : HostCommand
 {
     private readonly Argument<string> _client = new("KEY") { Description = "The client's public key, or the file of its grant" };
