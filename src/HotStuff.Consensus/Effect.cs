@@ -17,7 +17,7 @@ public abstract record Effect
     /// <summary>Send to one peer.</summary>
     public sealed record Send(ReplicaId To, ConsensusMessage Message) : Effect
     {
-        /// <summary>If set, the message waits behind votes on its link, and is dropped there once this is true.</summary>
+        /// <summary>If set, the message is queued behind votes on its link, and is dropped from the queue once this returns true.</summary>
         internal Func<bool>? IsObsolete { get; init; }
     }
 
@@ -28,21 +28,22 @@ public abstract record Effect
         internal ImmutableArray<ReplicaId> Except { get; init; } = [];
     }
 
-    /// <summary>Send a message of dissemination to one peer.</summary>
+    /// <summary>Send a dissemination message to one peer.</summary>
     internal sealed record Spread(ReplicaId To, SpreadMessage Message) : Effect;
 
-    /// <summary>Decode and verify the proposal like one that arrived whole.</summary>
+    /// <summary>Decode and verify the reassembled proposal like one that arrived in full.</summary>
     internal sealed record Verify(AssembledProposal Proposal) : Effect;
 
     /// <summary>
-    /// Return an own message as <see cref="ReplicaEvent.Echoed"/>, so it counts locally only once it may count elsewhere.
+    /// Return this replica's message to it as <see cref="ReplicaEvent.Echoed"/>, so that the message counts locally only once it may also
+    /// be sent to peers.
     /// </summary>
     public sealed record Echo(ConsensusMessage Message) : Effect;
 
     /// <summary>Forward commands to a replica that proposes sooner.</summary>
     public sealed record PassOn(ReplicaId To, ImmutableArray<CommandSegment> Segments) : Effect
     {
-        /// <summary>Whether the commands wait behind votes on the link.</summary>
+        /// <summary>Whether the commands are queued behind votes on the link.</summary>
         internal bool IsBulk { get; init; }
     }
 
@@ -110,11 +111,11 @@ public abstract record Effect
     /// <summary>Report a view entry, for monitoring.</summary>
     public sealed record EnteredView(View View, ReplicaId Leader, EntryReason Reason) : Effect;
 
-    /// <summary>Warn operators that peers proved the record stale, perhaps from a restored backup.</summary>
+    /// <summary>Warn operators that peers showed the safety record to be stale, perhaps from a restored backup.</summary>
     public sealed record RecordWasOld(View Floor) : Effect;
 
     /// <summary>
-    /// Note whether recovery found the record current. Only then may the store mark a clean stop
+    /// Note whether recovery found the record up to date. Only then may the store mark a clean shutdown
     /// (<see cref="RecoveredState.StoppedCleanly"/>).
     /// </summary>
     public sealed record TrustRecord(bool IsLatest) : Effect;
@@ -129,7 +130,7 @@ public abstract record Effect
 /// <summary>Cause of a view entry.</summary>
 public enum EntryReason
 {
-    /// <summary>The node started there.</summary>
+    /// <summary>The node started in this view.</summary>
     Start,
 
     /// <summary>A quorum certificate.</summary>

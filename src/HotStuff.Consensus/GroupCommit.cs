@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// Queues the effects behind a Persist until its flush completes, while the protocol continues. The next write takes all queued blocks and
-/// the latest record. That record subsumes earlier ones, so one flush serves them all.
+/// Queues the effects that follow a Persist until its fsync completes, while the protocol continues. The next write takes all queued blocks
+/// and the latest record. That record subsumes earlier ones, so one fsync serves them all.
 /// </summary>
 internal sealed class GroupCommit
 {
@@ -28,8 +28,8 @@ internal sealed class GroupCommit
     }
 
     /// <summary>
-    /// Whether the effect may overtake a flush. Certificates contain only shares that their signers have persisted, including this
-    /// replica's (<see cref="Effect.Echo"/>). Of the messages of dissemination, only a proposal is signed.
+    /// Whether the effect may overtake an fsync. Certificates contain only shares that their signers have persisted, including this
+    /// replica's (<see cref="Effect.Echo"/>). The only signed dissemination message is the compact proposal.
     /// </summary>
     private static bool PromisesNothing(Effect effect) =>
         effect is Effect.CombineVotes or Effect.CombineComplaints or Effect.Broadcast { Message: NextView }
@@ -43,7 +43,7 @@ internal sealed class GroupCommit
         _underWrite = _waiting.Count;
         var persists = _waiting.OfType<Effect.Persist>().ToList();
         var record = persists[^1].Record;
-        // A status names the last voted block, which its voter can forward after a loss of power only with its ancestors.
+        // A status names the last voted block. After a power loss, the voter can forward that block only if its ancestors are durable too.
         var kept = record.LastVoted is null ? [] : _waiting.OfType<Effect.Keep>().Select(keep => keep.Block);
         return (record, [.. kept, .. persists.Select(persist => persist.Block).OfType<Block>()]);
     }

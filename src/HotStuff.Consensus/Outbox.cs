@@ -11,7 +11,7 @@ internal sealed class Outbox(Committee committee, SafetyRules safety, Pacemaker 
     /// <summary>Last written safety record.</summary>
     public SafetyRecord Persisted { get; private set; } = persisted;
 
-    /// <summary>Whether own messages await their echo.</summary>
+    /// <summary>Whether messages of this replica are still waiting for their echo.</summary>
     public bool AwaitsEchoes => _pendingEchoes > 0;
 
     public void Add(Effect effect) => _effects.Add(effect);

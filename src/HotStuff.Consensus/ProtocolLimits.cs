@@ -28,29 +28,30 @@ public sealed record ProtocolLimits
     /// <summary>Payload bytes that trigger an earlier snapshot, 64 KiB to 1 GiB.</summary>
     public int SnapshotBytes { get; init; } = 128 * 1024 * 1024;
 
-    /// <summary>Bytes of results kept for repeated commands, 1 MiB to 1 GiB; null for those of 64 full blocks.</summary>
+    /// <summary>Bytes of results kept for retried commands, 1 MiB to 1 GiB; null for the size of 64 full blocks.</summary>
     public int? MaxResultBytes { get; init; }
 
     /// <summary>
-    /// Whether snapshots hold digests of pages instead of all entries, so their cost follows the changes. Only for state machines with an
-    /// <c>IStateStore</c>; others ignore it.
+    /// Whether snapshots are incremental: they hold digests of pages instead of all entries, so their cost is proportional to the changes.
+    /// Only for state machines with an <c>IStateStore</c>; others ignore it.
     /// </summary>
     public bool PagedCheckpoints { get; init; }
 
     /// <summary>
-    /// Whether clients sign commands (<c>clients</c> in the genesis file). Otherwise, as on legacy chains, replicas can impersonate them.
+    /// Whether clients sign commands (<c>clients</c> in the genesis file). Otherwise, as on chains created with data format 1 (commit
+    /// 3908e13), replicas can impersonate them.
     /// </summary>
     public bool SignedCommands { get; init; }
 
     /// <summary>Authorities for signing clients; null allows everything. Epochs may change the keys, but not to or from null.</summary>
     public ClientAuthorities? Authorities { get; init; }
 
-    /// <summary>Whether blocks carry timestamps; false on legacy chains.</summary>
+    /// <summary>Whether blocks carry timestamps; false on chains whose clients do not sign commands.</summary>
     public bool TimedBlocks => SignedCommands;
 
     /// <summary>
     /// Whether leaders write blocks of version 3 (<c>blocks</c> in the genesis file). Their payload digest reuses the digests that clients
-    /// sign. Requires <see cref="SignedCommands"/>. False on legacy chains.
+    /// sign. Requires <see cref="SignedCommands"/>. False on chains created with data format 1 or 2 (commits 3908e13 and beb443a).
     /// </summary>
     public bool BatchDigests { get; init; }
 

@@ -9,7 +9,7 @@ public enum Refusal
     /// <summary>Another epoch.</summary>
     WrongEpoch,
 
-    /// <summary>Sender or signer is no validator.</summary>
+    /// <summary>Sender or signer is not a validator.</summary>
     UnknownReplica,
 
     /// <summary>Invalid signature.</summary>

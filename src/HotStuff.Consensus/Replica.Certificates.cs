@@ -10,7 +10,7 @@ public sealed partial class Replica
 
     private bool _fetchTimerRuns;
 
-    // Bytes of the orphans that were stored since the root reached this height.
+    // Bytes of orphans stored since the root reached this height.
     private (Height Root, long Bytes) _storedOrphans;
     private ImmutableSortedSet<Height> _storedHeights = [];
 
@@ -83,7 +83,9 @@ public sealed partial class Replica
         }
     }
 
-    /// <summary>Current leader. While the opening QC's block is missing, a guess that suffices for forwarding.</summary>
+    /// <summary>
+    /// Current leader. While the block of the QC that opened the view is missing, this is a guess that is good enough for forwarding.
+    /// </summary>
     private ReplicaId Leader =>
         !IsTakeover && _rules.EndsView(_safety.HighQc) && _safety.HighQc.View.Next == _pacemaker.View
         && LeaderAfter(_safety.HighQc) is { } leader
@@ -163,7 +165,10 @@ public sealed partial class Replica
         EnsureFetchTimer();
     }
 
-    /// <summary>A fetch finds these blocks in the store. If they came a second time, catching up would need half of the link.</summary>
+    /// <summary>
+    /// Stores certified orphans, so that a fetch finds them locally. Downloading them a second time would make catching up use half of the
+    /// link.
+    /// </summary>
     private void StoreCertifiedOrphans()
     {
         var bytes = _storedOrphans.Root == _tree.Root.Height ? _storedOrphans.Bytes : 0;
@@ -189,7 +194,7 @@ public sealed partial class Replica
         if (root.Height <= _tree.Root.Height)
             return;
         _tree.Restart(root);
-        // Pending commands may be in the snapshot and never be ordered again. Unanswered clients retry.
+        // Pending commands may be in the snapshot and never be ordered again. Clients without a response retry.
         if (_mempool.Clear() is { IsEmpty: false } waiting)
             _outbox.Add(new Effect.RefuseCommands(waiting));
         _lanes?.OnSnapshot();

@@ -7,14 +7,17 @@ public sealed partial class Replica
 {
     private Disseminator? _lanes;
 
-    // Whether the last choice of commands left out a batch that is on its way to the others.
+    // Whether the last selection of commands left out a batch that is still in flight to the other replicas.
     private bool _awaitsLanes;
 
-    /// <summary>Starts dissemination for this validator. The <see cref="ReplicaDriver"/> gives it the messages of peers.</summary>
+    /// <summary>Starts dissemination for this validator. The <see cref="ReplicaDriver"/> passes it the peers' messages.</summary>
     internal Disseminator Disseminate(LaneContext context, long firstNumber) =>
         _lanes = _forwarding.Lanes = new Disseminator(context, _options, _mempool, firstNumber);
 
-    /// <summary>The votes for an empty block bring new marks. After many of them, each waits for Delta, to spare the processors.</summary>
+    /// <summary>
+    /// The votes for an empty block bring new watermarks. After many empty blocks in a row, each further one waits for Delta, to save CPU
+    /// time.
+    /// </summary>
     private bool PausesForLanes()
     {
         if (_lanes is not { IsSpinning: true } || _deltaExpiredView == _pacemaker.View)
@@ -35,7 +38,7 @@ public sealed partial class Replica
             {
                 refused.Add(segment);
             }
-            // A client that repeats a batch, or signs it again, causes no traffic.
+            // A client that repeats or re-signs a batch causes no traffic.
             else if (isNew && _mempool.FindOwn(segment.Key) is { } waiting)
             {
                 added.Add(waiting.Segment);

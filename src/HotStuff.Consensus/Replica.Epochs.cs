@@ -23,17 +23,17 @@ public sealed partial class Replica
     /// <summary>Whether the closing block is committed.</summary>
     private bool IsClosed => EpochChange.In(_tree.Root) is not null;
 
-    // Peers answer with a handover or their certificates.
+    // Peers respond with a handover or their certificates.
     private void RequestCertificates(ReplicaId peer) =>
         _outbox.Add(new Effect.Send(peer, new Inquiry(_self, 0) { InEpoch = _committee.Epoch }));
 
     /// <summary>
-    /// Makes a change pending; false if refused. One suffices, since its commit invalidates all others. Only a later salvage replaces it,
-    /// because it may be stuck.
+    /// Makes a change pending; false if it is rejected. One pending change suffices, since its commit invalidates all others. Only a later
+    /// salvage replaces the pending change, which may be stuck.
     /// </summary>
     private bool TakeChange(CommandSegment change, bool isForwarded)
     {
-        // It may have been verified in another epoch.
+        // The change may have been verified in another epoch.
         if (IsClosed || EpochChange.NextOf(change) != _committee.Epoch.Next)
             return false;
         var salvage = EpochChange.SalvageOf(change);
@@ -47,8 +47,8 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// Forwards the change, so that peers run timers. Every replica rebroadcasts a salvage, because it skips views that peers may still be
-    /// in.
+    /// Forwards the change, so that peers start their view timers. Every replica rebroadcasts a salvage, because it skips views that peers
+    /// may still be in.
     /// </summary>
     private void ForwardChange()
     {
@@ -92,7 +92,7 @@ public sealed partial class Replica
             _outbox.Add(new Effect.CombineEnds(statement, _ends.SharesOf(statement)));
         else if (collected == Collected.Equivocation)
             Refuse(Refusal.Equivocation, share.From, View.Genesis);
-        // One of them is honest.
+        // At least one of the f+1 signers is honest.
         if (_ends.CountOf(statement) >= _committee.OneHonest)
             CommitClosingBlock(statement);
     }

@@ -17,14 +17,14 @@ public sealed partial class Replica
     // Last view in which this replica built a block.
     private View _lastProposedView;
 
-    // Last view in which it went idle as leader and announced its QC.
+    // Last view in which this replica went idle as leader and announced its QC.
     private View _idleAnnouncedView;
 
     // Views in which the Delta timer last started and expired.
     private View _deltaStartedView;
     private View _deltaExpiredView;
 
-    // Number of own proposals.
+    // Number of blocks that this replica has proposed.
     private long _proposalCount;
 
     /// <summary>As leader, extends the highest certified block, unless nothing needs ordering or committing (paper: onBeat).</summary>
@@ -32,7 +32,7 @@ public sealed partial class Replica
     {
         var view = _pacemaker.View;
         var justify = _safety.HighQc;
-        // Pending echoes of own votes may change the proposal.
+        // Pending echoes of this replica's votes may change the proposal.
         if (_outbox.AwaitsEchoes || _lastProposedView == view || _recovery.IsRunning || _pacemaker.Complaining || justify.View >= view)
             return;
         if (_oneRound.NeedsStatuses)
@@ -115,13 +115,13 @@ public sealed partial class Replica
         return true;
     }
 
-    // After voting for the view's other leader, it could not vote for its own block.
+    // After voting for the view's other leader, this replica could not vote for its own block.
     private bool HasVotedForRival(View view) =>
         _safety.Record.LastVote is { Statement: var vote } && vote.View == view && vote.Block != _safety.Record.LastProposal?.Block;
 
     /// <summary>
-    /// Whether all honest replicas may have voted. Byzantine complaints omit votes, so a TC can precede the QC. Awaiting the remaining
-    /// complaints saves the block and spares its proposer an exclusion.
+    /// Whether all honest replicas may have voted. Byzantine complaints omit votes, so a TC can form before the QC. Waiting for the
+    /// remaining complaints saves the block and keeps its proposer from being excluded.
     /// </summary>
     private bool MayBeCertified(View view) => _leaders.AllowsTakeover && _votes.LargestIn(view) >= _committee.Quorum - _committee.MaxFaulty;
 
@@ -167,7 +167,7 @@ public sealed partial class Replica
             Refuse(Refusal.Equivocation, proposal.From, block.View);
             _outbox.Add(new Effect.Report(new DoubleProposal(
                 block.Proposer, first.Signed.Statement, first.Signature, proposal.Signed.Statement, proposal.Signature)));
-            // Others may have voted for the second one, and a leader after a timeout must know both.
+            // Others may have voted for the second proposal, and a leader after a timeout must know both.
             if (!_rules.CommitsInOneRound || block.View >= _pacemaker.View)
                 return;
         }
@@ -244,7 +244,7 @@ public sealed partial class Replica
             return false;
         }
 
-        // Statuses replace the lock in the one-round protocol, and share its refusal.
+        // Statuses replace the lock in the one-round protocol, so a violation is reported as a conflict with the lock.
         if (!isCertified && !_oneRound.IsJustified(block))
         {
             Refuse(Refusal.ConflictsWithLock, block.Proposer, block.View);
@@ -263,7 +263,7 @@ public sealed partial class Replica
             return false;
         }
 
-        // Statuses let a Byzantine leader extend its own blocks without honest votes, and trimming spares such a branch.
+        // Statuses let a Byzantine leader extend its own blocks without honest votes, and trimming would keep such a branch.
         if (!isCertified && _tree.Count >= _options.UncommittedBlocks && _clock.IsFromTheFuture(block)
             && _tree.Uncommitted(parent).Count() >= _options.UncommittedBlocks / 2)
         {
@@ -280,7 +280,7 @@ public sealed partial class Replica
             Apply(_safety.HighQc);
         if (_missing?.Block == block.Id)
             _missing = null;
-        // The vote for an orphan must also flush its parent. Otherwise its voters cannot forward it after a loss of power.
+        // The vote for an orphan must also make its parent durable. Otherwise the voters cannot forward the orphan after a power loss.
         if (keeps)
             _outbox.Add(new Effect.Keep(block));
         foreach (var orphan in _orphans.TakeChildrenOf(block.Id))

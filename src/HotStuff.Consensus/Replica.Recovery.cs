@@ -13,7 +13,7 @@ public sealed partial class Replica
         }
 
         _recovery.Respond(request, _pacemaker.View);
-        // The sender has missed the votes so far. The others may form the QC without it and stay idle.
+        // The sender has missed the votes so far. The others may form the QC without the sender and stay idle.
         if (_rules.CommitsInOneRound)
             ResendVotes(_safety.UncertifiedVotes.TakeLast(1), request.Sender);
     }

@@ -116,7 +116,7 @@ public sealed partial class Replica
             return choice;
         if (_oneRound.JustifyByStatuses(tolerances: 2) is not { } late)
             return null;
-        // Perhaps only Byzantine replicas name this future-dated block. Wait for more statuses.
+        // Perhaps only Byzantine replicas reported this future-dated block. Wait for more statuses.
         if (_deltaExpiredView == view)
             return late;
         WaitDelta();

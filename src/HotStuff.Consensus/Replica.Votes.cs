@@ -3,7 +3,7 @@ namespace HotStuff.Consensus;
 /// <content>Votes (paper, algorithm 3, lines 13-15, and algorithm 2, lines 8-30).</content>
 public sealed partial class Replica
 {
-    // Timeout divisor: the certificate timer is short, but outlasts a healthy view.
+    // Timeout divisor: the certificate timer is short, but longer than a healthy view.
     private const int CertificatesInTimeout = 10;
 
     // Last view in which the vote also went to the proposer.
@@ -69,7 +69,7 @@ public sealed partial class Replica
         SendVote(vote, block);
     }
 
-    /// <summary>Reserves the next view in the vote's write, so the proposal need not await the disk.</summary>
+    /// <summary>Reserves the next view in the same write as the vote, so that the proposal need not wait for the disk.</summary>
     private void ReserveTurnAfter(Block voted)
     {
         if (_leaders.LeaderAfter(voted) == _self)
@@ -88,7 +88,7 @@ public sealed partial class Replica
 
         var collector = CollectorOf(vote.Statement.Phase, block);
         SendVote(vote, collector);
-        // With takeover, the deputy replaces a dead collector.
+        // With takeover, the deputy replaces a crashed collector.
         if (collector == block.Proposer || _leaders.AllowsTakeover)
             return;
         if (_disconnected.Contains(collector))
@@ -98,7 +98,8 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// Lets the proposer form the QC if the next leader is silent (MonadBFT, arXiv 2502.20692). A dead leader then costs only its own view.
+    /// Lets the proposer form the QC if the next leader is silent (MonadBFT, arXiv 2502.20692). A crashed leader then costs only its own
+    /// view.
     /// </summary>
     private void SendVoteToProposer()
     {
@@ -119,7 +120,7 @@ public sealed partial class Replica
             _outbox.Add(new Effect.Send(collector, vote));
     }
 
-    /// <summary>Counts an own message once its record is durable.</summary>
+    /// <summary>Counts this replica's own message once its record is durable.</summary>
     private void OnEcho(ConsensusMessage message)
     {
         _outbox.NoteEchoed();

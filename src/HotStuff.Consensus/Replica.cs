@@ -84,7 +84,7 @@ public sealed partial class Replica
     /// <summary>Safety record; must be durable before signatures are sent.</summary>
     public SafetyRecord Record => _safety.Record;
 
-    /// <summary>Record that releases an unused reservation at a clean stop, or null.</summary>
+    /// <summary>Record that releases an unused reservation at a clean shutdown, or null.</summary>
     internal SafetyRecord? RecordAtStop => _safety.WithoutReservation;
 
     /// <summary>Last written safety record.</summary>

@@ -4,12 +4,12 @@ using System.Runtime.CompilerServices;
 namespace HotStuff.Consensus;
 
 /// <summary>The local settings of a <see cref="ReplicaDriver"/>.</summary>
-/// <param name="SpreadAbove">The threshold of dissemination in bytes; 0 turns it off.</param>
-/// <param name="ViewsInTimeout">The usual views that a timeout must cover; 0 never stretches timers.</param>
+/// <param name="SpreadAbove">The dissemination threshold in bytes; 0 disables dissemination.</param>
+/// <param name="ViewsInTimeout">The number of typical views that a timeout must cover; 0 disables stretching of timers.</param>
 internal readonly record struct DriverSettings(long SpreadAbove, int ViewsInTimeout);
 
 /// <summary>A host's two clocks.</summary>
-/// <param name="Steady">Counts from any fixed moment, and never goes back.</param>
+/// <param name="Steady">Monotonic time, counted from any fixed moment.</param>
 /// <param name="TimeOfDay">May be wrong, and may jump.</param>
 internal readonly record struct ClockReading(TimeSpan Steady, DateTimeOffset TimeOfDay);
 
@@ -26,7 +26,7 @@ internal sealed class ReplicaDriver
     private readonly SortedSet<ReplicaId> _lost = [];
     private Disseminator? _lanes;
 
-    // Connections read it on their own threads.
+    // The last certified view. Connections read it on their own threads.
     private volatile StrongBox<View> _certified = new(View.Genesis);
 
     /// <summary>Drives a recovered replica. The first input must be <see cref="ReplicaEvent.Started"/>.</summary>
@@ -41,10 +41,12 @@ internal sealed class ReplicaDriver
 
     public Replica Replica { get; private set; }
 
-    /// <summary>Sees the effects of each event before their routes and timers are decided. A Byzantine host may replace them.</summary>
+    /// <summary>
+    /// Sees the effects of each event before they are routed and their timers stretched. A Byzantine host may replace the effects.
+    /// </summary>
     public Func<ReplicaEvent, ImmutableArray<Effect>, ImmutableArray<Effect>> Intercept { get; set; } = (_, effects) => effects;
 
-    /// <summary>Whether clients should use all gateways, since each sends its batches to all replicas over its own link.</summary>
+    /// <summary>Whether clients should use all gateways, since each gateway sends its batches to all replicas over its own link.</summary>
     public bool NeedsAllGateways => _lanes is { IsSpreading: true };
 
     /// <summary>Switches to the replica of the next epoch. Returns its first inputs.</summary>
@@ -60,7 +62,7 @@ internal sealed class ReplicaDriver
     /// <summary>Switches to the replica of a later epoch, restored from a snapshot. Returns its first inputs.</summary>
     public IReadOnlyList<ReplicaEvent> JoinEpoch(Replica next, ClockReading now)
     {
-        // The snapshot may have the batches of all lanes.
+        // The snapshot may include the batches of any lane.
         _earlyBatches.TakeAll();
         return Enter(next, earlier: null, now);
     }
@@ -123,7 +125,7 @@ internal sealed class ReplicaDriver
                 _context.Send(send.To, marks);
                 _context.Add(send);
                 break;
-            // Most peers have the block. Ahead of their votes, its copies would make each further view time out.
+            // Most peers already have the block. If its copies were sent ahead of votes, every following view would time out.
             case Effect.Send { Message: ForwardedProposal { Proposal.Block: var block } } send
                 when _lanes?.IsBulk(send.To, block.Segments) == true:
                 _context.Add(send with { IsObsolete = () => _certified.Value >= block.View });
@@ -137,7 +139,7 @@ internal sealed class ReplicaDriver
             case Effect.EnteredView entered:
                 if (entered.Reason == EntryReason.QuorumCertificate)
                     _certified = new StrongBox<View>(entered.View.Previous);
-                // Leaders pause while they spin, so these views say nothing about the network.
+                // Leaders pause between empty blocks while they wait for lanes, so these views say nothing about the network.
                 _context.Add(_lanes is { IsSpinning: true } ? entered : _views.Follow(entered, _context.Now));
                 break;
             default:
@@ -162,7 +164,7 @@ internal sealed class ReplicaDriver
 
     private void OpenLanes(Disseminator? earlier, ClockReading now)
     {
-        // Numbers rise by one for each batch, so the microseconds of a later start are above them.
+        // Lane numbers rise by one per batch, so the timestamp of a later start, in microseconds, is above all earlier numbers.
         var firstNumber = Math.Max(1, (now.TimeOfDay - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
         _lanes = _settings.SpreadAbove > 0 && Replica.IsValidator ? Replica.Disseminate(_context, firstNumber) : null;
         if (earlier is not null)

@@ -153,7 +153,7 @@ public abstract record ReplicaEvent
         internal override Epoch? InEpoch => null;
     }
 
-    /// <summary>For <see cref="ReplicaDriver"/>: a message of dissemination arrived. The batch of a lane is verified.</summary>
+    /// <summary>For <see cref="ReplicaDriver"/>: a dissemination message arrived. A lane's batch is already verified.</summary>
     internal sealed record SpreadReceived(ReplicaId From, SpreadMessage Message) : ReplicaEvent
     {
         internal override Epoch? InEpoch => null;

@@ -9,16 +9,16 @@ public sealed record ReplicaOptions
     /// <summary>Pacemaker durations.</summary>
     public PacemakerSettings Pacemaker { get; init; } = new();
 
-    /// <summary>Maximum commands per own block, capped by <see cref="ProtocolLimits.MaxBlockCommands"/>.</summary>
+    /// <summary>Maximum commands per block that this replica proposes, capped by <see cref="ProtocolLimits.MaxBlockCommands"/>.</summary>
     public int BatchCommands { get; init; } = int.MaxValue;
 
-    /// <summary>Maximum payload bytes per own block, capped by <see cref="ProtocolLimits.MaxBlockBytes"/>.</summary>
+    /// <summary>Maximum payload bytes per block that this replica proposes, capped by <see cref="ProtocolLimits.MaxBlockBytes"/>.</summary>
     public int BatchBytes { get; init; } = int.MaxValue;
 
-    /// <summary>Maximum pending local commands. Peers share as many again (<see cref="MempoolBounds"/>).</summary>
+    /// <summary>Maximum pending local commands. Peers share a second budget of this size (<see cref="MempoolBounds"/>).</summary>
     public int MempoolCommands { get; init; } = 200_000;
 
-    /// <summary>Maximum pending local bytes. Peers share as many again (<see cref="MempoolBounds"/>).</summary>
+    /// <summary>Maximum pending local bytes. Peers share a second budget of this size (<see cref="MempoolBounds"/>).</summary>
     public long MempoolBytes { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>Maximum honest clock skew. Blocks further ahead get no vote.</summary>
@@ -33,14 +33,14 @@ public sealed record ReplicaOptions
 }
 
 /// <summary>Stored state at startup.</summary>
-/// <param name="Record">Safety record; at first <see cref="SafetyRecord.Initial"/>.</param>
-/// <param name="LastCommitted">Last committed block; at first genesis.</param>
+/// <param name="Record">Safety record; initially <see cref="SafetyRecord.Initial"/>.</param>
+/// <param name="LastCommitted">Last committed block; initially genesis.</param>
 /// <param name="Uncommitted">Blocks above it, by height.</param>
 /// <param name="Inquiry">Fresh recovery nonce; null trusts the record.</param>
 public sealed record RecoveredState(SafetyRecord Record, Block LastCommitted, IReadOnlyList<Block> Uncommitted, UInt128? Inquiry = null)
 {
     /// <summary>
-    /// Whether the store knows <see cref="Record"/> to be current. Otherwise <see cref="PacemakerSettings.RecoveryTimeout"/> applies.
+    /// Whether the store knows <see cref="Record"/> to be up to date. Otherwise <see cref="PacemakerSettings.RecoveryTimeout"/> applies.
     /// </summary>
     public bool StoppedCleanly { get; init; }
 
@@ -52,7 +52,7 @@ public sealed record RecoveredState(SafetyRecord Record, Block LastCommitted, IR
     /// </summary>
     public IReadOnlyList<Block> Ancestors { get; init; } = [];
 
-    /// <summary>Collects ancestors while statuses justify their child.</summary>
+    /// <summary>Collects the ancestors of a block for as long as each child is justified by statuses.</summary>
     public static IReadOnlyList<Block> AncestorsOf(Block last, Func<BlockId, Block?> find)
     {
         ArgumentNullException.ThrowIfNull(find);
@@ -114,12 +114,12 @@ public sealed record ProtocolStatus(
     /// <summary>Whether recovery is running, which suspends voting.</summary>
     public bool IsRemembering { get; init; }
 
-    /// <summary>Peers' clock offset, positive if ahead; null within tolerance. Beyond it, blocks are refused.</summary>
+    /// <summary>Peers' clock offset, positive if ahead; null within tolerance. Beyond it, blocks are rejected.</summary>
     public TimeSpan? ClockDifference { get; init; }
 
     /// <summary>View that a QC must exceed before voting resumes; otherwise null.</summary>
     public View? Floor { get; init; }
 
-    /// <summary>The batch that has waited longest; null if none waits.</summary>
+    /// <summary>The oldest pending batch; null if there is none.</summary>
     internal SegmentKey? OldestPending { get; init; }
 }

@@ -4,7 +4,7 @@ namespace HotStuff.Consensus;
 
 /// <summary>
 /// Fills a block by fair queueing on two levels. Each pick goes to the origin with the smallest resulting share, and within that origin to
-/// the client that has the least in this block and its uncommitted ancestors.
+/// the client with the smallest share of this block and its uncommitted ancestors.
 /// </summary>
 /// <remarks><paramref name="number"/> is unique per mempool. <paramref name="taken"/> holds the batches of uncommitted ancestors.</remarks>
 internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes)
@@ -21,7 +21,7 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
     public OriginQueue? Began { get; private set; }
 
     /// <summary>
-    /// Returns the signature of a batch to select, or null if the batch must wait. A waiting batch delays only its own client.
+    /// Returns the signed copy of a batch to put in the block, or null if the batch must wait. A waiting batch delays only its own client.
     /// </summary>
     public Func<WaitingSegment, CommandSegment?>? Admit { get; init; }
 
@@ -39,7 +39,7 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
     /// Selects batches until no client's next batch fits. The first may exceed the limits, so that a small local block size starves no
     /// queue.
     /// </summary>
-    /// <param name="precedence">Whether the first queue starts, regardless of batch size.</param>
+    /// <param name="precedence">Whether the first queue gets the first pick, regardless of batch size.</param>
     public ImmutableArray<CommandSegment> Select(bool precedence = false)
     {
         while (_contenders.Count > 0)
@@ -118,7 +118,7 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
 
         public int SkippedClients { get; set; }
 
-        /// <summary>Counts the selected <see cref="Waiting"/> for the origin.</summary>
+        /// <summary>Adds the selected <see cref="Waiting"/> to the origin's usage.</summary>
         public void Charge()
         {
             _usage = _usage.Plus(Waiting.Segment);

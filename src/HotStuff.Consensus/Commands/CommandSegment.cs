@@ -67,7 +67,7 @@ public sealed class CommandSegment
     /// <summary>Client authentication; null if unsigned.</summary>
     public SegmentProof? Proof => IsSigned ? SegmentProof.Read(EncodedProof) : null;
 
-    /// <summary>The same batch in an array of its own, which keeps no longer message in memory.</summary>
+    /// <summary>Copies the batch into its own array, so that it does not keep a larger message in memory.</summary>
     internal CommandSegment Copy() => new(Client, FirstSequence, Count, IsSigned, Encoded.ToArray());
 
     internal ReadOnlyMemory<byte> EncodedProof => Encoded[HeaderSize.._bodyStart];
@@ -188,8 +188,8 @@ public sealed class CommandSegment
     }
 
     /// <summary>
-    /// Reads a block payload; null if malformed or over the limits. Batches must be signed exactly if the chain requires it; epoch changes
-    /// never are. Does not verify signatures.
+    /// Reads a block payload; null if malformed or over the limits. Batches must be signed if and only if the chain requires it; epoch
+    /// changes never are. Does not verify signatures.
     /// </summary>
     public static IReadOnlyList<CommandSegment>? TryReadAll(ReadOnlyMemory<byte> payload, ProtocolLimits limits) =>
         TryReadAll(payload, limits.MaxBlockCommands, limits.MaxCommandBytes) is { } segments

@@ -3,7 +3,9 @@ using System.Collections.Immutable;
 namespace HotStuff.Consensus;
 
 /// <summary>Forwards pending commands to leaders, and overdue ones to all peers.</summary>
-/// <remarks>A <c>turn</c> is the number of own proposals. The mempool rotates its queues by it.</remarks>
+/// <remarks>
+/// A <c>turn</c> parameter is the number of blocks that this replica has proposed. The mempool rotates its queues by that number.
+/// </remarks>
 internal sealed class Forwarding(
     Committee committee, ReplicaId self, ReplicaOptions options, Mempool mempool, BlockTree tree, Pacemaker pacemaker, Outbox outbox)
 {
@@ -30,8 +32,10 @@ internal sealed class Forwarding(
 
     public void NoteCommitted(Block block) => _hasCommittedCommands |= !block.IsEmpty;
 
-    /// <summary>Sends a peer the batches that no lane brings, up to a block in each view or timeout.</summary>
-    /// <remarks>A view must be long enough for a leader to send as much. More would let a client's backlog fill a slow link.</remarks>
+    /// <summary>Sends a peer the batches that no lane delivers, up to one block's worth per view or timeout.</summary>
+    /// <remarks>
+    /// A view is already long enough for a leader to send one block. A higher limit would let a client's backlog saturate a slow link.
+    /// </remarks>
     public void Forward(ReplicaId peer, ImmutableArray<CommandSegment> segments)
     {
         if (_forwardedIn != pacemaker.View)

@@ -3,14 +3,15 @@ using System.Collections.Immutable;
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// Uncommitted commands. Each origin (the local clients, each forwarding peer) has a bounded queue and a fair block share, so none
-/// displaces another. Within an origin, clients share equally. Batches stay until committed, because their block may be abandoned.
+/// Uncommitted commands. Each origin (the local clients, each forwarding peer) has a bounded queue and a fair share of each block, so no
+/// origin can displace another. Within an origin, clients share equally. Batches stay until committed, because their block may be
+/// abandoned.
 /// </summary>
 public sealed class Mempool
 {
     private const int RememberedCommits = 8_192;
 
-    // Blocks per precedence turn. Fewer would favour origins with block-sized batches.
+    // One in this many of a replica's blocks gives an origin the first pick. A lower value would favour origins with block-sized batches.
     private const int TurnsToPrecedence = 4;
 
     private static readonly Comparer<WaitingSegment> ByExpiry = Comparer<WaitingSegment>.Create((one, other) =>
@@ -57,17 +58,17 @@ public sealed class Mempool
     /// <summary>Pending bytes of local clients.</summary>
     public long OwnBytes => _own.Bytes;
 
-    /// <summary>Whether nothing waits.</summary>
+    /// <summary>Whether no batch is pending.</summary>
     public bool IsEmpty => _byKey.Count == 0;
 
-    /// <summary>The batch that has waited longest; null if none waits.</summary>
+    /// <summary>The oldest pending batch; null if there is none.</summary>
     internal SegmentKey? Oldest =>
         _queues.Select(queue => queue.ByArrival.FirstOrDefault()).OfType<WaitingSegment>().MinBy(first => first.Serial)?.Segment.Key;
 
     /// <summary>The arrival time of the batches that are added next.</summary>
     internal TimeSpan Now { get; set; }
 
-    /// <summary>Called for each copy that leaves.</summary>
+    /// <summary>Called for each copy that is removed.</summary>
     internal Action<WaitingSegment>? Removed { get; set; }
 
     /// <summary>Adds a batch to the local queue if <paramref name="own"/>, otherwise to one shared peer queue.</summary>
@@ -82,7 +83,7 @@ public sealed class Mempool
     /// <summary>Selects each client's oldest batches in fair shares, without removing them. The first may exceed the limits.</summary>
     /// <remarks>
     /// <paramref name="taken"/> holds the batches of uncommitted ancestors. <paramref name="turn"/> numbers this replica's blocks. In some
-    /// turns a rotating origin goes first, so that large batches do not starve.
+    /// blocks a rotating origin gets the first pick, so that large batches do not starve.
     /// </remarks>
     public ImmutableArray<CommandSegment> Pick(IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes, long turn) =>
         Pick(taken, maxCommands, maxBytes, turn, admit: null);
@@ -106,7 +107,7 @@ public sealed class Mempool
         return selected;
     }
 
-    /// <summary>Selects batches without advancing the turn.</summary>
+    /// <summary>Selects batches without advancing the rotation of the queues.</summary>
     public ImmutableArray<CommandSegment> Pick(IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes) =>
         Pick(taken, maxCommands, maxBytes, _turn);
 
@@ -154,7 +155,9 @@ public sealed class Mempool
     public void Expire(Height height) => TakeExpired(height);
 
     /// <summary>Removes the batches expired at this height, and returns the local ones.</summary>
-    /// <remarks>Copies expire one by one, since a client can sign different commands with different expiries under one key.</remarks>
+    /// <remarks>
+    /// Each copy expires separately, since a client can sign different commands with different expiries under one batch key.
+    /// </remarks>
     internal ImmutableArray<CommandSegment> TakeExpired(Height height)
     {
         List<CommandSegment>? own = null;
@@ -169,8 +172,8 @@ public sealed class Mempool
     }
 
     /// <summary>
-    /// Returns the oldest local batches already pending at the previous call. One block's worth starts all peers' timers without flooding
-    /// them. Messages get lost, so batches recur, at most every second call.
+    /// Returns the oldest local batches that were already pending at the previous call. One block's worth starts all peers' timers without
+    /// flooding them. Messages can be lost, so a batch is returned again, at most every second call.
     /// </summary>
     public ImmutableArray<CommandSegment> Overdue(int maxCommands, int maxBytes)
     {
@@ -226,7 +229,7 @@ public sealed class Mempool
         return true;
     }
 
-    /// <summary>Gives all copies of these commands the signature that expires last, and returns that signature.</summary>
+    /// <summary>Gives all copies of these commands the signature that expires last, and returns the batch with that signature.</summary>
     private CommandSegment Renew(PendingBatch batch, CommandSegment segment)
     {
         foreach (var copy in batch.Copies)

@@ -8,7 +8,8 @@ namespace HotStuff.Consensus;
 public sealed record MempoolBounds(int OwnCommands, long OwnBytes, int PeerCommands, long PeerBytes)
 {
     /// <summary>
-    /// Divides a second local capacity among the peers. Each gets at least one block, which honest peers forward at once.
+    /// Divides a second budget, equal to the local capacity, among the peers. Each peer gets room for at least one block, since honest
+    /// peers forward that much at once.
     /// </summary>
     public static MempoolBounds Of(ReplicaOptions options, Committee committee)
     {

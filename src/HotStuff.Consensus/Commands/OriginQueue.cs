@@ -5,7 +5,7 @@ namespace HotStuff.Consensus;
 /// <param name="maxBytes">The capacity in bytes.</param>
 internal sealed class OriginQueue(int maxCommands, long maxBytes)
 {
-    // A client leaves free an eighth of what it holds.
+    // A client must leave free space of at least an eighth of its own usage.
     private const int HeldPerFree = 8;
 
     private readonly Dictionary<ClientId, LinkedListNode<ClientQueue>> _byClient = [];
@@ -19,13 +19,13 @@ internal sealed class OriginQueue(int maxCommands, long maxBytes)
 
     public long Bytes { get; private set; }
 
-    /// <summary>The first client in round-robin order. A client moves to the end when one of its batches leaves.</summary>
+    /// <summary>The first client in round-robin order. A client moves to the end when one of its batches is removed.</summary>
     public LinkedListNode<ClientQueue>? FirstClient => _clients.First;
 
     /// <summary>The batches of all clients, oldest first.</summary>
     public IEnumerable<WaitingSegment> ByArrival => _byArrival;
 
-    /// <summary>Whether the batch leaves room for other clients. A client's only batch may take all that is free.</summary>
+    /// <summary>Whether the batch leaves room for other clients. A client with no other pending batch may use all free space.</summary>
     public bool IsWithinShare(CommandSegment segment) =>
         _byClient.GetValueOrDefault(segment.Client)?.Value is not { } client
         || (client.Commands / HeldPerFree <= maxCommands - Commands - segment.Count
@@ -77,6 +77,6 @@ internal sealed class ClientQueue
 
     public long Bytes { get; set; }
 
-    /// <summary>The <see cref="WaitingSegment.LaneTurn"/> behind the client's last queued batch.</summary>
+    /// <summary>The <see cref="WaitingSegment.LaneTurn"/> at which the client's last queued batch ends.</summary>
     public long NextLaneTurn { get; set; }
 }

@@ -1,10 +1,12 @@
 namespace HotStuff.Consensus;
 
-/// <summary>All pending batches under one key. Each origin has its own copy, so none depends on another's share of a block.</summary>
+/// <summary>
+/// All pending copies of one batch key. Each origin has its own copy, so no origin depends on another's share of a block.
+/// </summary>
 /// <param name="arrived">When the first copy arrived.</param>
 internal sealed class PendingBatch(TimeSpan arrived)
 {
-    /// <summary>Every wait for this batch counts from here. Further copies and signatures do not change it.</summary>
+    /// <summary>Every timeout for this batch counts from this time. Later copies and signatures do not reset it.</summary>
     public TimeSpan Arrived => arrived;
 
     public List<WaitingSegment> Copies { get; } = new(1);
@@ -24,16 +26,16 @@ internal sealed class PendingBatch(TimeSpan arrived)
     }
 }
 
-/// <summary>Which lane is to bring a copy to the other replicas.</summary>
+/// <summary>Which lane is responsible for delivering a copy to the other replicas.</summary>
 internal enum Delivery
 {
-    /// <summary>The lane of its origin, if that lane has it.</summary>
+    /// <summary>The lane of the copy's origin, if that lane contains the batch.</summary>
     ByOrigin,
 
-    /// <summary>The own lane, as soon as the peers have room for it.</summary>
+    /// <summary>This replica's lane, as soon as the peers have room for the batch.</summary>
     Queued,
 
-    /// <summary>Any lane, since the client gave the batch to another gateway first.</summary>
+    /// <summary>Any lane, since the client submitted the batch to another gateway first.</summary>
     Retry,
 }
 
@@ -56,21 +58,21 @@ internal sealed class WaitingSegment
     /// <summary>Numbers the copies of a mempool in the order of their arrival.</summary>
     public long Serial { get; init; }
 
-    /// <summary>The signature of these commands that expires last.</summary>
+    /// <summary>These commands with the signature that expires last.</summary>
     public CommandSegment Segment { get; set; }
 
     public LinkedListNode<WaitingSegment> InClient { get; }
 
     public LinkedListNode<WaitingSegment> InOrigin { get; }
 
-    /// <summary>The queue of its client in <see cref="Queue"/>.</summary>
+    /// <summary>The client's queue within <see cref="Queue"/>.</summary>
     public ClientQueue Client { get; set; } = null!;
 
     public Delivery Delivery { get; set; }
 
-    /// <summary>While it is <see cref="Delivery.Queued"/>: its place in the fair queue of the own lane.</summary>
+    /// <summary>While the copy is <see cref="Delivery.Queued"/>: its position in the fair queue of this replica's lane.</summary>
     public long LaneTurn { get; set; }
 
-    /// <summary>Whether the last overdue check saw it.</summary>
+    /// <summary>Whether the copy was already pending at the last overdue check.</summary>
     public bool WaitedBefore { get; set; }
 }

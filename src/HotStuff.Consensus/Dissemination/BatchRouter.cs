@@ -2,9 +2,10 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus;
 
-/// <summary>Decides whether a pending batch waits for a lane, or travels whole in a block or a forward.</summary>
+/// <summary>Decides whether a pending batch waits for a lane, or is sent in full in a block or a forward.</summary>
 /// <remarks>
-/// Lanes also stall when links are full, and repeating all their batches would keep them full. So stalled batches travel in small amounts.
+/// Lanes also stall when links are saturated, and retransmitting all their batches would keep the links saturated. So stalled batches are
+/// sent in small amounts.
 /// </remarks>
 internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender sender, Watermarks marks, Mempool mempool)
 {
@@ -21,20 +22,20 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
         /// <summary>No lane is responsible for the batch.</summary>
         Direct,
 
-        /// <summary>A lane will probably bring it to all.</summary>
+        /// <summary>A lane will probably deliver the batch to all replicas.</summary>
         InFlight,
         Stalled,
     }
 
     /// <summary>Decides which batches may be in the next block, and with which signature.</summary>
-    /// <remarks>A batch of a lane waits until a quorum has it. Otherwise votes would wait for the slowest link.</remarks>
+    /// <remarks>A batch in a lane waits until a quorum has received it. Otherwise votes would wait for the slowest link.</remarks>
     public Func<WaitingSegment, CommandSegment?> Admission()
     {
         var held = lanes.IsEmpty ? [] : marks.OfQuorum();
         var stalledBytes = 0L;
         return waiting =>
         {
-            // Any signature will do, so a client that signs again does not outrun the marks.
+            // Any signature will do, so a client that keeps re-signing a batch cannot keep it ahead of the watermarks.
             if (lanes.Find(waiting.Segment).FirstOrDefault(entry => entry.Number <= held[entry.Lane.Position]) is { } confirmed)
                 return confirmed.Segment;
             var route = RouteOf(waiting);
@@ -45,10 +46,10 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
         };
     }
 
-    /// <summary>The batches of a forward that the peer does not get through a lane.</summary>
+    /// <summary>Filters a forward down to the batches that the peer will not receive through a lane.</summary>
     /// <remarks>
-    /// Many batches outside of lanes count as stalled. They gather in a replica that is behind, whose requests for blocks would wait behind
-    /// them.
+    /// A large volume of batches outside of lanes counts as stalled. Such batches pile up in a lagging replica, and forwarding them all
+    /// would delay its requests for blocks.
     /// </remarks>
     public ImmutableArray<CommandSegment> StillNeeded(ReplicaId peer, ImmutableArray<CommandSegment> segments)
     {
@@ -76,7 +77,7 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
     private Route RouteOf(SegmentKey key) =>
         (mempool.FindOwn(key) ?? mempool.Find(key)?.Copies[0]) is { } waiting ? RouteOf(waiting) : Route.Direct;
 
-    /// <summary>A copy waits only for the lane of its origin. Otherwise any replica could hold back any batch that it has seen.</summary>
+    /// <summary>A copy waits only for the lane of its origin. Otherwise any replica could delay any batch that it has seen.</summary>
     private Route RouteOf(WaitingSegment waiting)
     {
         if (sender.IsHeld(waiting))
@@ -97,7 +98,9 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
         return route;
     }
 
-    /// <summary>Whether the lane has had too little time for the batch, or still commits earlier ones.</summary>
+    /// <summary>
+    /// Whether the lane has not yet had enough time to deliver the batch, or its earlier batches are still being committed.
+    /// </summary>
     private bool IsMoving(Lane lane, long number, TimeSpan arrived)
     {
         var waited = context.Now - arrived;

@@ -1,8 +1,9 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// Lets gateways send their clients' batches to all replicas, and proposals refer to them (docs/wide-networks.md). It only shortens
-/// messages: a replica votes for a whole, verified block as ever. One for each epoch in which the replica is a validator.
+/// Lets gateways send their clients' batches to all replicas, so that proposals need only refer to them (docs/wide-networks.md). This only
+/// shortens messages: a replica still votes only for a complete, verified block. There is one instance for each epoch in which the replica
+/// is a validator.
 /// </summary>
 internal sealed class Disseminator
 {
@@ -27,7 +28,7 @@ internal sealed class Disseminator
     /// <param name="context">Time, links and output.</param>
     /// <param name="options">The limits of the chain and the mempool.</param>
     /// <param name="mempool">The replica's mempool.</param>
-    /// <param name="firstNumber">Above the lane numbers of this replica's earlier runs.</param>
+    /// <param name="firstNumber">The first lane number, above all numbers of this replica's earlier runs.</param>
     public Disseminator(LaneContext context, ReplicaOptions options, Mempool mempool, long firstNumber)
     {
         _context = context;
@@ -50,13 +51,15 @@ internal sealed class Disseminator
 
     public TimeSpan Now => _context.Now;
 
-    /// <summary>Whether recent blocks were large, so that even small batches go to all.</summary>
+    /// <summary>Whether recent blocks were large, so that even small batches are disseminated.</summary>
     public bool IsSpreading => _smallBlocks < QuietBlocks;
 
-    /// <summary>Whether a leader should wait before it proposes another empty block for new marks.</summary>
+    /// <summary>Whether a leader should pause before it proposes another empty block to collect new watermarks.</summary>
     public bool IsSpinning => _emptyBlocks >= QuickEmptyBlocks;
 
-    /// <summary>Takes over the lanes of all who remain validators. Sending their batches again would fill the links for seconds.</summary>
+    /// <summary>
+    /// Takes over the lanes of all replicas that remain validators. Resending their batches would saturate the links for seconds.
+    /// </summary>
     public void TakeOver(Disseminator earlier)
     {
         _sender.TakeOver(earlier._sender);
@@ -79,11 +82,11 @@ internal sealed class Disseminator
         where member != _context.Self && entries.Count > 0
         select new ReplicaEvent.CommandsArrived([.. entries.Select(entry => entry.Segment)], PassedOn: true) { ForwardedBy = member };
 
-    /// <summary>Takes a new batch of a local client into the own lane, while blocks or the local backlog are large.</summary>
+    /// <summary>Adds a local client's new batch to this replica's lane, while blocks or the local backlog are large.</summary>
     public void Offer(WaitingSegment waiting, bool isRetry)
     {
         var entries = _lanes.Find(waiting.Segment).ToList();
-        // The lane has outlasted the mempool of the last epoch.
+        // The batch is already in the lane, which was carried over from the previous epoch.
         if (entries.Exists(entry => entry.Lane == _sender.Lane))
             return;
         var usesLane = IsSpreading || _context.IsLarge(_mempool.OwnBytes);
@@ -93,7 +96,7 @@ internal sealed class Disseminator
             _sender.Enqueue(waiting);
     }
 
-    /// <summary>Takes a peer's message, whose batches must be verified.</summary>
+    /// <summary>Handles a peer's message. Its batches must already be verified.</summary>
     public void Receive(ReplicaId from, SpreadMessage message)
     {
         if (_committee.PositionOf(from) is not (>= 0 and var position) || from == _context.Self)
@@ -103,7 +106,8 @@ internal sealed class Disseminator
             // No proposal could refer to a higher number.
             case LaneBatch { Number: > 0 and <= Lane.MaxNumber } batch:
                 var entry = _lanes.Add(_lanes.All[position], batch.Number, batch.Segment, Now);
-                // The leader's copy was quicker. The next epoch would take this one for waiting, and no peer would have it.
+                // The leader's copy arrived first and is committed. The next epoch would treat this entry as pending, and no peer would
+                // have it.
                 if (_mempool.WasCommitted(batch.Segment.Key))
                     _lanes.Remove(entry);
                 Marks.Renew();
@@ -129,14 +133,14 @@ internal sealed class Disseminator
 
     public void OnLinksChanged() => _sender.UpdateReaders();
 
-    /// <summary>Sends own batches that are due. It follows each step of the replica.</summary>
+    /// <summary>Sends local batches that are due. Called after each step of the replica.</summary>
     public void Send() => _sender.Send();
 
     /// <summary>Whether a fetch should wait, because the batches of a wanted block are in flight.</summary>
     public bool HoldsFetch(Func<BlockId, bool> isWanted) =>
         Now - _committedAt < BatchRouter.StallTimeouts * _context.Timeout && _assembler.IsReceiving(isWanted);
 
-    /// <summary>Whether these batches would delay votes, and so should wait behind them as a lane does.</summary>
+    /// <summary>Whether these batches are large enough to delay votes, and so should be queued behind votes like lane traffic.</summary>
     public bool IsBulk(ReplicaId peer, IEnumerable<CommandSegment> segments) =>
         _context.IsLarge(segments.Sum(segment => (long)segment.Encoded.Length)) && _context.Reads(peer);
 
@@ -151,7 +155,7 @@ internal sealed class Disseminator
             _lanes.DropBefore(Now - (KeptTimeouts * _context.Timeout));
     }
 
-    /// <summary>Drops the batches of a committed block. A replica that is behind does so for certified ones, as it commits none.</summary>
+    /// <summary>Drops the batches of a committed block. A lagging replica commits nothing, so it calls this for certified blocks.</summary>
     public void Settle(Block block)
     {
         _assembler.Refund(block.Proposer);
@@ -159,10 +163,10 @@ internal sealed class Disseminator
             _lanes.Commit(block, Now);
     }
 
-    /// <summary>Drops the own lane: the snapshot may have its batches, and the mempool has dropped them.</summary>
+    /// <summary>Clears this replica's lane: the snapshot may include its batches, and the mempool has dropped them.</summary>
     public void OnSnapshot() => _lanes.Clear(_sender.Lane);
 
-    /// <summary>Drops expired batches, which would fill a lane. Own ones that were signed again meanwhile are sent again.</summary>
+    /// <summary>Drops expired batches, which would fill a lane. Local batches that have since been re-signed are sent again.</summary>
     public void Expire(Height height)
     {
         while (_lanes.TakeExpired(height) is { } expired)

@@ -1,7 +1,8 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// The latest batches of lanes that a follower got. The validators begin its epoch before it does, and send each batch only once.
+/// The latest lane batches that a follower received. The validators start a new epoch before the follower joins them in it, and send each
+/// batch only once.
 /// </summary>
 internal sealed class EarlyBatches
 {

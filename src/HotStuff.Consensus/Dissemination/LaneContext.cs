@@ -2,26 +2,26 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus;
 
-/// <summary>How a peer takes blocks.</summary>
+/// <summary>How a peer receives blocks.</summary>
 internal enum PeerLanes
 {
-    /// <summary>It is not connected.</summary>
+    /// <summary>The peer is not connected.</summary>
     Absent,
 
-    /// <summary>It knows no lanes, and gets whole blocks.</summary>
+    /// <summary>The peer does not support lanes, and gets full blocks.</summary>
     Whole,
     Reads,
 }
 
-/// <summary>The time, the links and the output that all parts of dissemination share. It outlasts epochs.</summary>
+/// <summary>The time, the links and the output that all parts of dissemination share. Kept across epochs.</summary>
 /// <param name="self">This replica.</param>
 /// <param name="spreadAbove">The bytes that this replica's link sends in <see cref="ThresholdTime"/>.</param>
 internal sealed class LaneContext(ReplicaId self, long spreadAbove)
 {
-    /// <summary>The link takes this long for the bytes of the threshold.</summary>
+    /// <summary>The time in which the link is assumed to send the threshold's number of bytes.</summary>
     public static readonly TimeSpan ThresholdTime = TimeSpan.FromMilliseconds(8);
 
-    /// <summary>The bound of every wait for a lane, in view timeouts.</summary>
+    /// <summary>The upper bound on any wait for a lane, in view timeouts.</summary>
     public const int MaxWaitTimeouts = 16;
 
     private readonly ImmutableArray<Effect>.Builder _effects = ImmutableArray.CreateBuilder<Effect>();
@@ -31,7 +31,7 @@ internal sealed class LaneContext(ReplicaId self, long spreadAbove)
     /// <summary>The validators of the current epoch.</summary>
     public required Committee Committee { get; set; }
 
-    /// <summary>The steady time of the current input.</summary>
+    /// <summary>The monotonic time of the current input.</summary>
     public TimeSpan Now { get; set; }
 
     /// <summary>The current view timeout.</summary>
@@ -44,7 +44,7 @@ internal sealed class LaneContext(ReplicaId self, long spreadAbove)
 
     public bool Reads(ReplicaId peer) => LinkTo(peer) == PeerLanes.Reads && Committee.Contains(peer);
 
-    /// <summary>Whether the copies of a payload for all peers exceed the threshold.</summary>
+    /// <summary>Whether sending a payload to all peers exceeds the threshold.</summary>
     public bool IsLarge(long payload) => payload * (Committee.Size - 1) > spreadAbove;
 
     /// <summary>The time in which a link sends a payload to all peers.</summary>

@@ -3,7 +3,7 @@ namespace HotStuff.Consensus;
 /// <summary>Sends the batches of this replica's clients in its own lane, as fast as the peers' mempools have room for them.</summary>
 /// <param name="context">Time, links and output.</param>
 /// <param name="lanes">The lanes of the epoch.</param>
-/// <param name="firstNumber">Above the numbers of this replica's earlier runs.</param>
+/// <param name="firstNumber">The first lane number, above all numbers of this replica's earlier runs.</param>
 internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNumber)
 {
     private static readonly Comparer<WaitingSegment> ByTurn =
@@ -18,7 +18,7 @@ internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNum
     // Peers that have been sent the lane without a gap.
     private readonly HashSet<ReplicaId> _readers = [];
 
-    // The virtual time of fair queueing, in bytes: where the last batch that was sent ends.
+    // The virtual time of fair queueing, in bytes: the finish time of the last batch sent.
     private long _turn;
 
     public Lane Lane { get; } = lanes.All[context.Committee.PositionOf(context.Self)];
@@ -27,7 +27,7 @@ internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNum
 
     public void TakeOver(LaneSender earlier) => _readers.UnionWith(earlier._readers.Where(context.Committee.Contains));
 
-    /// <summary>Queues a batch behind its own client's, but not behind the backlog of other clients.</summary>
+    /// <summary>Queues a batch behind earlier batches of the same client, but not behind the backlog of other clients.</summary>
     public void Enqueue(WaitingSegment waiting)
     {
         waiting.Delivery = Delivery.Queued;
@@ -37,7 +37,9 @@ internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNum
         _queued.Add(waiting);
     }
 
-    /// <summary>Holds a batch that another gateway has too. It is sent only if no lane or block brings it within a view timeout.</summary>
+    /// <summary>
+    /// Delays a batch that another gateway also has. The batch is sent only if no lane or block delivers it within a view timeout.
+    /// </summary>
     public void Hold(WaitingSegment waiting)
     {
         waiting.Delivery = Delivery.Retry;
@@ -55,7 +57,7 @@ internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNum
             _retries.Remove(waiting);
     }
 
-    /// <summary>Sends what is due.</summary>
+    /// <summary>Sends the batches that are due.</summary>
     public void Send()
     {
         while (_retries.Min is { } retry && context.Now - retry.Batch.Arrived >= context.Timeout)
@@ -75,7 +77,7 @@ internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNum
         }
     }
 
-    /// <summary>A mark covers all earlier batches, so a peer with a new link gets the uncommitted ones first.</summary>
+    /// <summary>A watermark covers all earlier batches, so a newly connected peer first gets all uncommitted batches.</summary>
     public void UpdateReaders()
     {
         foreach (var peer in context.Committee.Members)

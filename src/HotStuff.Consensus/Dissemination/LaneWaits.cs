@@ -2,17 +2,17 @@ namespace HotStuff.Consensus;
 
 /// <summary>Limits how long proposals wait for each lane before this replica asks the leader for the missing batches.</summary>
 /// <remarks>
-/// Asking at once would load leaders just when links are full. But a faulty gateway can leave out a voter that the quorum needs, and would
-/// slow every view by the whole wait. So a lane pays for waits with the link time of its batches in proposals. A lane that is late because
-/// its link is full earns as much as it needs.
+/// Asking immediately would load leaders just when links are saturated. But a faulty gateway can skip a voter that the quorum needs, and so
+/// slow every view by the full wait. So each wait is charged to the lane as debt, and the link time of the lane's batches in proposals pays
+/// the debt off. A lane that is late only because its link is saturated earns enough to cover its waits.
 /// </remarks>
 internal sealed class LaneWaits(LaneContext context)
 {
-    // By lane: the waiting time that is not paid for, and the end of the last wait.
+    // Per lane: the waiting time not yet paid off, and the end of the last wait.
     private readonly TimeSpan[] _debts = new TimeSpan[context.Committee.Size];
     private readonly TimeSpan[] _chargedUntil = new TimeSpan[context.Committee.Size];
 
-    /// <summary>When a wait ends: after half a view timeout, or when the lane's debt reaches a whole one.</summary>
+    /// <summary>When a wait ends: after half a view timeout, or when the lane's debt reaches a full timeout.</summary>
     public TimeSpan Deadline(int lane, TimeSpan since) =>
         Min(since + (context.Timeout / 2), Max(since, _chargedUntil[lane]) + context.Timeout - _debts[lane]);
 

@@ -1,6 +1,6 @@
 namespace HotStuff.Consensus;
 
-/// <summary>A batch under its number in a lane.</summary>
+/// <summary>A batch and its number in a lane.</summary>
 internal sealed class LaneEntry(Lane lane, long number, CommandSegment segment, TimeSpan arrived)
 {
     private volatile bool _isGone;
@@ -13,10 +13,12 @@ internal sealed class LaneEntry(Lane lane, long number, CommandSegment segment, 
 
     public Height ValidUntil { get; } = segment.ValidUntil;
 
-    /// <summary>Only limits how long the entry is kept. Its sender can renew it, so no wait counts from it.</summary>
+    /// <summary>
+    /// Only limits how long the entry is kept. The sender can reset this time by resending, so no timeout counts from it.
+    /// </summary>
     public TimeSpan Arrived => arrived;
 
-    /// <summary>Whether it was committed or has expired. Connections read this on their own threads.</summary>
+    /// <summary>Whether the batch was committed or has expired. Connections read this on their own threads.</summary>
     public bool IsGone { get => _isGone; set => _isGone = value; }
 }
 
@@ -32,7 +34,7 @@ internal sealed class Lane(int position)
 
     public long Bytes { get; set; }
 
-    /// <summary>The last number that arrived. Earlier ones that are absent will not come any more.</summary>
+    /// <summary>The last number that arrived. Missing lower numbers will not arrive later.</summary>
     public long Last { get; set; }
 
     /// <summary>The highest committed number, and the time of its commit.</summary>
@@ -62,14 +64,14 @@ internal sealed class Lanes(int count, long maxBytes)
 
     public LaneEntry Add(Lane lane, long number, CommandSegment segment, TimeSpan now)
     {
-        // The gateway has started again with a clock that was set back.
+        // The gateway has restarted with a clock that was set back.
         if (number <= lane.Last)
         {
             Clear(lane);
             lane.Committed = default;
         }
 
-        // A gateway that repeats one batch would make each search long.
+        // Otherwise a gateway could slow every lookup by repeating one batch.
         if (_byKey.GetValueOrDefault(segment.Key)?.Find(other => other.Lane == lane) is { } repeated)
             Remove(repeated);
         var entry = new LaneEntry(lane, number, segment, now);
@@ -97,7 +99,7 @@ internal sealed class Lanes(int count, long maxBytes)
         }
     }
 
-    /// <summary>Removes and returns an entry that no block of this height may have; null if there is none.</summary>
+    /// <summary>Removes and returns an entry that has expired at this height; null if there is none.</summary>
     public LaneEntry? TakeExpired(Height height)
     {
         if (_byExpiry.Min is not { } first || first.ValidUntil >= height)

@@ -1,12 +1,12 @@
 namespace HotStuff.Consensus;
 
-/// <summary>Completes the short proposals of other leaders from the lanes, and asks for batches that are lost or late.</summary>
+/// <summary>Reassembles other leaders' compact proposals from the lanes, and requests batches that are lost or late.</summary>
 internal sealed class ProposalAssembler(LaneContext context, Lanes lanes, ProtocolLimits limits)
 {
     private const int MaxUnfinishedOfPeer = 2;
     private const int KeptTimeouts = 2;
 
-    // A short message makes this replica copy and hash a whole block. Each proposer has 4 credits; a commit or a timeout refunds one.
+    // A small message makes this replica copy and hash a whole block. Each proposer has 4 credits; a commit or a timeout refunds one.
     private const int Credits = 4;
 
     private static readonly TimeSpan MinTimer = TimeSpan.FromMilliseconds(1);
@@ -16,7 +16,7 @@ internal sealed class ProposalAssembler(LaneContext context, Lanes lanes, Protoc
     private readonly LaneWaits _waits = new(context);
     private TimeSpan _timerEnds = TimeSpan.MaxValue;
 
-    /// <summary>Whether the batches of such a block are probably in flight, so that fetching it would double the load.</summary>
+    /// <summary>Whether the batches of a wanted block are probably in flight, so that fetching the block would double the load.</summary>
     public bool IsReceiving(Func<BlockId, bool> isWanted) => _unfinished.Exists(proposal => isWanted(proposal.Id)
         && (proposal.WaitsUntil(_waits) is not null || context.Now < proposal.AskedAt + context.LinkTime(2 * proposal.MissingBytes)));
 

@@ -2,18 +2,20 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus;
 
-/// <summary>Replaces the batches of own proposals with references to lanes, and serves the batches that a peer turns out to lack.</summary>
+/// <summary>
+/// Replaces the batches in this replica's proposals with references to lanes, and serves the batches that a peer turns out to lack.
+/// </summary>
 internal sealed class ProposalShortener(LaneContext context, Lanes lanes, Watermarks marks)
 {
     private const int KeptProposals = 4;
 
-    // Positions take room beside the batches, and a frame has little to spare.
+    // Each batch's position adds bytes to the message, and a frame has little spare room.
     private const int MaxPartsInMessage = 256;
 
-    // Own proposals, with the positions that each peer has been sent.
+    // This replica's proposals, with the batch positions already sent to each peer.
     private readonly List<(Block Block, HashSet<(ReplicaId, int)> Served)> _proposed = [];
 
-    /// <summary>The form of an own proposal for peers that read lanes; null if it refers to no batch.</summary>
+    /// <summary>The compact form of this replica's proposal, for peers that read lanes; null if it would refer to no batch.</summary>
     public ShortProposal? Shorten(Proposal proposal)
     {
         if (lanes.IsEmpty)
@@ -37,7 +39,7 @@ internal sealed class ProposalShortener(LaneContext context, Lanes lanes, Waterm
         var order = entries.ConvertAll(entry => entry is null ? BatchPlace.Whole : places.GetValueOrDefault(entry, BatchPlace.Whole));
         ImmutableArray<CommandSegment> whole = [.. block.Segments.Where((_, i) => order[i] == BatchPlace.Whole)];
         var payload = block.Segments.Sum(segment => segment.Encoded.Length);
-        // The short form must fit the frame of the whole one.
+        // The compact form must fit the frame size of the full proposal.
         if (uses.Count == 0 || whole.Sum(segment => segment.Encoded.Length) + (4 * order.Count) + (18 * uses.Count) >= payload)
             return null;
         _proposed.Add((block, []));

@@ -12,7 +12,7 @@ internal enum SpreadKind : byte
     Parts = 5,
 }
 
-/// <summary>A message of dissemination. Only its link authenticates it; an assembled proposal is verified like any other.</summary>
+/// <summary>A dissemination message. It is authenticated only by its link; a reassembled proposal is verified like any other.</summary>
 internal abstract record SpreadMessage
 {
     private const int LaneBytes = 2 + 8 + 8;
@@ -30,7 +30,7 @@ internal abstract record SpreadMessage
         _ => (Digest.Size + 4 + (4 * ((Parts)this).Positions.Length), ((Parts)this).Segments),
     };
 
-    /// <summary>Decodes untrusted bytes; null if malformed. Batches are slices of them.</summary>
+    /// <summary>Decodes untrusted bytes; null if malformed. Batches are slices of the input.</summary>
     public static SpreadMessage? TryDecode(ReadOnlyMemory<byte> bytes, ProtocolLimits limits)
     {
         var reader = new CanonicalReader(bytes.Span);
@@ -53,7 +53,7 @@ internal abstract record SpreadMessage
         ImmutableArray<int> Positions(ref CanonicalReader from) =>
             Several(ref from, 4, limits.MaxBlockCommands, static (ref r) => r.Int32());
 
-        // Malformed batches stay unread, which fails the message.
+        // Malformed batches are left unread, so decoding the message fails.
         ImmutableArray<CommandSegment> Batches(ref CanonicalReader from)
         {
             if (from.Failed || from.Remaining > limits.MaxBlockBytes)
@@ -108,7 +108,9 @@ internal abstract record SpreadMessage
 /// <summary>The next batch of the sender's lane.</summary>
 internal sealed record LaneBatch(long Number, CommandSegment Segment) : SpreadMessage
 {
-    /// <summary>At the sender: whether it is committed by now. On a full link it would then only hold up later batches.</summary>
+    /// <summary>
+    /// Sender only: whether the batch has been committed since it was queued. On a saturated link it would then only delay later batches.
+    /// </summary>
     public Func<bool>? IsObsolete { get; init; }
 
     private protected override void WriteFields(ref CanonicalWriter writer)
@@ -118,7 +120,10 @@ internal sealed record LaneBatch(long Number, CommandSegment Segment) : SpreadMe
     }
 }
 
-/// <summary>The last number that the sender has of each lane, by committee position. It precedes the vote for the next leader.</summary>
+/// <summary>
+/// Watermarks: the last number that the sender has received in each lane, by committee position. Sent to the next leader just before the
+/// vote.
+/// </summary>
 internal sealed record LaneMarks(ImmutableArray<long> Numbers) : SpreadMessage
 {
     private protected override void WriteFields(ref CanonicalWriter writer)
@@ -130,27 +135,31 @@ internal sealed record LaneMarks(ImmutableArray<long> Numbers) : SpreadMessage
     }
 }
 
-/// <summary>A lane in a proposal: its committee position, the number that places count from, and a tag of the batches meant.</summary>
+/// <summary>
+/// A lane that a proposal refers to: its committee position, the base number for offsets, and a hash tag of the referenced batches.
+/// </summary>
 internal readonly record struct LaneUse(int Lane, long First, long Tag);
 
-/// <summary>A batch of a proposal: the index of its <see cref="LaneUse"/>, and its number above that one's first.</summary>
+/// <summary>
+/// A reference to a batch in a proposal: the index of its <see cref="LaneUse"/>, and its offset from that lane's base number.
+/// </summary>
 internal readonly record struct BatchPlace(int Use, int Offset)
 {
     public const int MostOffset = ushort.MaxValue;
 
-    /// <summary>The next of the batches that travel whole.</summary>
+    /// <summary>Refers to the next batch that the proposal includes in full.</summary>
     public static BatchPlace Whole => new(ushort.MaxValue, 0);
 }
 
-/// <summary>A proposal with the block's encoding up to its payload, and references in place of batches.</summary>
+/// <summary>A compact proposal: the block's encoding up to its payload, and references in place of batches.</summary>
 internal sealed record ShortProposal(
     ReadOnlyMemory<byte> Header, ImmutableArray<LaneUse> Lanes, ImmutableArray<BatchPlace> Order, ImmutableArray<CommandSegment> Whole)
     : SpreadMessage
 {
-    /// <summary>Travels beside the encoding, as in a whole proposal.</summary>
+    /// <summary>Sent separately from the encoding, as for a full proposal.</summary>
     public TimeoutCertificate? EntryCertificate { get; init; }
 
-    /// <summary>Travels beside the encoding, as in a whole proposal.</summary>
+    /// <summary>Sent separately from the encoding, as for a full proposal.</summary>
     public Signature Signature { get; init; }
 
     private protected override void WriteFields(ref CanonicalWriter writer)

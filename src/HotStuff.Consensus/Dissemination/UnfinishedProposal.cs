@@ -2,15 +2,18 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus;
 
-/// <summary>A short proposal with all its batches, and not yet verified.</summary>
+/// <summary>A compact proposal with all its batches, not yet verified.</summary>
 internal sealed record AssembledProposal(ReplicaId From, ShortProposal Short, ImmutableArray<CommandSegment> Segments)
 {
-    /// <summary>The block, which retains the batches; null if they are not those of the header, or exceed the limits.</summary>
+    /// <summary>The block, which retains the batches; null if they do not match the header, or exceed the limits.</summary>
     public Block? TryDecode(ChainId chain, ProtocolLimits limits) => Block.TryAssemble(chain, limits, Short.Header, Segments);
 }
 
-/// <summary>Collects the batches of a short proposal from the lanes, and from its proposer.</summary>
-/// <remarks>The proposer's batches are copied. Otherwise it could pad their messages, which would stay in memory with the block.</remarks>
+/// <summary>Collects the batches of a compact proposal from the lanes, and from its proposer.</summary>
+/// <remarks>
+/// The proposer's batches are copied. Otherwise the proposer could pad the messages that carry them, and the padding would stay in memory
+/// with the block.
+/// </remarks>
 internal sealed class UnfinishedProposal
 {
     // A header ends with the length of the payload.
@@ -19,7 +22,7 @@ internal sealed class UnfinishedProposal
     private readonly ShortProposal _short;
     private readonly CommandSegment?[] _segments;
 
-    // The lanes whose batches are neither filled in nor asked for.
+    // The lanes whose batches have been neither filled in nor requested.
     private readonly List<AwaitedLane> _awaited;
     private int _missing;
 
@@ -59,7 +62,7 @@ internal sealed class UnfinishedProposal
 
     public bool IsWhole => _missing == 0 && MissingBytes >= 0;
 
-    /// <summary>Null if its references contradict each other, the committee or the limits.</summary>
+    /// <summary>Null if the proposal's references contradict each other, the committee or the limits.</summary>
     public static UnfinishedProposal? TryCreate(
         Committee committee, ProtocolLimits limits, ReplicaId from, ShortProposal proposal, TimeSpan now) =>
         proposal.Header.Length is > LengthSize and <= Block.MaxOverhead + 8
@@ -71,16 +74,18 @@ internal sealed class UnfinishedProposal
             : null;
 
     /// <summary>
-    /// Tells whether two replicas mean the same batches, since a gateway can give two contents one number. The block's id is the salt, so
-    /// the gateway cannot search for a collision beforehand.
+    /// A hash that shows whether two replicas mean the same batches, since a faulty gateway can send different batches under one number.
+    /// The block's id is the salt, so the gateway cannot search for a collision beforehand.
     /// </summary>
     public static long TagOf(BlockId block, IEnumerable<CommandSegment> segments) =>
         new CanonicalReader(Payload.DigestOfBatches(segments, salt: block.Hash.ToArray()).ToArray()).Int64();
 
-    /// <summary>When the first wait for a lane ends; null if it waits for none.</summary>
+    /// <summary>When the earliest wait for a lane ends; null if the proposal waits for no lane.</summary>
     public TimeSpan? WaitsUntil(LaneWaits waits) => _awaited.Min(lane => (TimeSpan?)waits.Deadline(lane.Use.Lane, Since));
 
-    /// <summary>Takes the batches of each lane that has come far enough or is late. Returns the positions to request.</summary>
+    /// <summary>
+    /// Takes the batches of each lane that has reached the needed number or is overdue. Returns the positions to request from the proposer.
+    /// </summary>
     public ImmutableArray<int> Collect(Lanes lanes, LaneWaits waits, TimeSpan now)
     {
         ImmutableArray<int> wanted = [];
@@ -110,7 +115,7 @@ internal sealed class UnfinishedProposal
         }
     }
 
-    /// <summary>Credits each lane with its batches in the whole proposal.</summary>
+    /// <summary>Credits each lane with its batches in the completed proposal.</summary>
     public void Credit(LaneWaits waits)
     {
         foreach (var (place, segment) in _short.Order.Zip(_segments))
@@ -127,7 +132,7 @@ internal sealed class UnfinishedProposal
     private bool TryFill(AwaitedLane awaited, Lane lane)
     {
         var found = awaited.Places.ConvertAll(place => lane.Entries.GetValueOrDefault(place.Number)?.Segment);
-        // One tag covers all batches of the lane, so a part of them cannot be trusted. The size bounds the cost of hashing them.
+        // One tag covers all of the lane's batches, so a subset cannot be checked. The size check bounds the cost of hashing.
         if (found.Contains(null) || found.Sum(segment => (long)segment!.Encoded.Length) > MissingBytes
             || TagOf(Id, found!) != awaited.Use.Tag)
         {

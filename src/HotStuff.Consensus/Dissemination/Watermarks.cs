@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus;
 
-/// <summary>Tells leaders how far this replica has each lane, and tracks how far the others have them.</summary>
+/// <summary>Tells leaders how far this replica has received each lane, and tracks the same watermarks of its peers.</summary>
 internal sealed class Watermarks(LaneContext context, Lanes lanes)
 {
     private const int MaxRenewals = 8;
@@ -19,7 +19,7 @@ internal sealed class Watermarks(LaneContext context, Lanes lanes)
             _ofPeers[position] = marks.Numbers;
     }
 
-    /// <summary>The marks for the next leader, to be sent before the vote; null while no lane is in use.</summary>
+    /// <summary>The watermarks for the next leader, to be sent before the vote; null while no lane is in use.</summary>
     public LaneMarks? BeforeVote(ReplicaId leader)
     {
         _leader = leader;
@@ -27,7 +27,9 @@ internal sealed class Watermarks(LaneContext context, Lanes lanes)
         return Current();
     }
 
-    /// <summary>In a long view, the marks of a near voter would be old by the time the far ones complete the quorum.</summary>
+    /// <summary>
+    /// Resends the watermarks. In a long view, those of a nearby voter would be stale by the time distant voters complete the quorum.
+    /// </summary>
     public void Renew()
     {
         if (_renewalsLeft == 0 || context.Now - _sentAt < RenewalInterval || Current() is not { } marks)
@@ -36,7 +38,9 @@ internal sealed class Watermarks(LaneContext context, Lanes lanes)
         context.Send(_leader, marks);
     }
 
-    /// <summary>For each lane the number that a quorum has. Late voters' marks count too, so f low ones cannot hold it back.</summary>
+    /// <summary>
+    /// For each lane, the highest number that a quorum has received. Late voters' watermarks count too, so f low ones cannot stall a lane.
+    /// </summary>
     public long[] OfQuorum()
     {
         var committee = context.Committee;

@@ -4,10 +4,10 @@ namespace HotStuff.Consensus;
 /// The batch that ends an epoch. Its sequence number is the next epoch. Its concatenated commands hold the configuration and approvals,
 /// which <c>HotStuff.Crypto</c> verifies.
 /// </summary>
-/// <remarks>It is alone in the closing block. Descendants are empty, so that no command is lost or executed twice.</remarks>
+/// <remarks>It is the only batch in the closing block. Descendants are empty, so that no command is lost or executed twice.</remarks>
 public static class EpochChange
 {
-    /// <summary>Reserved client id, which no key yields.</summary>
+    /// <summary>Reserved client id, which cannot be derived from any key.</summary>
     public static ClientId Client => new(UInt128.MaxValue);
 
     /// <summary>

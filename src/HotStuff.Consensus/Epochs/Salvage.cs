@@ -24,11 +24,12 @@ public sealed record Salvage(View View, QuorumCertificate From)
         new(Math.Max(FirstView.Number, (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond));
 
     /// <summary>
-    /// Whether a block is the first after a salvage. Old chains derived it from the decision, so its proposer is nominal.
+    /// Whether a block is the first after a salvage. Data format 2 (commit beb443a) derived that block from the decision, so its proposer
+    /// may be nominal.
     /// </summary>
     public static bool Proposes(Block block) => block.View >= FirstView && block.Justify.View < FirstView;
 
-    /// <summary>Encodes it.</summary>
+    /// <summary>Encodes the decision.</summary>
     public byte[] Encode()
     {
         var encoded = new byte[Header];

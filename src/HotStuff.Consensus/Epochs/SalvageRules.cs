@@ -42,7 +42,7 @@ internal sealed class SalvageRules(IProtocolRules rules, SafetyRules safety, Blo
 
     public void NoteSkippedTo(View view) => _skippedTo = view;
 
-    // Signatures lost before a salvage block no later view, because the record covers those views.
+    // Raises the floor. Signatures lost before a salvage do not prevent voting in later views, because the record covers those views.
     public void RaiseFloor(View highestLost)
     {
         var isBefore = Decision is { } followed && followed.View == _skippedTo && highestLost < followed.View.Previous;

@@ -50,7 +50,8 @@ public sealed class Succession(ReplicaId self)
 
         if (message.Epoch == committee.Epoch || !_ahead.Add(sender) || _ahead.Count < committee.OneHonest)
             return null;
-        // One sender is honest, so a later epoch exists. Ask the last; if it is Byzantine, others follow.
+        // At least one of the f+1 senders is honest, so a later epoch exists. Ask the last sender; if it is Byzantine, later messages
+        // trigger another request.
         _ahead.Clear();
         return new Inquiry(self, 0) { InEpoch = committee.Epoch };
     }

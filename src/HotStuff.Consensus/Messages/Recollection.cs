@@ -9,7 +9,8 @@ public sealed record Inquiry(ReplicaId Sender, UInt128 Number) : ConsensusMessag
     public override ReplicaId From => Sender;
 
     /// <summary>
-    /// Sender's <see cref="SafetyRecord.Floor"/> while it lacks a higher QC, otherwise 0. Even idle peers propose until that QC exists.
+    /// Sender's <see cref="SafetyRecord.Floor"/> while it lacks a higher QC, otherwise 0. Peers keep proposing, even when idle, until that
+    /// QC exists.
     /// </summary>
     public View Floor { get; init; }
 
@@ -37,7 +38,9 @@ public sealed record Recollection(
     /// <inheritdoc/>
     public override Epoch Epoch => HighQc.Statement.Epoch;
 
-    /// <summary>Whether the sender is neither recovering nor below its floor. False from older versions.</summary>
+    /// <summary>
+    /// Whether the sender is neither recovering nor below its floor. Always false from replicas of data format 1 (commit 3908e13).
+    /// </summary>
     public bool KnowsItsVotes { get; init; }
 
     internal override MessageType Type => MessageType.Recollection;

@@ -5,7 +5,9 @@ namespace HotStuff.Consensus;
 /// <summary>A safety-relevant action. proofs/HotStuff.dfy defines the legal steps (docs/proofs.md).</summary>
 internal abstract record SafetyStep(Epoch Epoch)
 {
-    /// <summary>Whether the model lacks this step (lock replacement, salvage). The epoch's later steps cannot be replayed.</summary>
+    /// <summary>
+    /// Whether the Dafny model does not cover this step (lock replacement, salvage). The epoch's later steps cannot be replayed.
+    /// </summary>
     public bool LeavesModel => this is LockReplaced || (this is Received { Block.View: var view } && view >= Salvage.FirstView);
 
     /// <summary>The replica started, or began an epoch.</summary>

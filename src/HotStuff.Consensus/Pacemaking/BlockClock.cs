@@ -38,9 +38,9 @@ internal sealed class BlockClock(Committee committee, ReplicaOptions options, Sa
     /// or setting all clocks back would halt the chain.
     /// </summary>
     /// <remarks>
-    /// A parent chosen by statuses may have no honest vote, so it is checked too. If it has one, it may be committed and must be accepted.
-    /// It is then at most one tolerance ahead of that voter, and two ahead of other honest clocks. So each such parent gets one more
-    /// tolerance. This does not cover clocks set back since.
+    /// A parent chosen by statuses may have no honest vote, so its time is checked too. If the parent does have an honest vote, it may be
+    /// committed and must be accepted. Its time is then at most one tolerance ahead of that voter's clock, and two ahead of other honest
+    /// clocks. So each such parent gets one more tolerance. This does not cover clocks that were set back since.
     /// </remarks>
     public bool IsFromTheFuture(Block block, int tolerances = 1)
     {
@@ -59,7 +59,7 @@ internal sealed class BlockClock(Committee committee, ReplicaOptions options, Sa
 /// Delayed proposals, as after a local pause, make peers appear behind. Delays rarely span two windows, so a negative offset must appear in
 /// both.
 /// </remarks>
-/// <param name="needed">Peers that must agree, so that one is honest.</param>
+/// <param name="needed">Peers that must agree, so that at least one is honest.</param>
 /// <param name="tolerated">Maximum honest clock skew.</param>
 internal sealed class OtherClocks(int needed, TimeSpan tolerated)
 {

@@ -12,13 +12,13 @@ public sealed class FailedLeaders
 
     private readonly Dictionary<ReplicaId, int> _failures = [];
 
-    /// <summary>If more leaders have failed, the network was at fault, and none gets less time.</summary>
+    /// <summary>If more leaders than this have failed, the network was at fault, and no leader's timeout is shortened.</summary>
     public int MostFaulty { get; init; } = int.MaxValue;
 
     /// <summary>Records a leader's timeout.</summary>
     public void Add(ReplicaId leader) => _failures[leader] = _failures.GetValueOrDefault(leader) + 1;
 
-    /// <summary>Clears a successful leader.</summary>
+    /// <summary>Clears the failures of a leader that succeeded.</summary>
     public void Remove(ReplicaId leader) => _failures.Remove(leader);
 
     /// <summary>The timeout, shortened for a failed leader.</summary>

@@ -36,7 +36,7 @@ public sealed class RoundRobin(Committee committee) : ILeaderElection
 
     internal const string ElectionName = "round-robin";
 
-    /// <summary>The leader of <paramref name="view"/>, however it begins.</summary>
+    /// <summary>The leader of <paramref name="view"/>, whether a QC or a TC opens it.</summary>
     public ReplicaId LeaderOf(View view) => committee.MemberAt((int)(view.Number % committee.Size));
 
     /// <inheritdoc/>

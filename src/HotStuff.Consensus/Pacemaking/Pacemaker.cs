@@ -9,10 +9,10 @@ public sealed class Pacemaker(Committee committee, ILeaderElection leaders, Pace
     // Timeout divisor. Leaves enough time for a reconnected or partly reachable leader.
     private const int LostInTimeout = 8;
 
-    // A sole Byzantine collector could withhold the certificate from the deputy.
+    // Two with takeover, because a single Byzantine collector could withhold the certificate from the deputy.
     private readonly int _firstCollectors = leaders.AllowsTakeover ? 2 : 1;
 
-    // Settings may raise only the base; the cap then follows.
+    // Settings may raise the base timeout without the cap; the cap is then raised to match.
     private ViewTimeout _timeout =
         new(settings.BaseTimeout, settings.MaxTimeout > settings.BaseTimeout ? settings.MaxTimeout : settings.BaseTimeout)
         {
@@ -40,7 +40,7 @@ public sealed class Pacemaker(Committee committee, ILeaderElection leaders, Pace
     /// <summary>Views ended by TC since the start.</summary>
     public long Timeouts { get; private set; }
 
-    /// <summary>Sets the number of disconnected replicas. Their timeouts indicate no slow network.</summary>
+    /// <summary>Sets the number of disconnected replicas. Their timeouts are no sign of a slow network.</summary>
     public void TolerateLost(int replicas) => _timeout = _timeout with { Tolerated = ToleratedWith(replicas, committee) };
 
     /// <summary>Enters a later view; false for any other.</summary>
@@ -88,7 +88,7 @@ public sealed class Pacemaker(Committee committee, ILeaderElection leaders, Pace
         ];
     }
 
-    // More than three undetected dead leaders in a row are rare. Further timeouts indicate too short views, and awaiting f+1 would cost
-    // seconds each on slow machines.
+    // More than three undetected crashed leaders in a row are rare. Further timeouts suggest that views are too short, and waiting for f+1
+    // timeouts before backing off would cost seconds each time on slow machines.
     private static int ToleratedWith(int dead, Committee committee) => Math.Min(committee.OneHonest, 3 + dead);
 }

@@ -1,6 +1,6 @@
 namespace HotStuff.Consensus;
 
-/// <summary>Local pacemaker durations. Differences between replicas cost only speed.</summary>
+/// <summary>Local pacemaker durations. Differences between replicas affect only performance.</summary>
 public sealed record PacemakerSettings
 {
     /// <summary>View timeout without back-off. Positive.</summary>
@@ -28,7 +28,7 @@ public sealed record PacemakerSettings
     public TimeSpan FetchDelay { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// Maximum wait for all recovery responses after an unclean stop; then a quorum suffices. Must be positive and exceed the slowest
+    /// Maximum wait for all recovery responses after an unclean shutdown; then a quorum suffices. Must be positive and exceed the slowest
     /// response.
     /// </summary>
     public TimeSpan RecoveryTimeout { get; init; } = TimeSpan.FromSeconds(3);

@@ -15,8 +15,8 @@ public readonly record struct Suspension(ReplicaId Replica, View Until, byte Fai
 /// <remarks>
 /// <para>
 /// Each block states the exclusions, which voters recompute from parent and view. Replicas with the same chain thus agree on leaders.
-/// Skipping a view excludes its leader. Repeated exclusions grow, so a dead replica costs ever fewer timeouts. Extending a replica's block
-/// clears its failures.
+/// Skipping a view excludes its leader. Repeated exclusions grow, so a crashed replica costs ever fewer timeouts. Extending a replica's
+/// block clears its failures.
 /// </para>
 /// <para>
 /// Only the f longest exclusions apply, so a Byzantine leader cannot exclude all honest ones. Views opened by a TC use plain round robin,

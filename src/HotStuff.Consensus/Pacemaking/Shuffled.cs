@@ -7,8 +7,8 @@ namespace HotStuff.Consensus;
 /// <summary>Rotates leaders in shuffled order and skips recently failed ones.</summary>
 /// <remarks>
 /// <para>
-/// A view's regular leader needs the previous view's QC; its deputy needs a TC. A deputy's block on that QC proves the regular leader
-/// silent or withholding, and excludes it. The two always differ, so withholding never pays.
+/// A view's regular leader needs the previous view's QC; its deputy needs a TC. A deputy's block on that QC shows that the regular leader
+/// was silent or withheld the QC, and excludes that leader. Leader and deputy always differ, so withholding never pays.
 /// </para>
 /// <para>
 /// Voters recompute each header's exclusions, as in <see cref="Reputation"/>. At most f apply: the newest, then the longest. Exclusions do
@@ -114,7 +114,7 @@ public sealed class Shuffled(Committee committee) : ILeaderElection
     private static bool IsCleared(Suspension suspension, Block parent, bool parentFinished) =>
         parentFinished && suspension.Replica == parent.Proposer && suspension.Until < parent.View;
 
-    /// <summary>Staggers expiries, so that dead replicas do not cause consecutive timeouts.</summary>
+    /// <summary>Staggers expiries, so that crashed replicas do not cause consecutive timeouts.</summary>
     private Suspension Suspend(ReplicaId replica, View view, int failures)
     {
         failures = Math.Min(failures, MaxFailures);

@@ -1,9 +1,11 @@
 namespace HotStuff.Consensus;
 
-/// <summary>Stretches all timers where views last long, as over wide networks. It learns from the effects of a replica.</summary>
-/// <remarks>It takes the median of the last good views. Byzantine leaders have too few of them to raise it.</remarks>
+/// <summary>Stretches all timers when views take long, as on wide-area networks. Measures view lengths from a replica's effects.</summary>
+/// <remarks>
+/// Uses the median length of the last successful views. Byzantine leaders lead too few of those views to raise the median.
+/// </remarks>
 /// <param name="settings">The durations for a fast network.</param>
-/// <param name="viewsInTimeout">The usual views that a timeout must cover; 0 never stretches.</param>
+/// <param name="viewsInTimeout">The number of typical views that a timeout must cover; 0 disables stretching.</param>
 internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout)
 {
     private const int Kept = 31;
@@ -19,7 +21,7 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
     /// <summary>The stretched base timeout, or the last view's if that was longer.</summary>
     public TimeSpan Timeout => Stretch(_last > settings.BaseTimeout ? _last : settings.BaseTimeout);
 
-    /// <summary>Follows an effect, and returns it with a stretched duration if it starts a timer.</summary>
+    /// <summary>Observes an effect, and returns it with a stretched duration if it starts a timer.</summary>
     public Effect Follow(Effect effect, TimeSpan now)
     {
         switch (effect)
@@ -36,10 +38,10 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
                 break;
         }
 
-        // The wait for recovery responses is the operator's promise about the network. Waits for lanes are stretched already.
+        // The recovery timeout is the operator's bound on network delay. Waits for lanes are already stretched.
         if (effect is not Effect.StartTimer { Timer.Kind: not (TimerKind.Recovery or TimerKind.Lanes) } start)
             return effect;
-        // These wait for a message on its way, and a view takes a round trip.
+        // These timers wait for a message in flight, and a view takes about one round trip.
         var least = start.Timer.Kind is TimerKind.Delta or TimerKind.Fetch && viewsInTimeout > 0 ? _median : TimeSpan.Zero;
         var after = Stretch(start.After) > least ? Stretch(start.After) : least;
         return after == start.After ? start : start with { After = after };

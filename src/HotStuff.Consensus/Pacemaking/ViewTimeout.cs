@@ -2,8 +2,8 @@ namespace HotStuff.Consensus;
 
 /// <summary>View timeout with exponential back-off.</summary>
 /// <remarks>
-/// Back-off falls per block, not per commit. With several dead leaders, one commit may cover a whole rotation. Counting commits would then
-/// reach the cap despite progress.
+/// Back-off falls per block, not per commit. With several crashed leaders, one commit may cover a whole rotation. Counting commits would
+/// then reach the cap despite progress.
 /// </remarks>
 /// <param name="Base">Duration without back-off.</param>
 /// <param name="Cap">Maximum duration.</param>
@@ -13,7 +13,7 @@ public readonly record struct ViewTimeout(TimeSpan Base, TimeSpan Cap, int Steps
     /// <summary>Growth factor per step.</summary>
     public const double Growth = 1.5;
 
-    /// <summary>Steps without back-off, attributed to dead leaders rather than the network.</summary>
+    /// <summary>Steps without back-off, attributed to crashed leaders rather than the network.</summary>
     public int Tolerated { get; init; }
 
     /// <summary>Current timeout.</summary>
@@ -28,9 +28,9 @@ public readonly record struct ViewTimeout(TimeSpan Base, TimeSpan Cap, int Steps
         }
     }
 
-    /// <summary>Steps up.</summary>
+    /// <summary>Increases the back-off by one step.</summary>
     public ViewTimeout AfterTimeout() => Duration < Cap ? this with { Steps = Steps + 1 } : this;
 
-    /// <summary>Steps down once per block.</summary>
+    /// <summary>Decreases the back-off by one step per block.</summary>
     public ViewTimeout AfterCommit(int blocks) => this with { Steps = Math.Max(0, Steps - blocks) };
 }

@@ -7,8 +7,8 @@ public interface IProtocolRules
     string Name { get; }
 
     /// <summary>
-    /// A view's phases in order, at least one. Each QC starts the next phase. The leader collects votes; the last phase's go to the next
-    /// leader.
+    /// A view's phases in order, at least one. Each QC starts the next phase. The leader collects votes; the last phase's votes go to the
+    /// next leader.
     /// </summary>
     IReadOnlyList<Phase> Phases { get; }
 

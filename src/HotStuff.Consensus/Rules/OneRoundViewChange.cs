@@ -6,7 +6,7 @@ namespace HotStuff.Consensus;
 /// View change of the one-round protocol. A block may be committed without a known QC, so the new leader extends the last votes
 /// (<see cref="StatusCertificate"/>).
 /// </summary>
-/// <remarks>Under other protocols it needs no statuses, refuses no block and shortens no timeout.</remarks>
+/// <remarks>Under other protocols it needs no statuses, rejects no block and shortens no timeout.</remarks>
 internal sealed class OneRoundViewChange(
     Committee committee,
     ReplicaId self,
@@ -34,7 +34,7 @@ internal sealed class OneRoundViewChange(
     public bool NeedsStatuses =>
         rules.CommitsInOneRound && safety.HighTc?.View.Next == pacemaker.View && rules.ViewOpenedBy(safety.HighQc) != pacemaker.View;
 
-    /// <summary>Blocks that a proposal may have to extend. One per replica, so a Byzantine one evicts only its own.</summary>
+    /// <summary>Blocks that a proposal may have to extend. One per replica, so a Byzantine replica evicts only its own.</summary>
     public IEnumerable<BlockId> ExtendableBlocks =>
         safety.Record.LastVoted is { } last ? _forwardedBlocks.Values.Append(last.Block) : _forwardedBlocks.Values;
 

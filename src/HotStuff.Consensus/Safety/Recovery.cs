@@ -103,7 +103,7 @@ internal sealed class Recovery(
         AskToPassFloor();
     }
 
-    /// <summary>Detects a stale record by an own block that it does not cover.</summary>
+    /// <summary>Detects a stale record: this replica proposed a block that the record does not cover.</summary>
     public void DetectLostProposal(Block block)
     {
         if (_nonce is null || block.Proposer != self || Salvage.Proposes(block) || !safety.HasForgotten(block))
@@ -147,12 +147,12 @@ internal sealed class Recovery(
         }
 
         _running = new RecoveryRound(committee, nonce);
-        // After a clean stop no lost signatures are expected, so wait briefly.
+        // After a clean shutdown no lost signatures are expected, so wait briefly.
         outbox.StartTimer(TimerKind.Recovery, _wasCleanStop ? settings.ComplaintRetry : settings.RecoveryTimeout);
         RequestMissing();
     }
 
-    /// <summary>Restarts recovery when a trusted record proves stale.</summary>
+    /// <summary>Restarts recovery when a trusted record turns out to be stale.</summary>
     private void Restart(View lost)
     {
         if (committee.Size == 1)
@@ -198,7 +198,7 @@ internal sealed class Recovery(
         if (floor > _floorOfPeers)
             _floorOfPeers = floor;
 
-        // The response promises no votes below its views, so these must be durable.
+        // The response promises no votes below its views, so its certificates must be durable.
         if (outbox.Persisted != safety.Record)
             outbox.Persist();
     }

@@ -1,6 +1,6 @@
 namespace HotStuff.Consensus;
 
-/// <summary>State that prevents equivocation. Must be flushed before dependent signatures are sent (<see cref="SafetyRules"/>).</summary>
+/// <summary>State that prevents equivocation. Must be durable before dependent signatures are sent (<see cref="SafetyRules"/>).</summary>
 /// <param name="Epoch">The record's epoch.</param>
 /// <param name="LastVote">Highest vote, if any. May be repeated, never contradicted.</param>
 /// <param name="LastProposal">Last own proposal, if any. A zero block id reserves the view for any block.</param>

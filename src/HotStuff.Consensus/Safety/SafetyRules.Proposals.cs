@@ -12,11 +12,11 @@ public sealed partial class SafetyRules
     internal SafetyRecord? WithoutReservation =>
         _reserved is { } view ? Record with { LastProposal = Reservation(view.Previous) } : null;
 
-    /// <summary>The highest view in which it may have proposed.</summary>
+    /// <summary>The highest view in which this replica may have proposed.</summary>
     private View LastProposed =>
         Record.LastProposal is not { View: var last } ? View.Genesis : last == _reserved ? last.Previous : last;
 
-    /// <summary>Whether an own block is newer than the record.</summary>
+    /// <summary>Whether a block that this replica proposed is newer than the record.</summary>
     public bool HasForgotten(Block own) => own.View > Record.Floor && own.View > LastProposed;
 
     /// <summary>Signs a proposal; null if it might equivocate. A stateful signer may also refuse because of an unsent proposal.</summary>

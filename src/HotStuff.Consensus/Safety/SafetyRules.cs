@@ -4,7 +4,7 @@ namespace HotStuff.Consensus;
 
 /// <summary>The only signer of votes, complaints, proposals, statuses and end shares.</summary>
 /// <remarks>
-/// <see cref="Decisions"/> is compiled from the proofs (docs/proofs.md). They assume at most f Byzantine replicas.
+/// <see cref="Decisions"/> is compiled from the Dafny proofs (docs/proofs.md), which assume at most f Byzantine replicas.
 /// <para>
 /// Theorem 1: a view certifies at most one block.
 /// 1. Two QCs of one view and phase share n-2f > f signers, so one is honest.
@@ -46,7 +46,7 @@ public sealed partial class SafetyRules(Committee committee, IProtocolRules rule
 
     internal bool HasReplacedLock => _lowestJustifyView is not null;
 
-    /// <summary>Highest view of a held signature missing from the record, or null.</summary>
+    /// <summary>Highest view of a signature that a peer holds but the record lacks, or null.</summary>
     public View? Forgotten(HeldSignatures held)
     {
         View? forgotten = null;
@@ -121,8 +121,8 @@ public sealed partial class SafetyRules(Committee committee, IProtocolRules rule
     }
 
     /// <summary>
-    /// Signs a first-phase vote, or returns a refusal. The block must be validated, current and in the tree. Persist <see cref="Record"/>
-    /// before sending.
+    /// Signs a first-phase vote, or returns the reason for rejecting the block. The block must be validated, current and in the tree.
+    /// Persist <see cref="Record"/> before sending.
     /// </summary>
     public Refusal? SignVote(Block block, BlockTree tree, out Vote? vote)
     {

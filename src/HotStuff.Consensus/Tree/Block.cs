@@ -12,7 +12,7 @@ namespace HotStuff.Consensus;
 /// </remarks>
 public sealed class Block
 {
-    /// <summary>Maximum bytes besides payload and time.</summary>
+    /// <summary>Maximum bytes excluding payload and time.</summary>
     public const int MaxOverhead = FixedHeader + (byte.MaxValue * SuspensionSize) + Signature.MaxSize + 4;
 
     private const byte Untimed = 1;
@@ -25,7 +25,7 @@ public sealed class Block
     // The last millisecond of the year 9999.
     private const long MaxTime = 253_402_300_799_999;
 
-    // Empty unless the block was decoded from one piece.
+    // Empty unless the block was decoded from one contiguous buffer.
     private readonly ReadOnlyMemory<byte> _whole;
 
     private Block(
@@ -55,7 +55,7 @@ public sealed class Block
         _whole = whole;
     }
 
-    /// <summary>Maximum bytes besides the payload.</summary>
+    /// <summary>Maximum bytes excluding the payload.</summary>
     public static int MaxOverheadOf(ProtocolLimits limits)
     {
         ArgumentNullException.ThrowIfNull(limits);
@@ -89,7 +89,7 @@ public sealed class Block
     /// <summary>SHA-256 of tag, chain and header.</summary>
     public BlockId Id { get; }
 
-    /// <summary>The whole encoding. Each call copies the batches, unless the block was decoded from it.</summary>
+    /// <summary>The whole encoding. Each call copies the batches, unless the block was decoded from one contiguous buffer.</summary>
     public ReadOnlyMemory<byte> Encoded => _whole.IsEmpty ? Payload.Join(Head.Span, Segments) : _whole;
 
     /// <summary>Bytes of the whole encoding.</summary>
@@ -143,7 +143,7 @@ public sealed class Block
         ImmutableArray<Suspension> suspensions = default) =>
         Create(chain, epoch, view, height, null, proposer, justify, segments, suspensions.IsDefault ? [] : suspensions);
 
-    /// <summary>Creates a block. Pass a time exactly if <see cref="ProtocolLimits.TimedBlocks"/> is set.</summary>
+    /// <summary>Creates a block. Pass a time if and only if <see cref="ProtocolLimits.TimedBlocks"/> is set.</summary>
     public static Block Create(
         ChainId chain,
         Epoch epoch,
@@ -156,7 +156,7 @@ public sealed class Block
         ImmutableArray<Suspension> suspensions) =>
         Create(chain, epoch, view, height, time, proposer, justify, segments, suspensions, batchDigests: false);
 
-    /// <summary>Creates a block, of version 3 with <paramref name="batchDigests"/>, which needs a time.</summary>
+    /// <summary>Creates a block. With <paramref name="batchDigests"/> the block has version 3, which requires a time.</summary>
     internal static Block Create(
         ChainId chain,
         Epoch epoch,

@@ -78,8 +78,8 @@ public sealed class BlockTree
         [.. Uncommitted(tip).SelectMany(ancestor => ancestor.Segments, (_, segment) => segment.Key)];
 
     /// <summary>
-    /// Whether the block or an ancestor closes the epoch. Commands certified above it reopen the epoch: that quorum runs the first release,
-    /// which ignores changes.
+    /// Whether the block or an ancestor closes the epoch. Commands certified above it reopen the epoch: that quorum runs data format 1
+    /// (commit 3908e13), which ignores epoch changes.
     /// </summary>
     public bool IsClosed(Block block) => _nodes[block.Id].IsClosed;
 
@@ -115,7 +115,8 @@ public sealed class BlockTree
     }
 
     /// <summary>
-    /// Moves the root and returns the newly committed blocks, oldest first. Returns none for a non-descendant, which the protocol excludes.
+    /// Moves the root and returns the newly committed blocks, oldest first. Returns none for a non-descendant, which the protocol rules
+    /// out.
     /// </summary>
     public ImmutableArray<Block> Commit(Block block)
     {

@@ -1,6 +1,6 @@
 namespace HotStuff.Consensus;
 
-/// <summary>Proposals awaiting their parents. Bounded per proposer, so a Byzantine one evicts only its own.</summary>
+/// <summary>Proposals awaiting their parents. Bounded per proposer, so a Byzantine proposer evicts only its own.</summary>
 internal sealed class Orphans
 {
     public const int MostOfProposer = 4;
@@ -37,7 +37,7 @@ internal sealed class Orphans
         var certified = new HashSet<BlockId>();
         foreach (var block in blocks.OrderByDescending(block => block.Height))
         {
-            // Statuses certify nothing. In the one-round protocol they follow each turn of a replica that is behind.
+            // Statuses certify nothing. In the one-round protocol they justify the block after each view led by a lagging replica.
             if (block.Justify.Statement.Phase != Phase.Status || certified.Contains(block.Id))
                 certified.Add(block.Parent);
         }

@@ -2,10 +2,10 @@ using System.Security.Cryptography;
 
 namespace HotStuff.Consensus;
 
-/// <summary>The batches of a block. Their bytes need not lie in one piece.</summary>
+/// <summary>The batches of a block. Their bytes need not be contiguous.</summary>
 internal static class Payload
 {
-    /// <summary>Copies the batches into one array, behind a prefix.</summary>
+    /// <summary>Copies the batches into one array, after a prefix.</summary>
     public static byte[] Join(ReadOnlySpan<byte> prefix, IReadOnlyList<CommandSegment> segments)
     {
         var bytes = GC.AllocateUninitializedArray<byte>(prefix.Length + segments.Sum(segment => segment.Encoded.Length));
@@ -16,7 +16,7 @@ internal static class Payload
         return bytes;
     }
 
-    /// <summary>Whether the batches have this length, and could be read from one piece within these limits.</summary>
+    /// <summary>Whether the batches have this total length, and would be valid within these limits if read from one buffer.</summary>
     public static bool IsValid(IReadOnlyList<CommandSegment> segments, int length, ProtocolLimits limits) =>
         segments.Sum(segment => (long)segment.Encoded.Length) == length
         && segments.Sum(segment => (long)segment.Count) <= limits.MaxBlockCommands
@@ -31,7 +31,9 @@ internal static class Payload
         return new Digest(hash.GetHashAndReset());
     }
 
-    /// <summary>SHA-256 of a salt and the batches' encodings, each with its <see cref="CommandSegment.BodyDigest"/> for its body.</summary>
+    /// <summary>
+    /// SHA-256 of a salt and the batches' encodings, each with its <see cref="CommandSegment.BodyDigest"/> in place of its body.
+    /// </summary>
     /// <remarks>A batch's header tells whether a proof follows, so no two lists of batches give the same input.</remarks>
     public static Digest DigestOfBatches(IEnumerable<CommandSegment> segments, ReadOnlySpan<byte> salt = default)
     {

@@ -48,7 +48,7 @@ public sealed record Committee
             _members = members;
     }
 
-    /// <summary>A chainless committee of 1 to <see cref="MaxSize"/> members, for computing thresholds.</summary>
+    /// <summary>A committee, without a chain, of 1 to <see cref="MaxSize"/> members, for computing thresholds.</summary>
     public static Committee Of(string protocol, int size) =>
         new(default, Epoch.Genesis, size) { Resilience = ProtocolRules.ResilienceOf(protocol) };
 
