@@ -58,7 +58,7 @@ internal sealed class CatchUp : IDisposable
     {
         switch (input)
         {
-            // A request from before the last snapshot would fetch another snapshot.
+            // A request made before the last snapshot was fetched would fetch another snapshot.
             case SyncInput.FetchBlocks fetch when IsIdle && fetch.Wanted.Above >= _lastSnapshot:
                 _downloader.Begin(new Descent(_setup, fetch.Wanted, _offers, Keep));
                 break;
@@ -90,7 +90,7 @@ internal sealed class CatchUp : IDisposable
             WakeBy(deadline);
     }
 
-    /// <summary>Returns the download itself while it lasts, then its successor, or null at the end of the fetch.</summary>
+    /// <summary>Returns the same download while it is running, then its successor, or null at the end of the fetch.</summary>
     private Download? Continue(Download download) => download switch
     {
         Descent descent => Continue(descent),
@@ -129,7 +129,8 @@ internal sealed class CatchUp : IDisposable
         if (_downloader.Fill())
             return descent;
 
-        // No peer has delivered. Fewer offers do if the other peers lack the blocks, or have been silent for too long to be merely slow.
+        // No peer has delivered. Fewer than f+1 offers suffice if the other peers lack the blocks, or have been silent for too long to be
+        // merely slow.
         if (_stall?.Above != descent.Above)
             _stall = (descent.Above, Now);
         var isHopeless = _downloader.IsScarce || Now - _stall.Value.Since >= TimeoutsOfStall * _setup.RequestTimeout;
@@ -198,7 +199,9 @@ internal sealed class CatchUp : IDisposable
         ? MessageVerifier.VerifyRoot(chunks.Attempt.Certificate, block)
         : null;
 
-    /// <summary>Makes all peers keep the checkpoint, also those that get no other request. No manifest has this piece.</summary>
+    /// <summary>
+    /// Makes all peers keep the checkpoint, including peers that get no other request. The requested piece exists in no manifest.
+    /// </summary>
     private void Remind(SnapshotAttempt attempt)
     {
         if (Now < _nextReminder)

@@ -16,10 +16,10 @@ internal sealed record CatchUpSetup
 
     public required int MaxResponseBytes { get; init; }
 
-    /// <summary>The shortest wait before another peer is asked.</summary>
+    /// <summary>The minimum timeout before another peer is asked.</summary>
     public required TimeSpan RequestTimeout { get; init; }
 
-    /// <summary>Limit of blocks in one fetch.</summary>
+    /// <summary>Maximum number of blocks in one fetch.</summary>
     public required int MaxBlocks { get; init; }
 
     public required int ParallelRequests { get; init; }
@@ -32,7 +32,7 @@ internal interface IFetchStore
 
     Block? Find(BlockId id);
 
-    /// <summary>Stores certified blocks. It may ignore those up to <see cref="CommittedHeight"/>.</summary>
+    /// <summary>Stores certified blocks. The store may ignore blocks up to <see cref="CommittedHeight"/>.</summary>
     void Put(IReadOnlyList<Block> blocks);
 
     /// <summary>Starts or resumes storing the chunks of a snapshot.</summary>

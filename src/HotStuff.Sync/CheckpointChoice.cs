@@ -2,13 +2,14 @@ namespace HotStuff.Sync;
 
 /// <summary>Chooses the snapshot to download, and remembers the attempts that were abandoned since the last successful fetch.</summary>
 /// <remarks>
-/// The highest checkpoint comes first. A snapshot is abandoned when f+1 peers lack it, since its only source may be a slow liar. Faulty
-/// peers could abuse both rules:
+/// The highest checkpoint is tried first. A snapshot is abandoned when f+1 peers lack it, since its only source may be a slow, faulty peer.
+/// Faulty peers could abuse both rules:
 /// <list type="bullet">
-/// <item>They may know a certificate for a snapshot that all honest peers have dropped. So peers take turns after a failed offer.</item>
+/// <item>They may know a certificate for a snapshot that all honest peers have dropped. So after a failed offer, the other peers' offers
+/// are tried first.</item>
 /// <item>
-/// Together with one lagging peer, they can claim to lack every snapshot. So each attempt lasts as long as all earlier ones of the same
-/// peer together, and one of them is long enough for the download.
+/// Together with one lagging peer, they can claim to lack every snapshot. So each attempt lasts as long as all earlier attempts with the
+/// same peer together, and eventually one is long enough for the download.
 /// </item>
 /// </list>
 /// </remarks>

@@ -1,10 +1,10 @@
 namespace HotStuff.Sync;
 
-/// <summary>The one download loop: it chooses peers, fills the window of requests, and handles timeouts and failures.</summary>
+/// <summary>The loop that runs every download: it chooses peers, fills the window of requests, and handles timeouts and failures.</summary>
 /// <remarks>
-/// A request is first <em>timely</em>, and takes a place in the window. After <see cref="PeerShares.Timeout"/> it is <em>overdue</em>:
-/// another peer gets its part, and its own peer gets no more requests. After <see cref="PeerShares.ExpiryOf"/> it is <em>lost</em>. A late
-/// response is still used, because on a slow link all responses are late.
+/// A request is first <em>timely</em>, and takes a slot in the window. After <see cref="PeerShares.Timeout"/> it is <em>overdue</em>: its
+/// part is requested from another peer, and the slow peer gets no more requests. After <see cref="PeerShares.ExpiryOf"/> it is
+/// <em>lost</em>. A late response is still used, because on a slow link all responses are late.
 /// </remarks>
 internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<SyncEffect> emit)
 {
@@ -50,7 +50,7 @@ internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<Sy
     /// <summary>Charges the time since the last call to the peers that the download waited for, and handles timeouts.</summary>
     public void AdvanceTo(TimeSpan now)
     {
-        // A longer step is a pause of this process, and no fault of the peers.
+        // A longer gap means that this process was paused, which is not the peers' fault.
         var waited = now - Now < peers.Timeout ? now - Now : peers.Timeout;
         Now = now;
         if (_inFlight.Count == 0)
@@ -112,7 +112,7 @@ internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<Sy
 
         if (outcome.Then is { } next)
         {
-            // The part stays due at its first time, so that a peer cannot hold it for a timeout per piece.
+            // The part keeps its original deadline, so that a peer cannot take a full timeout for each piece.
             Send(request, next);
             return;
         }

@@ -1,8 +1,8 @@
 namespace HotStuff.Sync;
 
 /// <summary>
-/// The certified checkpoint that each peer has offered in place of pruned blocks. Offers outlast a fetch, because on a slow link they
-/// arrive after it has failed.
+/// The certified checkpoint that each peer has offered in place of pruned blocks. Offers are kept across fetches, because on a slow link
+/// they arrive after the fetch has failed.
 /// </summary>
 internal sealed class Offers(CatchUpSetup setup)
 {
@@ -11,7 +11,7 @@ internal sealed class Offers(CatchUpSetup setup)
     public IReadOnlyList<Offer> Above(Height height) =>
         [.. _byPeer.Where(offer => offer.Value.Value.Height > height).Select(offer => new Offer(offer.Key, offer.Value))];
 
-    /// <summary>Verifies an offer; false if it is forged. One of an epoch that is not known yet is skipped.</summary>
+    /// <summary>Verifies an offer; false if it is forged. An offer of an epoch that is not known yet is skipped.</summary>
     public bool TryAdd(ReplicaId peer, Unverified<CheckpointCertificate> offered)
     {
         if (setup.VerifierOf(offered.Value.Statement.Epoch) is not { } verifier)

@@ -1,7 +1,7 @@
 namespace HotStuff.Sync;
 
 /// <summary>The peers that have failed one download, because they lack its data or leave requests unanswered.</summary>
-/// <remarks>A failed peer is asked again only after another one has delivered. So a download that no peer serves comes to an end.</remarks>
+/// <remarks>A failed peer is asked again only after another one has delivered. So a download that no peer serves terminates.</remarks>
 internal sealed class PeerFailures(int maxLosses)
 {
     private readonly Dictionary<ReplicaId, Failure> _failures = [];

@@ -3,14 +3,14 @@ namespace HotStuff.Sync;
 /// <summary>Decides the order in which peers are asked, and how long they have to respond.</summary>
 /// <remarks>
 /// Peers get equal shares of time, not of requests. A peer is charged for the time that the replica waits for it, and the peer with the
-/// least debt is asked next. So fast peers serve most requests, and f slow ones hold a download up for f/(n-1) of its time at most. No
-/// peer can add to the debt of another, or save up credit.
+/// least debt is asked next. So fast peers serve most requests, and f slow ones take at most f/(n-1) of a download's time. No peer can add
+/// to the debt of another, or save up credit.
 /// </remarks>
 internal sealed class PeerShares(ReplicaId self, TimeSpan minTimeout)
 {
     private const int MaxStretch = 64;
 
-    // One small response does not end the allowance for large ones.
+    // Decays slowly, so that one small, fast response does not shorten the timeout for large ones.
     private const double Decay = 0.75;
 
     private readonly Dictionary<ReplicaId, Share> _shares = [];
@@ -22,7 +22,7 @@ internal sealed class PeerShares(ReplicaId self, TimeSpan minTimeout)
     /// <summary>The f of a committee that consists of this replica and its connected peers.</summary>
     public int MaxFaulty => (Connected.Count + 1) / 3;
 
-    /// <summary>The wait before another peer is asked. It grows on slow links, but only if f+1 peers respond slowly.</summary>
+    /// <summary>The timeout before another peer is asked. It grows on slow links, but only if f+1 peers respond slowly.</summary>
     public TimeSpan Timeout => Bounded(2 * _responseTime);
 
     public void Connect(IEnumerable<ReplicaId> peers)
@@ -31,7 +31,7 @@ internal sealed class PeerShares(ReplicaId self, TimeSpan minTimeout)
         UpdateTimeout();
     }
 
-    /// <summary>The wait before a request counts as lost. It doubles with each consecutive loss.</summary>
+    /// <summary>The timeout after which a request counts as lost. It doubles with each consecutive loss.</summary>
     public TimeSpan ExpiryOf(ReplicaId peer, int losses) =>
         Bounded(Max(Timeout, 2 * Of(peer).ResponseTime) * Math.Min(Math.Pow(2, losses), MaxStretch));
 
@@ -44,7 +44,9 @@ internal sealed class PeerShares(ReplicaId self, TimeSpan minTimeout)
 
     public void Charge(ReplicaId peer, TimeSpan time) => Of(peer).Debt += time;
 
-    /// <summary>Orders the peers that can serve a download by their debt, including that expected for their requests in flight.</summary>
+    /// <summary>
+    /// Orders the peers that can serve a download by their debt, including the debt expected for their requests in flight.
+    /// </summary>
     public IEnumerable<ReplicaId> Rank(IReadOnlyList<ReplicaId> candidates, Func<ReplicaId, int> inFlight, int window)
     {
         if (candidates.Count == 0)

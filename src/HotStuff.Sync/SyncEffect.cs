@@ -6,7 +6,7 @@ internal abstract record SyncEffect
     /// <summary>Sends a request to a peer.</summary>
     public sealed record Send(ReplicaId To, SyncRequest Request) : SyncEffect;
 
-    /// <summary>Asks for <see cref="SyncInput.Woken"/>, in place of any earlier such request.</summary>
+    /// <summary>Asks for <see cref="SyncInput.Woken"/> at this time, replacing any earlier such request.</summary>
     public sealed record WakeAt(TimeSpan Time) : SyncEffect;
 
     /// <summary>Hands blocks to the protocol, oldest first. The host confirms with <see cref="SyncInput.BlocksTaken"/>.</summary>

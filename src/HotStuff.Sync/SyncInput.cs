@@ -3,7 +3,7 @@ namespace HotStuff.Sync;
 /// <summary>An input of <see cref="CatchUp"/>.</summary>
 internal abstract record SyncInput
 {
-    /// <summary>The protocol misses blocks. It repeats the request, which is ignored while a fetch runs.</summary>
+    /// <summary>The protocol is missing blocks. It repeats the request, which is ignored while a fetch runs.</summary>
     public sealed record FetchBlocks(Effect.FetchBlocks Wanted) : SyncInput;
 
     /// <summary>The executor lacks the state below the stored blocks, and needs a snapshot. It repeats the request, too.</summary>
@@ -18,6 +18,6 @@ internal abstract record SyncInput
     /// <summary>The peers that are connected from now on.</summary>
     public sealed record Connected(IReadOnlyCollection<ReplicaId> Peers) : SyncInput;
 
-    /// <summary>The time of a <see cref="SyncEffect.WakeAt"/> has come.</summary>
+    /// <summary>The time of a <see cref="SyncEffect.WakeAt"/> has been reached.</summary>
     public sealed record Woken : SyncInput;
 }

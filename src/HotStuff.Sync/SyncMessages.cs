@@ -22,7 +22,7 @@ internal abstract record SyncRequest : SyncMessage
 
     public sealed record Chunk(Digest Snapshot, int Index) : OfSnapshot(Snapshot);
 
-    /// <summary>Entries of a paged checkpoint. <paramref name="Runs"/> is an encoded <see cref="States.PageRequest"/>.</summary>
+    /// <summary>Entries of an incremental snapshot. <paramref name="Runs"/> is an encoded <see cref="States.PageRequest"/>.</summary>
     public sealed record Pages(Digest Snapshot, ReadOnlyMemory<byte> Runs) : OfSnapshot(Snapshot);
 }
 
@@ -36,6 +36,8 @@ internal abstract record SyncResponse : SyncMessage
     /// <summary>The certificate is that of the last block.</summary>
     public sealed record Range(ImmutableArray<Unverified<Block>> OldestFirst, Unverified<QuorumCertificate>? Certificate) : SyncResponse;
 
-    /// <summary>Bytes of a snapshot. <paramref name="Total"/> is the length of the manifest in its pieces, and otherwise 0.</summary>
+    /// <summary>
+    /// Bytes of a snapshot. <paramref name="Total"/> is the manifest's full length in a piece of a manifest, and otherwise 0.
+    /// </summary>
     public sealed record Piece(ReadOnlyMemory<byte> Bytes, int Total = 0) : SyncResponse;
 }

@@ -15,14 +15,14 @@ internal sealed class Descent(CatchUpSetup setup, Effect.FetchBlocks wanted, Off
     private bool _isObsolete;
     private bool _hadRanges;
 
-    // The last blocks before a pause are empty, so a mean would say little.
+    // The size of the largest block. The last blocks before the cluster idles are empty, so the mean would be misleading.
     private int _largestBytes = 1;
 
     public override bool IsPatient => false;
 
     public Height Above => wanted.Above;
 
-    /// <summary>The height above which a checkpoint is of use. The protocol may have committed blocks since it asked.</summary>
+    /// <summary>The height above which a checkpoint is useful. The protocol may have committed blocks since its request.</summary>
     public Height Floor => setup.Store.CommittedHeight > Above ? setup.Store.CommittedHeight : Above;
 
     /// <summary>The number of blocks that were found and not yet taken.</summary>
@@ -56,7 +56,9 @@ internal sealed class Descent(CatchUpSetup setup, Effect.FetchBlocks wanted, Off
         return (new Part(request, response => Accept(peer, head, response)), () => _asked = _asked == head ? null : _asked);
     }
 
-    /// <summary>Returns a download of the gap by height, once, if the gap is known, large, and within the limit of a fetch.</summary>
+    /// <summary>
+    /// Returns a download of the gap by height, at most once, if the gap is known, large, and within the block limit of a fetch.
+    /// </summary>
     public RangeDownload? TakeRanges(PeerShares peers)
     {
         if (_hadRanges || _lowest is not { } lowest)
@@ -88,7 +90,7 @@ internal sealed class Descent(CatchUpSetup setup, Effect.FetchBlocks wanted, Off
             return Outcome.Invalid;
 
         keep([.. chain.Select(block => block.Value)]);
-        // Commits or a snapshot have overtaken this fetch. The protocol asks again if it still misses blocks.
+        // Commits or a snapshot have overtaken this fetch. The protocol asks again if blocks are still missing.
         _isObsolete |= chain[^1].Value.Height <= Above || setup.Store.Find(head) is null;
         return Outcome.Accepted;
     }

@@ -4,12 +4,12 @@ namespace HotStuff.Sync;
 internal abstract class Download : IDisposable
 {
     /// <summary>
-    /// Whether the download waits for slow peers, because starting again is costly. Otherwise it ends when every peer has failed once, and
-    /// its parts must accept responses after the end.
+    /// Whether the download waits for slow peers, because restarting is costly. Otherwise it ends when every peer has failed once, and its
+    /// parts must accept responses that arrive after it has ended.
     /// </summary>
     public virtual bool IsPatient => true;
 
-    /// <summary>Limit of timely requests; null for the configured one.</summary>
+    /// <summary>Maximum number of requests in flight that are not overdue; null for the configured limit.</summary>
     public virtual int? Window => null;
 
     /// <summary>Does the local work that is due, such as storing verified data.</summary>
@@ -25,7 +25,7 @@ internal abstract class Download : IDisposable
     {
     }
 
-    /// <summary>The release of a part that several peers may have at once.</summary>
+    /// <summary>The release action for a part that may be requested from several peers at once.</summary>
     protected static void NoReservation()
     {
     }
@@ -33,15 +33,15 @@ internal abstract class Download : IDisposable
 
 internal enum Progress
 {
-    /// <summary>It needs responses.</summary>
+    /// <summary>The download needs responses.</summary>
     Waiting,
 
-    /// <summary>It has more local work, and needs another call of <see cref="Download.Advance"/>.</summary>
+    /// <summary>The download has more local work, and needs another call of <see cref="Download.Advance"/>.</summary>
     Working,
 
     Complete,
 
-    /// <summary>No response can complete it.</summary>
+    /// <summary>No response can complete the download.</summary>
     Failed,
 }
 
@@ -60,8 +60,9 @@ internal enum Verdict
 }
 
 /// <summary>The result of a response.</summary>
-/// <param name="Verdict">Whether it was of use.</param>
-/// <param name="Then">The next piece of data that can be verified only as a whole. The same peer is asked, so that a liar is known.</param>
+/// <param name="Verdict">Whether the response was useful.</param>
+/// <param name="Then">The request for the next piece, if the data can be verified only as a whole. The same peer is asked, so that invalid
+/// data can be blamed on it.</param>
 internal readonly record struct Outcome(Verdict Verdict, Part? Then = null)
 {
     public static Outcome Accepted => new(Verdict.Accepted);

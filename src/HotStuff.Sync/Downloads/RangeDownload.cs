@@ -2,11 +2,11 @@ namespace HotStuff.Sync;
 
 /// <summary>
 /// Fills a large gap of a <see cref="Sync.Descent"/> with committed blocks, by height and from several peers at once. Each response has a
-/// certificate for its last block, so a liar cannot fill the store. The descent then connects the ranges, and fetches any holes.
+/// certificate for its last block, so a faulty peer cannot fill the store. The descent then connects the ranges, and fetches any holes.
 /// </summary>
 internal sealed class RangeDownload : Download
 {
-    // Blocks per request: few enough to use all peers, yet many, because peers limit the rate of their responses.
+    // Blocks per request: few enough to use all peers, but not fewer, because peers rate-limit their responses.
     private const int MinRangeBlocks = 64;
     private const int MaxRangeBlocks = 512;
     private const int Ranges = 8;
@@ -50,7 +50,7 @@ internal sealed class RangeDownload : Download
         if (untrusted is not SyncResponse.Range response || response.OldestFirst.Length > request.Count)
             return Outcome.Invalid;
 
-        // A certificate of an epoch that is not known here yet cannot be judged.
+        // A certificate of an epoch that this replica does not know yet cannot be verified.
         if (response.Certificate is not { } certificate || _setup.VerifierOf(certificate.Value.Statement.Epoch) is not { } verifier)
         {
             // The peer may have other ranges. This one is left to the descent if f+1 peers lack it: it is pruned, or not committed.
@@ -71,8 +71,9 @@ internal sealed class RangeDownload : Download
     }
 
     /// <summary>
-    /// The rest of a range may just lack a certificate. If all of it is missing, higher ranges are useless: they are not committed either,
-    /// or they cannot be connected. A liar that hides its checkpoint could otherwise have the whole pruned chain asked for.
+    /// The remainder of a started range may just lack a certificate. If a whole range is missing, higher ranges are useless: they are not
+    /// committed either, or they cannot be connected. Otherwise a faulty peer that hides its checkpoint could make this replica request the
+    /// whole pruned chain.
     /// </summary>
     private void GiveUp(Range lacking) =>
         _lowestFirst.RemoveAll(range => range == lacking || (!lacking.IsBegun && range.First > lacking.First));

@@ -18,7 +18,7 @@ internal abstract class SnapshotDownload(SnapshotAttempt attempt) : Download
     });
 }
 
-/// <summary>Fetches the manifest. Its pieces cannot be verified singly, so each peer that is asked sends a copy of its own.</summary>
+/// <summary>Fetches the manifest. Its pieces cannot be verified individually, so each peer that is asked must send all of them.</summary>
 internal sealed class ManifestDownload(SnapshotAttempt attempt) : SnapshotDownload(attempt)
 {
     public override int? Window => 1;
@@ -138,7 +138,7 @@ internal sealed class PageDownload(SnapshotAttempt attempt, Verified<Block> root
         if (piece.Bytes.Length != Math.Min(Attempt.Limits.SnapshotChunkBytes, group.MissingBytes - copy.WrittenCount))
             return Outcome.Invalid;
 
-        // A long page takes several pieces, which cannot be verified singly.
+        // A long page takes several pieces, which cannot be verified individually.
         copy.Write(piece.Bytes.Span);
         return copy.WrittenCount < group.MissingBytes ? Outcome.Accepted with { Then = PieceAfter(group, copy) }
             : group.Take(copy.WrittenMemory) ? Outcome.Accepted

@@ -9,7 +9,7 @@ internal sealed class Survey(Offers offers, Height above) : Download
 
     public override int? Window => int.MaxValue;
 
-    /// <summary>Whether the executor needs the snapshot, and not the protocol.</summary>
+    /// <summary>Whether the snapshot is for the executor rather than the protocol.</summary>
     public bool IsForState { get; init; }
 
     public IReadOnlyList<Offer> Offers => offers.Above(above);

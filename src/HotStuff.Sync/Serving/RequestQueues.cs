@@ -2,7 +2,7 @@ namespace HotStuff.Sync;
 
 /// <summary>
 /// Limits the rate of each peer's requests, because small requests cause large responses. Excess requests wait in a bounded queue: a fast
-/// honest peer would take dropped ones for failures. The host calls <see cref="BeginInterval"/> when <see cref="TakeTimer"/> says so.
+/// honest peer would treat dropped requests as failures. The host calls <see cref="BeginInterval"/> when <see cref="TakeTimer"/> says so.
 /// </summary>
 internal sealed class RequestQueues<T>(Action<T> serve)
 {
@@ -39,7 +39,7 @@ internal sealed class RequestQueues<T>(Action<T> serve)
         }
     }
 
-    /// <summary>Whether the host must start the timer of an interval. An idle server needs none.</summary>
+    /// <summary>Whether the host must start the interval timer. An idle server needs none.</summary>
     public bool TakeTimer()
     {
         var starts = _hasServed && !_timerRuns;

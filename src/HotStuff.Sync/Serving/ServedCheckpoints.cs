@@ -2,15 +2,17 @@ namespace HotStuff.Sync;
 
 /// <summary>
 /// Checkpoints that peers are fetching. They and the blocks above them are not pruned: checkpoints can follow each other faster than a
-/// large state crosses the network. Thread-safe.
+/// large state can be transferred. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Each peer holds one checkpoint, so that a faulty peer cannot displace that of an honest one. It could ask for ever, so a checkpoint
-/// stays only until the later blocks may take about as much disk space as the state.
+/// Each peer pins one checkpoint, so that a faulty peer cannot displace an honest peer's. A faulty peer could keep asking indefinitely, so
+/// a checkpoint is kept only until the later blocks may take about as much disk space as the state.
 /// </remarks>
 internal sealed class ServedCheckpoints(TimeProvider time)
 {
-    /// <summary>How often a fetching replica repeats its interest, because it asks for nothing while it copies its own pages.</summary>
+    /// <summary>
+    /// How often a fetching replica sends a keep-alive request, because it requests nothing while it copies pages from its own disk.
+    /// </summary>
     public static readonly TimeSpan Reminder = TimeSpan.FromSeconds(5);
 
     private const int MinLaterCheckpoints = 4;
@@ -20,10 +22,10 @@ internal sealed class ServedCheckpoints(TimeProvider time)
     private readonly Lock _gate = new();
     private readonly Dictionary<ReplicaId, (Height Checkpoint, long Asked)> _holds = [];
 
-    // By checkpoint and not by peer, so that asking for another one in between renews nothing.
+    // Counted per checkpoint and not per peer, so that requesting another checkpoint in between does not reset the count.
     private readonly Dictionary<Height, long> _checkpointsLeft = [];
 
-    /// <summary>Notes a request for a checkpoint. The size of its state is asked for only the first time.</summary>
+    /// <summary>Notes a request for a checkpoint. The size of its state is computed only on the first request.</summary>
     public void Note(ReplicaId peer, Height checkpoint, ProtocolLimits limits, Func<long> stateBytes)
     {
         lock (_gate)

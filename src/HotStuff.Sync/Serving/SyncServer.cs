@@ -3,8 +3,8 @@ namespace HotStuff.Sync;
 /// <summary>Answers untrusted requests for blocks and snapshots, in the node and in the simulator.</summary>
 /// <param name="store">The source of the data.</param>
 /// <param name="limitsIn">The limits of a known epoch.</param>
-/// <param name="maxBytesIn">Limit of block bytes in a response that begins with a block of an epoch.</param>
-/// <param name="served">Learns which checkpoints peers are fetching.</param>
+/// <param name="maxBytesIn">Maximum block bytes in a response, given the epoch of its first block.</param>
+/// <param name="served">Records which checkpoints peers are fetching.</param>
 internal sealed class SyncServer(
     IServedStore store, Func<Epoch, ProtocolLimits> limitsIn, Func<Epoch, int> maxBytesIn, ServedCheckpoints? served)
 {
