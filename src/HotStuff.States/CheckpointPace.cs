@@ -1,15 +1,17 @@
 namespace HotStuff.States;
 
-/// <summary>Lets the checkpoint thread rest most of the time while commands come, so that processor and disk stay theirs.</summary>
-/// <remarks>A lower priority would never let a checkpoint end on a busy machine, and no blocks would be pruned.</remarks>
+/// <summary>Throttles the checkpoint thread while commands are arriving, to leave most CPU time and disk bandwidth to them.</summary>
+/// <remarks>
+/// With a lower thread priority instead, a checkpoint would never finish on a busy machine, and no blocks would be pruned.
+/// </remarks>
 internal sealed class CheckpointPace(TimeProvider time, Action<TimeSpan> rest)
 {
-    // The thread rests so many times as long as it has worked.
+    // The thread sleeps three times as long as it has worked.
     private const int Rest = 3;
 
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(2);
 
-    // A longer step has waited for something else.
+    // Caps the pause: a longer step was blocked on something else.
     private static readonly TimeSpan LongestSlice = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(1);
 

@@ -3,12 +3,12 @@ using System.Buffers;
 namespace HotStuff.States;
 
 /// <summary>
-/// The state machine's part of a snapshot, read from a copy of the database on the checkpoint thread. It begins once the writer has made
-/// that copy.
+/// The state machine's part of a snapshot, read from a copy of the database on the checkpoint thread. The snapshot begins once the writer
+/// has made that copy.
 /// </summary>
 /// <param name="linked">Opens the copy, and waits for the writer if needed.</param>
 /// <param name="begin">Begins the snapshot of the opened copy.</param>
-/// <param name="end">Runs after the copy is closed, and learns whether the last piece was written.</param>
+/// <param name="end">Runs after the copy is closed, and is told whether the last piece was written.</param>
 internal sealed class CheckpointSnapshot(Func<IEntryDatabase> linked, Func<IEntryDatabase, IStateSnapshot> begin, Action<bool> end)
     : IStateSnapshot
 {
@@ -67,7 +67,7 @@ internal sealed class CopiedEntries(IEntryDatabase copy, CheckpointPace? pace, C
     }
 }
 
-/// <summary>Rests between pieces. The client table and unchanged pages come from no cursor.</summary>
+/// <summary>Throttles between pieces, because the client table and unchanged pages are not read through a cursor.</summary>
 internal sealed class PacedSnapshot(IStateSnapshot snapshot, CheckpointPace pace) : IStateSnapshot
 {
     public bool WriteNext(IBufferWriter<byte> destination, int bytes)

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace HotStuff.States;
 
 /// <summary>
-/// The entries of checkpoints of pages. The snapshot has the index, and a database that is named after its block has the entries. The
-/// database is complete before the snapshot exists, unless it is being fetched. Thread-safe.
+/// Stores the entries of incremental snapshots (paged checkpoints). The snapshot holds the page index, and a database named after the
+/// snapshot's block holds the entries. Except during a fetch, the database is complete before the snapshot exists. Thread-safe.
 /// </summary>
 internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, ChainId chain, Func<Epoch, ProtocolLimits> limitsIn)
     : IDisposable
@@ -13,7 +13,7 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
     private const string Fetching = "fetching";
     private const string Pruned = "pruned";
 
-    // Sources of pages for a fetch: the furthest interrupted fetch, and the replica's own last entries.
+    // Local sources of pages for a fetch: the interrupted fetch that got furthest, and this replica's last entries.
     private const string Interrupted = "source-interrupted";
     private const string Own = "source-own";
 
@@ -23,26 +23,26 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
     private volatile bool _isFetching;
     private bool _isClosed;
 
-    /// <summary>Learns of damage that <see cref="Read"/> meets. The replica's present entries may share the file.</summary>
+    /// <summary>Called when <see cref="Read"/> finds corruption. The replica's live entries may share the corrupt file.</summary>
     public Action<Exception> Damaged { get; init; } = _ => { };
 
-    /// <summary>Without peers nothing repairs a checkpoint, so a start leaves damaged ones to the operator.</summary>
+    /// <summary>Without peers a checkpoint cannot be repaired, so startup leaves damaged checkpoints to the operator.</summary>
     public bool HasPeers { get; init; } = true;
 
-    /// <summary>The last damage that kept a checkpoint from being restored.</summary>
+    /// <summary>Describes the last damage that prevented a checkpoint from being restored.</summary>
     public string? Damage { get; private set; }
 
-    /// <summary>Whether this class may have made a database of that name.</summary>
+    /// <summary>Whether this class may have created a database of that name.</summary>
     public static bool IsOwn(string name) => IsKept(name) || name == Pruned;
 
-    /// <summary>Whether a database must survive a start.</summary>
+    /// <summary>Whether a database must survive a restart.</summary>
     public static bool IsKept(string name) =>
         name is Fetching or Interrupted or Own || (name.StartsWith(Prefix, StringComparison.Ordinal) && !name.Contains('.'));
 
     public static string NameOf(Height height, BlockId block) =>
         string.Create(CultureInfo.InvariantCulture, $"{Prefix}{height.Number:d19}-{block.Hash.ToString()[..16]}");
 
-    /// <summary>Whether the snapshot is here, and has an index of pages.</summary>
+    /// <summary>Whether the snapshot is stored locally and holds a page index.</summary>
     public bool IsPaged(SnapshotManifest manifest)
     {
         using var snapshot = snapshots.Open(manifest.Digest);
@@ -56,7 +56,7 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
         }
     }
 
-    /// <summary>Whether the entries of the snapshot are here.</summary>
+    /// <summary>Whether the snapshot's entries are stored locally.</summary>
     public bool Has(SnapshotManifest manifest) => disk.Has(NameOf(manifest));
 
     /// <summary>Enumerating throws <see cref="InvalidDataException"/> if the snapshot is damaged or gone.</summary>
@@ -90,10 +90,11 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
         }
     }
 
-    /// <summary>Copies a checkpoint's entries to a free name; false if they are absent or damaged.</summary>
+    /// <summary>Copies a checkpoint's entries to an unused name; false if they are absent or damaged.</summary>
     /// <param name="manifest">The checkpoint.</param>
-    /// <param name="name">The copy.</param>
-    /// <param name="verify">The index, if the files are suspect. The copy then shares none of them.</param>
+    /// <param name="name">The name of the copy.</param>
+    /// <param name="verify">The page index to verify against, if the files are suspect. The copy then shares no files with the
+    /// checkpoint.</param>
     public bool TryLink(SnapshotManifest manifest, string name, IEnumerable<Page>? verify)
     {
         lock (_gate)
@@ -132,7 +133,7 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
             _reserved.Add(name);
     }
 
-    /// <summary>Deletes a reserved database, unless its snapshot exists or is complete and on its way to the store.</summary>
+    /// <summary>Deletes a reserved database, unless its snapshot exists or is complete and about to be stored.</summary>
     public void Release(string name, bool isComplete)
     {
         lock (_gate)
@@ -153,7 +154,7 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
         }
     }
 
-    /// <summary>Deletes the entries of snapshots that are gone. Only one thread calls it.</summary>
+    /// <summary>Deletes the entries of snapshots that no longer exist. Called by only one thread.</summary>
     public void Prune()
     {
         while (true)
@@ -161,7 +162,7 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
             lock (_gate)
             {
                 string[] stored = [.. snapshots.All.Select(snapshot => NameOf(snapshot.Manifest))];
-                // Snapshots are stored in order, so one above the newest may still come.
+                // Snapshots are stored in order, so a database above the newest snapshot may still get its snapshot.
                 var older = disk.Names.Where(name => IsKept(name) && name.StartsWith(Prefix, StringComparison.Ordinal)
                     && string.CompareOrdinal(name, stored.LastOrDefault()) < 0);
                 if (older.Except([.. stored, .. _reserved], StringComparer.Ordinal).FirstOrDefault() is not { } unused)
@@ -170,12 +171,12 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
                 disk.Replace(unused, Pruned);
             }
 
-            // Deleting large files is slow, so it holds no lock.
+            // Deleting large files is slow, so it happens outside the lock.
             disk.Delete(Pruned);
         }
     }
 
-    /// <summary>Deletes the remains of fetches, once the state is whole without them.</summary>
+    /// <summary>Deletes the leftovers of fetches, once the state is complete without them.</summary>
     public void DropSources()
     {
         lock (_gate)
@@ -185,7 +186,7 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
         }
     }
 
-    /// <summary>Begins to fetch the entries of a snapshot that is here. An earlier fetch must be disposed.</summary>
+    /// <summary>Starts fetching the entries of a locally stored snapshot. Any earlier fetch must be disposed first.</summary>
     public PageFetch Fetch(SnapshotManifest manifest)
     {
         lock (_gate)
@@ -235,7 +236,7 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
         }
     }
 
-    // Files can be damaged outside of all pages, and the next compaction would fail on them.
+    // Copies page by page, because files can be corrupt outside of all pages, and the next compaction would fail on them.
     private bool TryCopy(IEntryDatabase database, string name, IEnumerable<Page> pages)
     {
         using var finder = new PageFinder(database);

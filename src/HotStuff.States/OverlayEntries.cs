@@ -2,13 +2,13 @@ using System.Runtime.ExceptionServices;
 
 namespace HotStuff.States;
 
-/// <summary>The entries of a database, with the changes that it does not have yet. Used on the executor's thread.</summary>
-/// <param name="database">The entries of the last written batch.</param>
-/// <param name="copy">All entries in memory, which then answer reads; null for a state on disk.</param>
-/// <param name="failed">Gets the exception of a failed read.</param>
+/// <summary>The entries of a database, overlaid with the changes not yet written to it. Used on the executor's thread.</summary>
+/// <param name="database">The entries as of the last write batch.</param>
+/// <param name="copy">An in-memory copy of all entries, which then serves reads; null for a state on disk.</param>
+/// <param name="failed">Receives the exception of a failed read.</param>
 internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? copy, Action<Exception> failed) : IEntries
 {
-    // Overlays that the writer has, oldest first.
+    // Overlays handed to the writer, oldest first.
     private readonly List<Overlay> _frozen = [];
     private EntryTable _changes = new();
     private byte[] _value = [];
@@ -18,7 +18,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
 
     public long Count => copy?.Count ?? OpenCursor().CountAll();
 
-    /// <summary>Memory of the changes since the last <see cref="Freeze"/>.</summary>
+    /// <summary>Memory used by the changes since the last <see cref="Freeze"/>.</summary>
     public long ChangedBytes => _changes.Bytes;
 
     /// <summary>Keys that were read from the database since the last <see cref="Freeze"/>.</summary>
@@ -78,7 +78,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
 
     public void ThrowIfFailed() => _failure?.Throw();
 
-    /// <summary>Begins a new overlay, and returns the last one for the writer.</summary>
+    /// <summary>Starts a new overlay, and returns the previous one for the writer.</summary>
     public Overlay Freeze()
     {
         _frozen.Add(new Overlay(_changes));
@@ -86,7 +86,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
         return _frozen[^1];
     }
 
-    /// <summary>Frees the overlays that the database has.</summary>
+    /// <summary>Frees the overlays that have been written to the database.</summary>
     public void DropWritten()
     {
         while (_frozen is [{ IsWritten: true }, ..])
@@ -132,7 +132,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
     }
 }
 
-/// <summary>Changes that no command touches any more.</summary>
+/// <summary>A frozen set of changes, which commands no longer modify.</summary>
 internal sealed class Overlay(EntryTable changes)
 {
     private volatile bool _isWritten;
@@ -141,7 +141,7 @@ internal sealed class Overlay(EntryTable changes)
 
     public bool IsWritten => _isWritten;
 
-    /// <summary>Writes the changes and the progress after them as one batch.</summary>
+    /// <summary>Writes the changes and the resulting progress record as one write batch.</summary>
     public void WriteTo(IEntryDatabase database, ReadOnlySpan<byte> progress)
     {
         using var batch = database.Begin(progress);

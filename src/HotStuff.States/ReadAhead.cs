@@ -1,25 +1,27 @@
 namespace HotStuff.States;
 
-/// <summary>Reads the keys of a block's commands before it is executed, so the executor finds them in the cache. Thread-safe.</summary>
+/// <summary>
+/// Prefetches the keys of a block's commands before the block is executed, so the executor finds them in the cache. Thread-safe.
+/// </summary>
 internal sealed class ReadAhead(IStoredMachine machine, IReplicaStore store) : IDisposable
 {
     // A disk serves several reads at once.
     private const int Threads = 4;
     private const int CommandsPerThread = 64;
 
-    // Later blocks are skipped, because the executor reads faster than these threads.
+    // Blocks queued per thread. Further blocks are skipped, because the executor is then ahead of these threads.
     private const int MostBlocks = 4;
 
-    // The heights of so many blocks that were read are remembered.
+    // The number of prefetched blocks whose heights are remembered.
     private const int Remembered = 4096;
 
-    // Failures cost only time: the executor meets them again.
+    // Failures are ignored: they cost only time, and the executor runs into them again.
     private readonly Worker[] _workers = [.. Enumerable.Range(0, Threads).Select(_ => new Worker("state reader", _ => { }))];
     private readonly ReaderWriterLockSlim _reading = new();
     private readonly long[] _read = new long[Remembered];
     private volatile IEntryDatabase? _database;
 
-    /// <summary>Changes the database, and waits until no thread reads the old one.</summary>
+    /// <summary>Switches to another database, and waits until no thread reads the old one.</summary>
     public void Use(IEntryDatabase? database)
     {
         _database = database;
@@ -27,7 +29,7 @@ internal sealed class ReadAhead(IStoredMachine machine, IReplicaStore store) : I
         _reading.ExitWriteLock();
     }
 
-    /// <summary>Reads for a block that is voted on. The threads share its commands.</summary>
+    /// <summary>Prefetches for a block that is being voted on. Its commands are divided among the threads.</summary>
     public void Add(Block block)
     {
         if (_database is null || Array.Exists(_workers, worker => worker.Count >= MostBlocks))
@@ -38,10 +40,10 @@ internal sealed class ReadAhead(IStoredMachine machine, IReplicaStore store) : I
             _workers[(block.Height.Number + share) % Threads].Run(() => Read(block, share, threads));
     }
 
-    /// <summary>Reads for the committed blocks that an executor has yet to catch up with. Each thread takes whole blocks.</summary>
+    /// <summary>Prefetches for the committed blocks that the executor has not reached yet. Each thread takes whole blocks.</summary>
     public void Follow(Height executed)
     {
-        // The executor is about to read for the next block itself.
+        // Skips the next block, whose keys the executor is about to read itself.
         var last = Math.Min(store.CommittedHeight.Number, executed.Number + (Threads * MostBlocks));
         for (var number = executed.Number + 2; number <= last && _database is not null; number++)
         {

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace HotStuff.States;
 
-/// <summary>A moment at which a replica writes its state.</summary>
+/// <summary>A point in writing the state at which a test can crash the replica.</summary>
 internal enum StatePoint
 {
     BeforeBatch,
@@ -11,19 +11,20 @@ internal enum StatePoint
 }
 
 /// <summary>
-/// Writes overlays to the database on a thread of its own, while commands go on. The blocks are the database's log: a start executes those
-/// after the last batch again. Called on the executor's thread.
+/// Writes overlays to the database on its own thread, while commands continue. The blocks serve as the database's log: startup re-executes
+/// the blocks after the last write batch. Called on the executor's thread.
 /// </summary>
 internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKeys, Action<Exception> failed) : IDisposable
 {
-    // Overlays that may wait for the writer. They bound the memory, and the blocks that a start executes.
+    // Maximum overlays queued for the writer. This bounds the memory use and the number of blocks that startup re-executes.
     private const int MostOverlays = 3;
 
-    // After a start the cache is empty, and so many reads take up to a second. Batches for their sake keep a distance.
+    // Write after at least 4,000 reads, at most once per second, to keep restarts short: with a cold cache, that many reads take up to a
+    // second.
     private const int MostReads = 4_000;
     private static readonly TimeSpan ReadingTime = TimeSpan.FromSeconds(1);
 
-    // Each batch has the whole client table, which can have many megabytes. So many bytes of it cost as much as one read.
+    // Each write batch includes the whole client table, which can take many megabytes. This many bytes of it cost as much as one read.
     private const int ProgressBytesOfRead = 4096;
 
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(50);
@@ -38,11 +39,11 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
     private long _written;
     private volatile int _progressBytes;
 
-    /// <summary>Writes the changes if they are many, or if executing their blocks again would delay a start.</summary>
+    /// <summary>Writes the changes if they are large, or if re-executing their blocks would delay a restart.</summary>
     public void AfterBlock(Block block, OverlayEntries entries)
     {
         entries.DropWritten();
-        // Reading a block from the store takes about as long as 20 commands, and so do 5 KB of it.
+        // Loading a block from the store takes about as long as 20 commands, plus the same again for each 5 KB.
         _work += 20 + block.CommandCount + (block.Size / 256);
         var hasRead = entries.Reads >= MostReads + (_progressBytes / ProgressBytesOfRead) && _thread.Count == 0
             && TimeProvider.System.GetElapsedTime(_written) >= ReadingTime;
@@ -51,7 +52,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         Pace(entries.Database);
     }
 
-    /// <summary>Hands the changes to the writer. The task ends when they are written, and linked under <paramref name="link"/>.</summary>
+    /// <summary>Hands the changes to the writer. The task completes when they are written and <paramref name="link"/> has run.</summary>
     public Task Write(OverlayEntries entries, Action<IEntryDatabase>? link = null)
     {
         _thread.WaitFor(MostOverlays - 1);
@@ -64,7 +65,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         {
             try
             {
-                // A batch after a lost one would make a state that never existed.
+                // A write batch after a lost one would produce a state that never existed.
                 if (_hasFailed || _isEnding)
                     return;
                 _hasFailed = true;
@@ -89,7 +90,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
     /// <summary>Blocks until all overlays are written.</summary>
     public void Drain() => _thread.WaitFor(0);
 
-    /// <summary>Drops the overlays that wait. The next start executes their blocks again.</summary>
+    /// <summary>Drops the queued overlays. The next startup re-executes their blocks.</summary>
     public void Dispose()
     {
         _isEnding = true;
@@ -104,14 +105,17 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         _progressBytes = _progress.WrittenCount;
         while (database.Backlog >= 1 && !_isEnding)
             Thread.Sleep(LongestPause);
-        // Commits are not flushed. After a loss of power the blocks would end below the state, which would then be useless.
+        // Commits are not fsynced. After a power loss the stored blocks could end below the state's height, which would make the state
+        // useless.
         setup.Store.Flush();
         setup.Passes(StatePoint.BeforeBatch);
         overlay.WriteTo(database, _progress.WrittenSpan);
         setup.Passes(StatePoint.AfterBatch);
     }
 
-    /// <summary>Slows commands down while the disk is behind. Many short pauses spare them one long wait for a full queue.</summary>
+    /// <summary>
+    /// Applies backpressure to commands while the disk is behind. Many short pauses avoid one long stall when the queue is full.
+    /// </summary>
     private void Pace(IEntryDatabase database)
     {
         if (!setup.HasThreads || TimeProvider.System.GetElapsedTime(_paused) < LongestPause / 5)

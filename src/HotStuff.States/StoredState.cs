@@ -2,17 +2,19 @@ using System.Runtime.ExceptionServices;
 
 namespace HotStuff.States;
 
-/// <summary>Keeps the entries of a <see cref="ReplicatedState"/> in a database, and takes its snapshots from copies of that.</summary>
+/// <summary>
+/// Keeps the entries of a <see cref="ReplicatedState"/> in a database, and takes its snapshots from copies of that database.
+/// </summary>
 /// <remarks>
-/// A state on disk always has a database. A state in memory has one only for checkpoints of pages, and reads it only when it starts. Called
-/// on the executor's thread, unless a member says otherwise.
+/// A state on disk always has a database. A state in memory has one only for incremental snapshots, and reads it only at startup. Called on
+/// the executor's thread, unless a member says otherwise.
 /// </remarks>
 internal sealed class StoredState : IDisposable
 {
     private const string Live = "live";
     private const string Next = "next";
 
-    // A digest takes a pass over all entries, during which commands wait.
+    // A digest takes a scan of all entries, during which commands wait.
     private const long MostDigestBytes = 32 * 1024 * 1024;
 
     private readonly Setup _setup;
@@ -44,32 +46,32 @@ internal sealed class StoredState : IDisposable
     /// <summary>The dependencies. The state machine must be an <see cref="IStoredMachine"/> in its initial state.</summary>
     public sealed record Setup(ReplicatedState State, ChainId Chain, IReplicaStore Store, IStateDisk Disk, bool IsOnDisk)
     {
-        /// <summary>Without threads all work is done at once, so runs can be replayed.</summary>
+        /// <summary>Without threads all work is done synchronously, so runs can be replayed.</summary>
         public bool HasThreads { get; init; } = true;
 
         /// <summary>Whether other replicas can repair a checkpoint.</summary>
         public bool HasPeers { get; init; } = true;
 
-        /// <summary>Bytes of changes that make a batch.</summary>
+        /// <summary>Bytes of changes that trigger a write batch.</summary>
         public long BatchBytes { get; init; } = 32 * 1024 * 1024;
 
-        /// <summary>Commands that make a batch. A start executes at most about so many again.</summary>
+        /// <summary>The number of commands that triggers a write batch. Startup re-executes at most about this many.</summary>
         public long BatchCommands { get; init; } = 250_000;
 
-        /// <summary>Lets a test end the process at a write.</summary>
+        /// <summary>Lets a test crash the process at a write.</summary>
         public Action<StatePoint> Passes { get; init; } = _ => { };
     }
 
     /// <summary>Thread-safe.</summary>
     public Checkpoints Checkpoints { get; }
 
-    /// <summary>Must run all calls to the snapshots of <see cref="BeginSnapshot"/>.</summary>
+    /// <summary>All calls to the snapshots from <see cref="BeginSnapshot"/> must run on this thread.</summary>
     public Worker CheckpointThread { get; }
 
     /// <summary>Runs on any thread after a failure, which <see cref="ThrowIfFailed"/> then throws.</summary>
     public Action? Failed { get; set; }
 
-    /// <summary>Whether a digest of the state would hold up commands only briefly. In memory it is always made.</summary>
+    /// <summary>Whether computing a digest of the state would block commands only briefly. Always true for a state in memory.</summary>
     public bool HasDigest => !_setup.IsOnDisk || _overlay?.Bytes <= MostDigestBytes;
 
     /// <summary>Whether snapshots come from <see cref="BeginSnapshot"/>.</summary>
@@ -78,8 +80,8 @@ internal sealed class StoredState : IDisposable
     private bool IsPaged => _setup.State.Limits.PagedCheckpoints;
 
     /// <summary>
-    /// Goes on with the last batch, if its block is committed and it is not suspect. Otherwise it calls <paramref name="restore"/>, which
-    /// may <see cref="TryRestore"/> snapshots.
+    /// Resumes from the last write batch, if its block is committed and the database is not suspect. Otherwise calls
+    /// <paramref name="restore"/>, which may call <see cref="TryRestore"/>.
     /// </summary>
     public void Start(Action restore)
     {
@@ -102,7 +104,7 @@ internal sealed class StoredState : IDisposable
             CheckpointThread.Run(Checkpoints.Prune);
     }
 
-    /// <summary>Restores a snapshot; false if it has an index of pages, and its entries are absent or damaged.</summary>
+    /// <summary>Restores a snapshot; false if it holds a page index and its entries are absent or damaged.</summary>
     /// <exception cref="InvalidDataException">The snapshot is invalid or unreadable.</exception>
     public bool TryRestore(SnapshotManifest manifest, Stream snapshot)
     {
@@ -127,7 +129,7 @@ internal sealed class StoredState : IDisposable
         return true;
     }
 
-    /// <summary>Call it after each block, and after its snapshot has begun.</summary>
+    /// <summary>Call it after each block, once the block's snapshot, if any, has begun.</summary>
     public void AfterBlock(Block block)
     {
         ThrowIfFailed();
@@ -140,10 +142,12 @@ internal sealed class StoredState : IDisposable
             _writer.AfterBlock(block, _overlay);
     }
 
-    /// <summary>Reads the keys of a block that will probably be executed. Thread-safe.</summary>
+    /// <summary>Prefetches the keys of a block that will probably be executed. Thread-safe.</summary>
     public void ReadAhead(Block block) => _readAhead?.Add(block);
 
-    /// <summary>Begins the snapshot after the last block. Reading it throws <see cref="InvalidDataException"/> if it is given up.</summary>
+    /// <summary>
+    /// Begins the snapshot after the last block. Reading it throws <see cref="InvalidDataException"/> if it is abandoned.
+    /// </summary>
     public IStateSnapshot BeginSnapshot(CancellationToken cancellation)
     {
         AddDatabase();
@@ -188,16 +192,16 @@ internal sealed class StoredState : IDisposable
         CheckpointThread.Run(Checkpoints.DropSources);
     }
 
-    /// <summary>Makes the next start go back to a checkpoint. Thread-safe.</summary>
+    /// <summary>Makes the next startup fall back to a checkpoint. Thread-safe.</summary>
     public void Distrust() => _setup.Disk.IsSuspect = true;
 
     /// <summary>Throws the first failure of a read or of another thread.</summary>
     public void ThrowIfFailed() => _failure?.Throw();
 
-    /// <summary>Blocks until all batches are written.</summary>
+    /// <summary>Blocks until all write batches are written.</summary>
     public void Drain() => _writer.Drain();
 
-    /// <summary>Call it once no actor runs any more.</summary>
+    /// <summary>Call it after all actors have stopped.</summary>
     public void Dispose()
     {
         _ending.Cancel();
@@ -209,7 +213,7 @@ internal sealed class StoredState : IDisposable
         _ending.Dispose();
     }
 
-    /// <summary>An operator's copies and <c>lost+found</c> stay.</summary>
+    /// <summary>Whether this class created the name. An operator's copies and <c>lost+found</c> are left alone.</summary>
     private static bool IsOwn(string name) => name.Split('.') is [var stem, .. var endings]
         && (stem is Live or Next || stem.StartsWith("whole-", StringComparison.Ordinal) || Checkpoints.IsOwn(stem))
         && Array.TrueForAll(endings, ending => ending is "tmp" or "deleted");
@@ -342,7 +346,7 @@ internal sealed class StoredState : IDisposable
         return copy;
     }
 
-    /// <summary>The newest index below a height, with the keys changed since; null if a full pass is necessary or cheaper.</summary>
+    /// <summary>The newest index below a height, with the keys changed since; null if a full scan is necessary or cheaper.</summary>
     private (IEnumerable<Page>, IEnumerable<byte[]>)? FindEarlier(Height height)
     {
         if (_setup.Store.Snapshots.All.LastOrDefault(snapshot => snapshot.Height < height)?.Manifest is not { } earlier)
@@ -362,7 +366,7 @@ internal sealed class StoredState : IDisposable
         }
         catch (StoreException)
         {
-            // The damage shows again after the next start.
+            // The damage will be detected again after the next restart.
         }
 
         Failed?.Invoke();

@@ -1,15 +1,15 @@
 namespace HotStuff.States;
 
 /// <summary>A thread that runs jobs in order. It sleeps without spinning, and starts with its first job.</summary>
-/// <param name="name">The thread's name; null to run each job at once on the caller's thread, as seeded tests need.</param>
-/// <param name="failed">Gets a job's exception. Later jobs still run.</param>
+/// <param name="name">The thread's name; null to run each job synchronously on the caller's thread, as seeded tests need.</param>
+/// <param name="failed">Receives a job's exception. Later jobs still run.</param>
 internal sealed class Worker(string? name, Action<Exception> failed) : IDisposable
 {
     private readonly Queue<Action> _jobs = new();
     private Thread? _thread;
     private bool _isEnding;
 
-    /// <summary>Jobs that wait or run.</summary>
+    /// <summary>Jobs that are queued or running.</summary>
     public int Count
     {
         get
@@ -19,7 +19,7 @@ internal sealed class Worker(string? name, Action<Exception> failed) : IDisposab
         }
     }
 
-    /// <summary>Jobs that come after <see cref="Dispose"/> are dropped.</summary>
+    /// <summary>Jobs submitted after <see cref="Dispose"/> are dropped.</summary>
     public void Run(Action job)
     {
         if (name is null)
@@ -41,7 +41,7 @@ internal sealed class Worker(string? name, Action<Exception> failed) : IDisposab
         }
     }
 
-    /// <summary>Blocks until at most so many jobs are left.</summary>
+    /// <summary>Blocks until at most the given number of jobs are left.</summary>
     public void WaitFor(int left)
     {
         lock (_jobs)
@@ -51,7 +51,7 @@ internal sealed class Worker(string? name, Action<Exception> failed) : IDisposab
         }
     }
 
-    /// <summary>Finishes the jobs and ends the thread.</summary>
+    /// <summary>Finishes the queued jobs and stops the thread.</summary>
     public void Dispose()
     {
         lock (_jobs)

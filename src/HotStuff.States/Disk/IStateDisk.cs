@@ -7,7 +7,7 @@ internal interface IStateDisk
     IReadOnlyList<string> Names { get; }
 
     /// <summary>
-    /// Whether the next start must distrust the entries: a read has failed, or the state differs from that of the other replicas.
+    /// Whether the next startup must not trust the entries: a read has failed, or the state differs from that of the other replicas.
     /// </summary>
     bool IsSuspect { get; set; }
 
@@ -16,39 +16,39 @@ internal interface IStateDisk
 
     IEntryDatabase OpenToRead(string name);
 
-    /// <summary>The new name must be free.</summary>
+    /// <summary>The new name must be unused.</summary>
     void Rename(string name, string newName);
 
     /// <summary>Deletes a database, if it exists.</summary>
     void Delete(string name);
 }
 
-/// <summary>Ordered entries, and the progress of the state that they belong to. One thread writes, and any thread reads.</summary>
+/// <summary>Ordered entries, and the progress record of their state. One thread writes, and any thread reads.</summary>
 internal interface IEntryDatabase : IEntrySource, IDisposable
 {
     /// <summary>Size on disk.</summary>
     long Bytes { get; }
 
-    /// <summary>Unmerged batches, as a share of the most that reads can bear.</summary>
+    /// <summary>The write batches that await compaction, as a fraction of the maximum that reads can tolerate.</summary>
     double Backlog { get; }
 
     /// <summary>Copies a key's value to the start of the buffer, which grows if needed. Returns its length; negative if absent.</summary>
     int Read(ReadOnlySpan<byte> key, ref byte[] buffer);
 
-    /// <summary>The latest progress that a batch had; null if none.</summary>
+    /// <summary>The progress record of the latest write batch that had one; null if none.</summary>
     byte[]? ReadProgress();
 
-    /// <summary>Opens a cursor for one pass, which leaves the cache to commands.</summary>
+    /// <summary>Opens a cursor for a single scan. It does not fill the cache, which is left to commands.</summary>
     IEntryCursor OpenPass(CancellationToken cancellation);
 
-    /// <summary>Begins a batch, with the state's progress unless that is empty.</summary>
+    /// <summary>Begins a write batch, which includes the state's progress record unless that is empty.</summary>
     IEntryBatch Begin(ReadOnlySpan<byte> progress);
 
-    /// <summary>Makes a copy under a free name. The copy shares all files of entries.</summary>
+    /// <summary>Makes a copy under an unused name. The copy shares all data files with this database.</summary>
     void Link(string name);
 }
 
-/// <summary>Changes in ascending order of keys. They are written together or not at all.</summary>
+/// <summary>A write batch: changes in ascending key order, written atomically.</summary>
 internal interface IEntryBatch : IDisposable
 {
     void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
@@ -99,7 +99,7 @@ internal static class StateDisks
 {
     public static bool Has(this IStateDisk disk, string name) => disk.Names.Contains(name, StringComparer.Ordinal);
 
-    /// <summary>Renames a database, and deletes any other of the new name.</summary>
+    /// <summary>Renames a database, deleting any database that already has the new name.</summary>
     public static void Replace(this IStateDisk disk, string name, string newName)
     {
         disk.Delete(newName);

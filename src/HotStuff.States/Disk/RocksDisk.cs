@@ -2,13 +2,15 @@ using RocksDbSharp;
 
 namespace HotStuff.States;
 
-/// <summary>A directory with a RocksDB in each subdirectory. They share one cache. The directory is made when first needed.</summary>
+/// <summary>
+/// A directory with one RocksDB database per subdirectory. The databases share one cache. The directory is created on first use.
+/// </summary>
 internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
 {
     private const ulong MiB = 1024 * 1024;
     private const string SuspectFile = "suspect";
 
-    // A deletion begins with a rename, so no database is ever there in part.
+    // A deletion begins with a rename, so a partly deleted database never exists under its own name.
     private const string Deleted = ".deleted";
 
     // With a truncated MANIFEST, RocksDB silently opens an older state. The seal holds a closed database's MANIFEST length.
@@ -55,7 +57,7 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
         Directory.Move(PathOf(name), PathOf(newName));
     });
 
-    /// <summary>Notes the length of a closed database's MANIFEST, unless it has a seal.</summary>
+    /// <summary>Records the length of a closed database's MANIFEST, unless the database already has a seal.</summary>
     public void Seal(string name)
     {
         if (!File.Exists(SealOf(name)))
@@ -91,14 +93,14 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
         return true;
     });
 
-    /// <summary>The format of the files that batches and compactions write.</summary>
+    /// <summary>The format of the table files that write batches and compactions produce.</summary>
     public T WithTables<T>(T options)
         where T : Options<T>
     {
         var tables = new BlockBasedTableOptions()
             .SetBlockCache(_cache.Value)
             .SetFilterPolicy(BloomFilterPolicy.Create(10, false))
-            // Indexes and filters grow with the state, so they live in the cache, in small parts.
+            // Indexes and filters grow with the state, so they live in the cache, in small partitions.
             .SetIndexType(BlockBasedTableIndexType.TwoLevelIndex)
             .SetCacheIndexAndFilterBlocks(true)
             .SetPinL0FilterAndIndexBlocksInCache(true);
@@ -116,10 +118,12 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
             : StoreErrors.Unwritable(directory, cause);
     }
 
-    /// <summary>Merges run only as fast as batches require. Bursts would take the processor and the disk from commands.</summary>
+    /// <summary>
+    /// Rate-limits compactions to what the write batches require. Bursts would take CPU time and disk bandwidth from commands.
+    /// </summary>
     private static DbOptions WithSteadyMerges(DbOptions options)
     {
-        // RocksDB tunes the rate between a twentieth of this and all of it.
+        // RocksDB tunes the rate between 5% and 100% of this value.
         const long MostBytesPerSecond = 400 * (long)MiB;
         var limiter = Native.Instance.rocksdb_ratelimiter_create_auto_tuned(MostBytesPerSecond, refill_period_us: 2_000, fairness: 10);
         Native.Instance.rocksdb_options_set_ratelimiter(options.Handle, limiter);
@@ -146,9 +150,9 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
         .SetMaxOpenFiles(mostFiles)
         .SetMaxBackgroundCompactions(1)
         .SetLevel0FileNumCompactionTrigger(RocksEntries.FilesToMerge)
-        // Each merge of batches writes the level below them again, so that level stays small.
+        // Each compaction of level 0 rewrites the level below it, so keep that level small.
         .SetMaxBytesForLevelBase(64 * MiB)
-        // One large flush at the end of a file would hold up the flushes of votes.
+        // One large fsync at the end of a file would delay the fsyncs of votes.
         .SetBytesPerSync(1 * MiB)
         .SetMaxManifestFileSize(1 * MiB)
         .SetInfoLogLevel(InfoLogLevel.Warn)
@@ -169,7 +173,7 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
     }
 }
 
-/// <summary>Errors about damaged entries. Unlike a damaged store, they need no operator but for a new start.</summary>
+/// <summary>Errors about damaged entries. Unlike a damaged store, they only require the operator to restart the replica.</summary>
 internal static class StateErrors
 {
     public static StoreException Damaged(string what, string how, Exception? cause = null) => new(

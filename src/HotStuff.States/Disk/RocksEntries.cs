@@ -3,13 +3,16 @@ using RocksDbSharp;
 
 namespace HotStuff.States;
 
-/// <summary>Entries in a RocksDB. Keys that begin with 0 have the progress, and an entry's key follows the byte 1.</summary>
+/// <summary>
+/// Entries in a RocksDB database. Keys with the prefix byte 0 hold the progress record, and entry keys have the prefix byte 1.
+/// </summary>
 /// <remarks>
-/// Batches are sorted already, so each becomes a table file that RocksDB ingests. That is atomic, and needs neither a log nor a memtable.
+/// Write batches are already sorted, so each becomes a table file that RocksDB ingests. That is atomic, and needs neither a log nor a
+/// memtable.
 /// </remarks>
 internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb database) : IEntryDatabase
 {
-    /// <summary>Files in level 0 at which RocksDB merges them.</summary>
+    /// <summary>The number of level-0 files that triggers a compaction.</summary>
     public const int FilesToMerge = 4;
 
     // A read looks at the filter of each file in level 0, and a seek reads a block of each.
@@ -18,7 +21,8 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
 
     private const byte ProgressKey = 0;
 
-    // RocksDB copies a value several times, so a large progress goes in pieces. Each has its number in the key. The last is shorter.
+    // RocksDB copies a value several times, so a large progress record is split into pieces, numbered in their keys. The last piece is
+    // shorter than this.
     private const int ProgressPieceBytes = 256 * 1024;
     private const byte EntryPrefix = 1;
     private const int KeyBytes = 1 + IStateStore.MaxKeyBytes + 1;
@@ -36,7 +40,7 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
 
     public long Bytes => Property("rocksdb.live-sst-files-size");
 
-    // After a failed compaction the files stay. The next batch reports the failure.
+    // After a failed compaction the files remain, so report no backlog. The next write batch reports the failure.
     public double Backlog => Property("rocksdb.background-errors") > 0
         ? 0
         : Math.Max(0, Property("rocksdb.num-files-at-level0") - UsualFiles) / (double)(MostFiles - UsualFiles);
@@ -103,7 +107,7 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
 
     private static byte[] ProgressKeyOf(int piece) => [ProgressKey, (byte)(piece >> 8), (byte)piece];
 
-    // A seek beyond the longest key ends at the same entry without its further bytes.
+    // Truncates an overlong seek key, which still finds the same entry.
     private static Span<byte> Prefixed(ReadOnlySpan<byte> key, Span<byte> buffer)
     {
         var length = Math.Min(key.Length, buffer.Length - 1);
@@ -202,7 +206,7 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
 
         public void Open(ReadOnlySpan<byte> progress)
         {
-            // A crash during ingestion leaves a second name of a live file. Writing to it would destroy that file.
+            // A crash during ingestion leaves a hard link to a live file at this path. Writing to the link would destroy that file.
             owner._disk.Change(() => File.Delete(path));
             Native.Instance.rocksdb_sstfilewriter_open(_file.Handle, path, out var error);
             owner.Check(error);

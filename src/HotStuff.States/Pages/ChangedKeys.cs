@@ -2,7 +2,9 @@ using System.Buffers;
 
 namespace HotStuff.States;
 
-/// <summary>The keys of the latest batches, in memory. Without them a checkpoint reads all entries. Thread-safe.</summary>
+/// <summary>
+/// The keys changed by the latest write batches, in memory. Without them a checkpoint must read all entries. Thread-safe.
+/// </summary>
 internal sealed class ChangedKeys
 {
     private const long MostBytes = 64 * 1024 * 1024;
@@ -21,7 +23,7 @@ internal sealed class ChangedKeys
         }
     }
 
-    /// <summary>Begins again with the state at a height.</summary>
+    /// <summary>Restarts tracking from the state at a height.</summary>
     public void Reset(Height height)
     {
         lock (_gate)
@@ -31,7 +33,7 @@ internal sealed class ChangedKeys
         }
     }
 
-    /// <summary>Notes the batch that ends at a height.</summary>
+    /// <summary>Records the keys of the write batch that ends at a height.</summary>
     public void Add(Height height, EntryTable changes)
     {
         var keys = new ArrayBufferWriter<byte>();
@@ -47,7 +49,7 @@ internal sealed class ChangedKeys
         }
     }
 
-    /// <summary>The keys that may differ between two heights, in order; null if they are unknown or more than wanted.</summary>
+    /// <summary>The keys that may differ between two heights, in order; null if they are unknown or more than the given limit.</summary>
     public IEnumerable<byte[]>? Between(Height earlier, Height later, long most)
     {
         lock (_gate)

@@ -5,22 +5,22 @@ namespace HotStuff.States;
 
 /// <summary>A page in the index of a checkpoint: all entries with a common prefix (docs/states.md, "Pages").</summary>
 /// <remarks>
-/// The bits of a key are a 1 before each byte, and a 0 at its end. A set of entries above <see cref="MaxBytes"/> is cut where two
-/// neighbouring keys have the fewest bits in common. So equal states have equal pages, however they came about.
+/// A key is read as a bit string, with a 1 before each byte and a 0 at the end. A set of entries larger than <see cref="MaxBytes"/> is
+/// split where two adjacent keys have the shortest common prefix. So equal states have equal pages, regardless of their history.
 /// </remarks>
-/// <param name="Start">The first key, up to the byte that has the first bit behind the prefix.</param>
-/// <param name="Bits">The length of the prefix. For a single entry it is the whole key.</param>
-/// <param name="Length">The bytes of the entries: key length (LEB128), key, value length, value.</param>
+/// <param name="Start">The first key, truncated after the byte that contains the first bit beyond the prefix.</param>
+/// <param name="Bits">The length of the prefix in bits. For a single entry the prefix is the whole key.</param>
+/// <param name="Length">The size in bytes of the encoded entries: key length (LEB128), key, value length, value.</param>
 /// <param name="Digest">SHA-256 of these bytes.</param>
 internal sealed record Page(byte[] Start, int Bits, int Length, Digest Digest)
 {
-    /// <summary>The most bytes of a page with several entries. Certified snapshots depend on it.</summary>
+    /// <summary>The maximum size of a page with several entries. Certified snapshots depend on this value.</summary>
     public const int MaxBytes = 4096;
 
-    /// <summary>The most bytes of a page with one entry.</summary>
+    /// <summary>The maximum size of a page with one entry.</summary>
     public const int MaxSingleBytes = IStateStore.MaxKeyBytes + IStateStore.MaxValueBytes + (2 * Varint.MaxSize);
 
-    /// <summary>About the size of a page in the index.</summary>
+    /// <summary>The approximate size of a page's record in the index.</summary>
     public const int IndexBytes = 42;
 
     private const int BitsOfByte = 9;
@@ -47,7 +47,9 @@ internal sealed record Page(byte[] Start, int Bits, int Length, Digest Digest)
             yield return TryRead(reader) ?? throw new InvalidDataException("A page in the snapshot is malformed.");
     }
 
-    /// <summary>Appends entries from the cursor on, until they have at least so many bytes or end.</summary>
+    /// <summary>
+    /// Appends entries from the cursor's position, until at least the given number of bytes is written or the entries end.
+    /// </summary>
     public static void ReadEntries(IEntryCursor cursor, long bytes, IBufferWriter<byte> destination)
     {
         for (; bytes > 0 && cursor.IsValid; cursor.Next())
@@ -62,7 +64,7 @@ internal sealed record Page(byte[] Start, int Bits, int Length, Digest Digest)
 
     public bool Has(ReadOnlySpan<byte> entries) => entries.Length == Length && Digest.Of(entries) == Digest;
 
-    /// <summary>Returns the bytes written.</summary>
+    /// <summary>Returns the number of bytes written.</summary>
     public int Write(IBufferWriter<byte> index)
     {
         KeyValueFields.Write(index, Start);
@@ -85,7 +87,9 @@ internal sealed record Page(byte[] Start, int Bits, int Length, Digest Digest)
     }
 }
 
-/// <summary>Finds the pages of an index among entries that may be others, or damaged. Pages are asked for in order.</summary>
+/// <summary>
+/// Looks up the pages of an index in a database whose entries may differ or be damaged. Pages must be requested in order.
+/// </summary>
 internal sealed class PageFinder(IEntryDatabase database) : IDisposable
 {
     private readonly IEntryCursor _cursor = database.OpenPass(CancellationToken.None);

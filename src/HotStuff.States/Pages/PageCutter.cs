@@ -3,14 +3,17 @@ using System.Runtime.InteropServices;
 
 namespace HotStuff.States;
 
-/// <summary>Cuts entries into pages. Unchanged pages of an earlier index may stand in for their entries. All come in order.</summary>
-/// <param name="reread">Returns so many bytes of entries from a key on, when an unchanged page joins a neighbour that has shrunk.</param>
-/// <param name="emit">Gets the pages, in order.</param>
+/// <summary>
+/// Splits entries into pages. Unchanged pages of an earlier index may stand in for their entries. All input must be in key order.
+/// </summary>
+/// <param name="reread">Reads the given number of bytes of entries, starting at a key. Needed when an unchanged page merges with a
+/// neighbour that has shrunk.</param>
+/// <param name="emit">Receives the pages, in order.</param>
 internal sealed class PageCutter(Func<byte[], int, ReadOnlyMemory<byte>> reread, Action<Page> emit)
 {
     private const int NoNeighbour = -1;
 
-    // The parts that are in no page yet. Several of them never exceed a page together.
+    // The parts not yet assigned to a page. If there are several, their total size never exceeds a page.
     private readonly List<Part> _parts = [];
     private readonly byte[] _lastKey = new byte[IStateStore.MaxKeyBytes];
     private ArrayBufferWriter<byte> _entries = new();
@@ -24,7 +27,10 @@ internal sealed class PageCutter(Func<byte[], int, ReadOnlyMemory<byte>> reread,
         KeyValueFormat.Instance.WriteEntry(key, value, _entries);
     }
 
-    /// <summary>Any key with the page's prefix has as many bits in common with the neighbours, so its start stands for all.</summary>
+    /// <summary>
+    /// All keys with the page's prefix have the same number of bits in common with the neighbours, so the page's start key represents them
+    /// all.
+    /// </summary>
     public void Add(Page unchanged) => Add(unchanged.Start, unchanged.Bits, unchanged.Length, unchanged);
 
     public void End()
@@ -44,7 +50,7 @@ internal sealed class PageCutter(Func<byte[], int, ReadOnlyMemory<byte>> reread,
         _lastKeyLength = key.Length;
     }
 
-    /// <summary>Emits the longest run of first parts that have more bits in common with each other than with both neighbours.</summary>
+    /// <summary>Emits the longest run of leading parts that have more bits in common with each other than with either neighbour.</summary>
     private void EmitFirst(int commonAfter)
     {
         var parts = CollectionsMarshal.AsSpan(_parts);
@@ -79,6 +85,6 @@ internal sealed class PageCutter(Func<byte[], int, ReadOnlyMemory<byte>> reread,
         return Page.Of(key, bits, buffered == length ? entries : reread(key.ToArray(), length).Span);
     }
 
-    /// <summary>An entry or an unchanged page, with the bits that it has in common with the part before.</summary>
+    /// <summary>An entry or an unchanged page, with the number of bits that it has in common with the previous part.</summary>
     private readonly record struct Part(int CommonBefore, int Bits, int Length, Page? Unchanged);
 }

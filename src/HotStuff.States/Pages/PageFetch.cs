@@ -1,12 +1,12 @@
 namespace HotStuff.States;
 
 /// <summary>
-/// Fills a new database with the pages of a certified index, in order. Pages that an older checkpoint or an interrupted fetch has are
-/// copied. The others come from peers, and each proves itself by its digest. Not thread-safe.
+/// Fills a new database with the pages of a certified index, in order. Pages found in an older checkpoint or an interrupted fetch are
+/// copied locally. The others come from peers and are verified against their digests. Not thread-safe.
 /// </summary>
 internal sealed class PageFetch : IDisposable
 {
-    // Bounds the memory, and the time that one call takes.
+    // Bounds the memory use and the duration of one call.
     private const int MostWaitingBytes = 8 * 1024 * 1024;
 
     private readonly List<IDisposable> _open = [];
@@ -41,7 +41,9 @@ internal sealed class PageFetch : IDisposable
     /// <summary>The groups that wait for a peer, in order.</summary>
     public IEnumerable<PageGroup> Missing => _groups.Where(group => !group.IsComplete);
 
-    /// <summary>Writes complete groups, and looks for the next pages. Call it after each answer, and again while none is missing.</summary>
+    /// <summary>
+    /// Writes completed groups and looks up the next pages. Call it after each response, and repeatedly while no group is missing.
+    /// </summary>
     /// <exception cref="InvalidDataException">The index has become unreadable.</exception>
     public void Advance()
     {

@@ -1,9 +1,11 @@
 namespace HotStuff.States;
 
-/// <summary>Consecutive pages of a fetch. The missing ones fit one answer, unless they are a single page. Not thread-safe.</summary>
+/// <summary>
+/// Consecutive pages of a fetch. The missing pages fit into one response, except that a single page may need several. Not thread-safe.
+/// </summary>
 internal sealed class PageGroup(int chunkBytes)
 {
-    // Pages that are here already wait in memory for the missing ones before them.
+    // Pages found locally wait in memory for the missing pages before them.
     private const int MostBytes = 2 * 1024 * 1024;
 
     private readonly List<(Page Page, ReadOnlyMemory<byte> Entries)> _pages = [];
@@ -20,7 +22,7 @@ internal sealed class PageGroup(int chunkBytes)
     /// <summary>The entries of each page, once complete.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> Entries => _pages.Select(page => page.Entries);
 
-    /// <summary>Adds a page with its entries, or none if they are missing. False if the group is full.</summary>
+    /// <summary>Adds a page with its entries, which are empty if the page is missing. False if the group is full.</summary>
     public bool TryAdd(Page page, ReadOnlyMemory<byte> entries)
     {
         if (Bytes >= MostBytes || (entries.IsEmpty && !TryAddMissing(page)))

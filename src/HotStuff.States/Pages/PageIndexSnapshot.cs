@@ -2,7 +2,9 @@ using System.Buffers;
 
 namespace HotStuff.States;
 
-/// <summary>Writes the index of a database's pages. Given an earlier index, it reads only the pages of the keys changed since.</summary>
+/// <summary>
+/// Writes the page index of a database. Given an earlier index, it reads only the pages that contain keys changed since then.
+/// </summary>
 internal sealed class PageIndexSnapshot : IStateSnapshot
 {
     private readonly IEntrySource _entries;
@@ -12,10 +14,10 @@ internal sealed class PageIndexSnapshot : IStateSnapshot
     private IBufferWriter<byte> _destination = null!;
     private long _written;
 
-    // Whether the cursor is at the entry after the cutter's last.
+    // Whether the cursor is at the entry after the last one passed to the cutter.
     private bool _isInPlace;
 
-    /// <summary>Takes earlier pages, and a superset of the keys changed since, in order. Without them it reads all.</summary>
+    /// <summary>Takes the earlier pages, and a sorted superset of the keys changed since. Without them, all entries are read.</summary>
     public PageIndexSnapshot(IEntrySource entries, (IEnumerable<Page> Pages, IEnumerable<byte[]> Changed)? earlier)
     {
         _entries = entries;

@@ -4,7 +4,7 @@ namespace HotStuff.States;
 
 /// <summary>
 /// A request for entries of a checkpoint: bytes to skip (4), then for each run of pages the length of its start (LEB128), the start, and
-/// its bytes (4). The answer is the runs' entries after the skipped bytes, cut off at the size of a snapshot's chunk.
+/// its bytes (4). The response is the runs' entries after the skipped bytes, truncated to the size of a snapshot chunk.
 /// </summary>
 internal static class PageRequest
 {
@@ -30,7 +30,9 @@ internal static class PageRequest
         }
     }
 
-    /// <summary>Answers an untrusted request; with nothing if it is malformed. It stops reading once the answer is full.</summary>
+    /// <summary>
+    /// Serves an untrusted request; the response is empty if the request is malformed. Stops reading once the response is full.
+    /// </summary>
     public static ReadOnlyMemory<byte> Answer(IEntryDatabase checkpoint, ReadOnlySpan<byte> request, int chunkBytes)
     {
         var skipped = TryTakeNumber(ref request);
@@ -45,7 +47,7 @@ internal static class PageRequest
             }
 
             cursor.Seek(start);
-            // Only a single page exceeds an answer.
+            // Only a single page may be larger than a response.
             var most = runs == 0 ? Math.Max(chunkBytes, Page.MaxBytes) : chunkBytes - entries.WrittenCount;
             Page.ReadEntries(cursor, Math.Min(length, most), entries);
         }
