@@ -6,16 +6,17 @@ using RocksDbSharp;
 namespace HotStuff.Storage;
 
 /// <summary>
-/// Large blocks in numbered files, where they are written once. RocksDB would write them to its log and again to a table, so it gets only
-/// their places. Reads are thread-safe; callers serialize the rest.
+/// Stores large blocks in numbered files, so that they are written only once. RocksDB would write them to its log and again to a table, so
+/// it stores only their locations. Reads are thread-safe; callers serialize all other calls.
 /// </summary>
 /// <remarks>
-/// A file (blocks/0, blocks/1, ...) has encoded blocks, each padded to whole pages. Decoding checks them against their ids. A place,
-/// big-endian: 0 (1 byte, no block's version), file (4), offset (4), length (4). RocksDB also has the highest height in each file.
+/// A file (blocks/0, blocks/1, ...) holds encoded blocks, each padded to whole disk pages. Decoding checks them against their ids. A
+/// location, big-endian: 0 (1 byte, which is not a valid block version), file (4), offset (4), length (4). RocksDB also stores the highest
+/// height in each file.
 /// </remarks>
 internal sealed class BlockFiles : IDisposable
 {
-    /// <summary>A file takes no further block once it has so many bytes.</summary>
+    /// <summary>A file takes no more blocks once it reaches this size.</summary>
     internal const int FileBytes = 16 * 1024 * 1024;
 
     private const int Page = 4096;
@@ -26,7 +27,7 @@ internal sealed class BlockFiles : IDisposable
     private readonly RocksDatabase _database;
     private readonly string _directory;
 
-    // The highest height in each file that is not free.
+    // The highest height in each file that is in use.
     private readonly Dictionary<int, Height> _used = [];
     private readonly Stack<int> _free = [];
     private SafeFileHandle? _file;
@@ -38,7 +39,7 @@ internal sealed class BlockFiles : IDisposable
         (_database, _directory) = (database, Path.Combine(database.Path, "blocks"));
         foreach (var path in Directory.Exists(_directory) ? Directory.GetFiles(_directory) : [])
         {
-            // A file without a height was begun just before a crash.
+            // A file without a height was created just before a crash.
             if (int.TryParse(Path.GetFileName(path), NumberStyles.None, CultureInfo.InvariantCulture, out var number))
                 _used[number] = database.Get(KeyOf(number), database.Record) is { } highest ? RocksKeys.ReadHeight(highest) : default;
         }
@@ -46,10 +47,12 @@ internal sealed class BlockFiles : IDisposable
 
     public static bool IsPlace(ReadOnlySpan<byte> value) => value is [0, ..] && value.Length == PlaceBytes;
 
-    /// <summary>The file of a place, relative to the store.</summary>
+    /// <summary>The file of a block's location, relative to the store.</summary>
     public static string NameOf(ReadOnlySpan<byte> place) => $"blocks/{new CanonicalReader(place[1..]).Int32()}";
 
-    /// <summary>Throws if a file with blocks from this height on is missing. Otherwise only a peer's request would show it.</summary>
+    /// <summary>
+    /// Throws if a file with blocks from this height on is missing. Otherwise only a peer's request would reveal the loss.
+    /// </summary>
     public void RequireFrom(Height oldest)
     {
         // A new file gets the lowest free number, so the keys have no gaps.
@@ -60,7 +63,7 @@ internal sealed class BlockFiles : IDisposable
         }
     }
 
-    /// <summary>Writes and flushes a block, and returns its place. So no place reaches the disk before its block.</summary>
+    /// <summary>Writes and fsyncs a block, and returns its location. So a location never reaches the disk before its block.</summary>
     public byte[] Write(WriteBatch batch, Block block)
     {
         var padding = Padding.AsMemory(0, -block.Size & (Page - 1));
@@ -88,7 +91,7 @@ internal sealed class BlockFiles : IDisposable
         return place;
     }
 
-    /// <summary>The bytes at a place; none if its file lacks them. After pruning they may be those of other blocks.</summary>
+    /// <summary>The bytes at a location; empty if the file lacks them. After pruning they may belong to other blocks.</summary>
     public byte[] Read(ReadOnlySpan<byte> place)
     {
         var reader = new CanonicalReader(place[1..]);
@@ -113,8 +116,10 @@ internal sealed class BlockFiles : IDisposable
         }
     }
 
-    /// <summary>Frees the files with no block from this height on. The pruning must be flushed.</summary>
-    /// <remarks>Overwriting is quicker than appending and deleting, so a free file is deleted only if unused at the next pruning.</remarks>
+    /// <summary>Frees the files with no block at or above this height. The pruning must already be durable.</summary>
+    /// <remarks>
+    /// Overwriting is faster than appending and deleting, so a free file is deleted only if it is still unused at the next pruning.
+    /// </remarks>
     public void FreeBelow(Height height)
     {
         try

@@ -6,8 +6,8 @@ namespace HotStuff.Storage;
 
 /// <summary>File operations that survive power loss. They call libc directly, because .NET 10 ignores fsync errors on Unix.</summary>
 /// <remarks>
-/// After a failed flush the data may be lost even if a retry succeeds: Linux marks the cached pages as clean. So callers must not use the
-/// file again. No LibraryImport: this file is compiled into two projects, and the mutants' compiler runs no generators.
+/// After a failed fsync the data may be lost even if a retry succeeds: Linux marks the cached pages as clean. So callers must not use the
+/// file again. No LibraryImport: this file is compiled into two projects, and the mutation tests compile without source generators.
 /// </remarks>
 internal static class DurableFile
 {
@@ -30,7 +30,7 @@ internal static class DurableFile
         FlushDirectory(Path.GetDirectoryName(path)!);
     }
 
-    /// <summary>Writes and flushes a file, and deletes it if that fails. The caller flushes the directory.</summary>
+    /// <summary>Writes and fsyncs a file, and deletes it if that fails. The caller fsyncs the directory.</summary>
     public static void Write(string path, ReadOnlySpan<byte> content, FileMode mode, UnixFileMode? permissions = null)
     {
         var options = new FileStreamOptions { Mode = mode, Access = FileAccess.Write, Share = FileShare.None, BufferSize = 0 };
@@ -51,7 +51,7 @@ internal static class DurableFile
         }
     }
 
-    /// <summary>Flushes a file's data and metadata.</summary>
+    /// <summary>Fsyncs a file's data and metadata.</summary>
     /// <exception cref="IOException">The data may be lost.</exception>
     public static void Flush(SafeFileHandle file)
     {
@@ -67,7 +67,7 @@ internal static class DurableFile
         }
     }
 
-    /// <summary>Flushes data but no timestamps, avoiding journal writes. Three times faster on preallocated files.</summary>
+    /// <summary>Fsyncs data but no timestamps (fdatasync), avoiding journal writes. Three times faster on preallocated files.</summary>
     /// <exception cref="IOException">The data may be lost.</exception>
     public static void FlushData(SafeFileHandle file)
     {
@@ -80,7 +80,7 @@ internal static class DurableFile
     /// <summary>Makes renames durable. .NET cannot open directories.</summary>
     public static void FlushDirectory(string directory)
     {
-        // Windows cannot flush directories. NTFS persists its journal within seconds.
+        // Windows cannot fsync directories. NTFS persists its journal within seconds.
         if (OperatingSystem.IsWindows())
             return;
         var descriptor = Open(directory, ReadOnly);
@@ -90,7 +90,7 @@ internal static class DurableFile
         Flush(handle);
     }
 
-    /// <summary>Writes the number of the last flushed write at the file's start: number (8, big-endian), complement (8).</summary>
+    /// <summary>Writes the number of the last fsynced write at the file's start: number (8, big-endian), complement (8).</summary>
     public static void WriteMark(SafeFileHandle file, long number) => RandomAccess.Write(file, Mark(stackalloc byte[MarkBytes], number), 0);
 
     public static Span<byte> Mark(Span<byte> destination, long number)
@@ -100,7 +100,7 @@ internal static class DurableFile
         return destination;
     }
 
-    /// <summary>Reads the number of the last flushed write; null if missing or torn.</summary>
+    /// <summary>Reads the number of the last fsynced write; null if missing or torn.</summary>
     public static long? ReadMark(SafeFileHandle file)
     {
         Span<byte> mark = stackalloc byte[MarkBytes];
@@ -118,7 +118,9 @@ internal static class DurableFile
         }
     }
 
-    /// <summary>On macOS, fsync leaves the data in the drive's cache. It is the fallback where F_FULLFSYNC is not supported.</summary>
+    /// <summary>
+    /// On macOS, fsync leaves the data in the drive's cache. So fsync is only the fallback where F_FULLFSYNC is not supported.
+    /// </summary>
     private static int SynchronizeDrive(SafeFileHandle file)
     {
         if (Control(file, FullSync) != -1)

@@ -50,7 +50,7 @@ internal static class FileStatus
             : throw new IOException($"{path} cannot be looked at (error {Marshal.GetLastPInvokeError()})");
     }
 
-    // Not LibraryImport: this file is compiled into two projects, and the mutants' compiler runs no generators.
+    // Not LibraryImport: this file is compiled into two projects, and the mutation tests compile without source generators.
     [DllImport("libc", EntryPoint = "statx", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int ReadStatus(

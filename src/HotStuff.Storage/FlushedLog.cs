@@ -3,11 +3,12 @@ using Microsoft.Win32.SafeHandles;
 namespace HotStuff.Storage;
 
 /// <summary>
-/// Records the last flushed sequence number. RocksDB mistakes a corrupt length for a torn tail and silently drops later writes; this number
+/// Records the last fsynced sequence number. RocksDB mistakes a corrupt length for a torn tail and silently drops later writes; this number
 /// detects that. Thread-safe.
 /// </summary>
 /// <remarks>
-/// The file (log.flushed), big-endian: number (8), complement (8). It is never flushed itself, so after power loss it may detect less.
+/// The file (log.flushed), big-endian: number (8), complement (8). The file itself is never fsynced, so after a power loss it may miss some
+/// lost writes.
 /// </remarks>
 internal sealed class FlushedLog : IDisposable
 {
@@ -17,7 +18,7 @@ internal sealed class FlushedLog : IDisposable
     private readonly SafeFileHandle? _file;
     private ulong _flushed;
 
-    /// <exception cref="StoreException">A write after <paramref name="found"/> was flushed.</exception>
+    /// <exception cref="StoreException">A write after <paramref name="found"/> was fsynced.</exception>
     public FlushedLog(string directory, ulong found)
     {
         var path = Path.Combine(directory, FileName);
@@ -52,7 +53,7 @@ internal sealed class FlushedLog : IDisposable
             }
             catch (IOException)
             {
-                // A stale number only detects less. The next write reports a full disk.
+                // A stale number only weakens the detection of lost writes. The next write reports a full disk.
             }
         }
     }

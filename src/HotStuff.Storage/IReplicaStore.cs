@@ -25,11 +25,11 @@ public interface IBlockStore
     /// <summary>Oldest retained committed height after genesis; above <see cref="CommittedHeight"/> if none.</summary>
     Height OldestHeight { get; }
 
-    /// <summary>Stores uncommitted blocks without flushing.</summary>
+    /// <summary>Stores uncommitted blocks without an fsync.</summary>
     void Put(IReadOnlyList<Block> blocks);
 
     /// <summary>
-    /// Stores and commits the blocks following <see cref="CommittedHeight"/>, oldest first. Does not flush: certificates restore lost
+    /// Stores and commits the blocks following <see cref="CommittedHeight"/>, oldest first. Does not fsync: certificates restore lost
     /// commits.
     /// </summary>
     void Commit(IReadOnlyList<Block> blocks);
@@ -58,7 +58,7 @@ public interface IEvidenceStore
     IReadOnlyList<Evidence> Evidence { get; }
 
     /// <summary>
-    /// Stores evidence without flushing. False for a duplicate kind, culprit and view, or beyond <see cref="MaxPerReplica"/>.
+    /// Stores evidence without an fsync. False for a duplicate kind, culprit and view, or beyond <see cref="MaxPerReplica"/>.
     /// </summary>
     bool Keep(Evidence evidence);
 }
@@ -69,7 +69,7 @@ public interface IReplicaStore : ISafetyStore, IBlockStore, IEvidenceStore, IDis
     /// <summary>Known handovers, from epoch 0.</summary>
     IReadOnlyList<Handover> Handovers => [];
 
-    /// <summary>Appends the next handover, durable with the next flush.</summary>
+    /// <summary>Appends the next handover, durable with the next fsync.</summary>
     /// <exception cref="NotSupportedException">The store lacks epoch support.</exception>
     void Keep(Handover handover) => throw new NotSupportedException("the store cannot keep a change of the epoch");
 
@@ -85,13 +85,13 @@ public interface IReplicaStore : ISafetyStore, IBlockStore, IEvidenceStore, IDis
     void Commit(IReadOnlyList<Block> blocks, QuorumCertificate? certificate) => Commit(blocks);
 
     /// <summary>
-    /// Whether the store last closed cleanly with a trusted record (<see cref="TrustRecord"/>), which is therefore current.
+    /// Whether the store last closed cleanly with a trusted record (<see cref="TrustRecord"/>), which is therefore up to date.
     /// </summary>
     bool WasStoppedCleanly => false;
 
     /// <summary>
-    /// Sets whether recovery found the record current. Defaults to <see cref="WasStoppedCleanly"/>, so stopping during recovery cannot make
-    /// a stale record trusted.
+    /// Sets whether recovery found the record up to date. Defaults to <see cref="WasStoppedCleanly"/>, so stopping during recovery cannot
+    /// make a stale record trusted.
     /// </summary>
     void TrustRecord(bool isLatest)
     {
@@ -109,10 +109,10 @@ public interface IReplicaStore : ISafetyStore, IBlockStore, IEvidenceStore, IDis
 /// <summary>Durability level of writes.</summary>
 public enum Durability
 {
-    /// <summary>Flushed to the disk: survives power loss.</summary>
+    /// <summary>Fsynced to disk: survives power loss.</summary>
     Fsync,
 
-    /// <summary>Unflushed: survives process crashes, but not power loss.</summary>
+    /// <summary>Not fsynced: survives process crashes, but not power loss.</summary>
     Os,
 
     /// <summary>Volatile, for tests and comparisons with diskless implementations.</summary>
@@ -137,7 +137,7 @@ public sealed class StoreException : HotStuffException
     /// <summary>Whether the directory is wrong or inaccessible, rather than corrupt.</summary>
     public bool IsWrongDirectory { get; init; }
 
-    /// <summary>Whether only the entries of the state are damaged, which the next start repairs.</summary>
+    /// <summary>Whether only the entries of the state are damaged, which the next startup repairs.</summary>
     internal bool IsDamagedState { get; init; }
 }
 
@@ -145,12 +145,12 @@ public sealed class StoreException : HotStuffException
 public static class ReplicaStores
 {
     /// <summary>Opens or creates a store, given any epoch's limits. <see cref="Durability.Memory"/> needs no directory.</summary>
-    /// <exception cref="StoreException">It cannot be opened, or is not of this chain.</exception>
+    /// <exception cref="StoreException">The store cannot be opened, or belongs to another chain.</exception>
     public static IReplicaStore Open(string? directory, Durability durability, ChainId chain, ProtocolLimits limits) =>
         Open(directory, durability, chain, replica: null, limits);
 
     /// <summary>Opens or creates a store and binds it permanently to <paramref name="replica"/>, unless null.</summary>
-    /// <exception cref="StoreException">It cannot be opened, or is not of this chain and replica.</exception>
+    /// <exception cref="StoreException">The store cannot be opened, or belongs to another chain or replica.</exception>
     public static IReplicaStore Open(string? directory, Durability durability, ChainId chain, ReplicaId? replica, ProtocolLimits limits) =>
         (durability, directory) switch
         {

@@ -4,7 +4,7 @@ using RocksDbSharp;
 namespace HotStuff.Storage;
 
 /// <summary>
-/// An open RocksDB, callable from any thread. Closing awaits running calls and rejects later ones, because a closed native handle would
+/// An open RocksDB, callable from any thread. Closing waits for running calls and rejects later ones, because a closed native handle would
 /// crash the process. Callers must serialize writes, because the vote log is not thread-safe.
 /// </summary>
 internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDisposable
@@ -22,13 +22,13 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
 
     public bool WasStoppedCleanly { get; private set; }
 
-    /// <summary>Format, chain, replica and clean-stop marker.</summary>
+    /// <summary>Format, chain, replica and clean-shutdown marker.</summary>
     public ColumnFamilyHandle Meta { get; } = database.GetColumnFamily("meta");
 
     /// <summary>Safety record, generation, handovers and last commit certificate.</summary>
     public ColumnFamilyHandle Record { get; } = database.GetColumnFamily("record");
 
-    /// <summary>Blocks by height and id, so files rarely overlap and need no merging.</summary>
+    /// <summary>Blocks by height and id, so files rarely overlap and need no compaction.</summary>
     public ColumnFamilyHandle Blocks { get; } = database.GetColumnFamily("blocks");
 
     /// <summary>Heights by block id.</summary>
@@ -71,7 +71,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         {
             // Reread, now that no other process writes.
             VoteLog.Read(path)?.WriteTo(database._database, path);
-            // Without per-record flushes, lost writes are expected after power loss.
+            // Without an fsync per record, lost writes are expected after a power loss.
             if (survivesPowerLoss)
                 database._flushed = new FlushedLog(path, database._database.GetLatestSequenceNumber());
             StoreIdentity.Check(database, chain, replica);
@@ -104,14 +104,14 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         }
     }
 
-    // Even filling a batch needs an open database: it reads the native column family.
+    // Even filling a write batch needs an open database: it reads the native column family.
     public WriteBatch NewBatch()
     {
         using var call = Enter();
         return new WriteBatch();
     }
 
-    /// <summary>Writes atomically. A flush also covers all earlier writes.</summary>
+    /// <summary>Writes atomically. An fsync also covers all earlier writes.</summary>
     public void Write(WriteBatch batch, bool flush)
     {
         using var call = Enter();
@@ -132,7 +132,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         }
     }
 
-    /// <summary>Flushes all earlier writes. Other writes may run meanwhile.</summary>
+    /// <summary>Fsyncs all earlier writes. Other writes may run meanwhile.</summary>
     public void Flush()
     {
         using var call = Enter();
@@ -177,7 +177,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         return iterator.Valid() ? (iterator.Key(), iterator.Value()) : null;
     });
 
-    /// <summary>Deletes files entirely below <paramref name="end"/>. Flushes first, so no index refers to them after power loss.</summary>
+    /// <summary>Deletes files entirely below <paramref name="end"/>. Fsyncs first, so no index refers to them after power loss.</summary>
     public void DropFilesBelow(ReadOnlySpan<byte> end, ColumnFamilyHandle family)
     {
         Flush();
@@ -226,7 +226,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         }
     }
 
-    // In a flushed log, corruption before the tail could hide a vote and must stop the node.
+    // In an fsynced log, corruption before the tail could hide a vote and must stop the node.
     private static RocksDb OpenWithLog(string path, bool survivesPowerLoss)
     {
         var isLogFlushed = survivesPowerLoss && VoteLog.Read(path) is not { HaveTheEnd: true };

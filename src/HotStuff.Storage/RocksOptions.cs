@@ -21,8 +21,8 @@ internal static class RocksOptions
         .SetKeepLogFileNum(2)
         .SetStatsDumpPeriodSec(0)
 
-        // A flushed log may lose only its torn tail: earlier corruption could hide a vote. An unflushed log may break anywhere, so keep its
-        // intact prefix.
+        // An fsynced log may lose only its torn tail: earlier corruption could hide a vote. A log without fsync may break anywhere, so keep
+        // its intact prefix.
         .SetWalRecoveryMode(survivesPowerLoss ? Recovery.TolerateCorruptedTailRecords : Recovery.PointInTime);
 
     public static ColumnFamilies Families()

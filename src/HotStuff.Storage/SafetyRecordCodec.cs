@@ -66,7 +66,7 @@ public static class SafetyRecordCodec
     }
 
     /// <summary>Decodes a record. <paramref name="store"/> names the source in errors.</summary>
-    /// <exception cref="StoreException">It is damaged, of a newer version or of another chain.</exception>
+    /// <exception cref="StoreException">The record is damaged, has a newer version, or belongs to another chain.</exception>
     public static SafetyRecord Decode(ChainId chain, ReadOnlyMemory<byte> encoded, string store)
     {
         if (!RecordFields.IsSealed(encoded.Span))

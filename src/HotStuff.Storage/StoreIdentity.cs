@@ -20,7 +20,7 @@ internal static class StoreIdentity
             CheckReplica(database, owner);
     }
 
-    /// <summary>Locks out programs without epoch support.</summary>
+    /// <summary>Locks out data format 1 (commit 3908e13), which lacks epoch support.</summary>
     public static void PutFormat(WriteBatch batch, RocksDatabase database) => batch.Put(FormatKey, Number(FormatVersion), database.Meta);
 
     private static void CheckChain(RocksDatabase database, ChainId chain)
@@ -45,7 +45,7 @@ internal static class StoreIdentity
             throw StoreErrors.WrongChain($"The store in {database.Path}", found, chain);
     }
 
-    // First-release stores name no owner; the first opener claims them.
+    // Stores of data format 1 (commit 3908e13) name no owner; the first replica to open one claims it.
     private static void CheckReplica(RocksDatabase database, ReplicaId replica)
     {
         if (database.Get(ReplicaKey, database.Meta) is { } encoded)
@@ -79,11 +79,11 @@ internal static class StoreIdentity
 }
 
 /// <summary>
-/// Clean-stop marker: the digest (32 bytes) of <see cref="FileStatus.IdentityOf"/> and content of RocksDB's <c>CURRENT</c> file.
+/// Clean-shutdown marker: the digest (32 bytes) of <see cref="FileStatus.IdentityOf"/> and content of RocksDB's <c>CURRENT</c> file.
 /// </summary>
 /// <remarks>
-/// Opening the database, even with an older release, or restoring a copy replaces that file and invalidates the marker. Restoring a whole
-/// disk goes undetected.
+/// Opening the database, even with a binary of data format 1 (commit 3908e13), or restoring a copy replaces that file and invalidates the
+/// marker. Restoring a whole disk goes undetected.
 /// </remarks>
 internal static class CleanStop
 {
@@ -103,7 +103,7 @@ internal static class CleanStop
         }
     }
 
-    /// <summary>Flushes the marker as the final write.</summary>
+    /// <summary>Writes and fsyncs the marker as the final write.</summary>
     public static void Leave(RocksDatabase database)
     {
         if (MarkOf(database.Path) is not { } mark)

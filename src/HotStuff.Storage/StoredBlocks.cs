@@ -47,7 +47,7 @@ internal sealed class StoredBlocks
         get
         {
             ReadOnlyMemory<byte> encoded = _database.Get(CertificateKey, _database.Record);
-            // Later commits may have come without one.
+            // Later commits may have come without a certificate.
             return CertificateCodec.TryRead(ref encoded) is { } certificate && certificate.Block == _tip ? certificate : null;
         }
     }
@@ -62,7 +62,7 @@ internal sealed class StoredBlocks
             return null;
         if (_table.FindCommitted(height) is not { } id)
         {
-            // It may have been pruned meanwhile.
+            // The block may have been pruned meanwhile.
             return height < OldestHeight
                 ? null
                 : throw _database.Damaged($"it does not say what is committed at {height}");
@@ -83,7 +83,7 @@ internal sealed class StoredBlocks
         Add(batch, added, flush: false);
     }
 
-    /// <summary>Adds the new blocks to a batch and writes it.</summary>
+    /// <summary>Adds the new blocks to a write batch and writes it.</summary>
     public void Write(WriteBatch batch, ReadOnlySpan<Block> blocks, bool flush)
     {
         var added = new List<Block>();
@@ -188,7 +188,7 @@ internal sealed class BlockTable(RocksDatabase database, BlockFiles files, Chain
         if (Find(height, id) is { } block)
             return block;
 
-        // A commit may have deleted it between the reads.
+        // A commit may have deleted the block between the reads.
         return ReadHeight(key) is null ? null : throw Missing(height, id);
     }
 
@@ -200,7 +200,7 @@ internal sealed class BlockTable(RocksDatabase database, BlockFiles files, Chain
         var block = Block.TryDecode(chain, limits, BlockFiles.IsPlace(value) ? files.Read(value) : value);
         if (block is not null && block.Id == id && block.Height == height)
             return block;
-        // It may have been pruned meanwhile, and its file used again.
+        // The block may have been pruned meanwhile, and its file reused.
         if (ReadHeight(key[RocksKeys.HeightSize..]) is null)
             return null;
         var how = BlockFiles.IsPlace(value) ? $"the file {BlockFiles.NameOf(value)} does not have it"
@@ -217,8 +217,8 @@ internal sealed class BlockTable(RocksDatabase database, BlockFiles files, Chain
     public StoreException Missing(Height height, BlockId id) => database.Damaged($"block {id} {height} is missing");
 
     /// <remarks>
-    /// A file costs a flush, so only writes that are flushed anyway use one. Releases cannot read the files, but they refuse the genesis
-    /// file of a chain with <see cref="ProtocolLimits.BatchDigests"/>.
+    /// A file costs an fsync, so only writes that are fsynced anyway use one. Data formats 1 and 2 (commits 3908e13 and beb443a) cannot
+    /// read the files, but they reject the genesis file of a chain with <see cref="ProtocolLimits.BatchDigests"/>.
     /// </remarks>
     public void Put(WriteBatch batch, Block block, bool isFlushed)
     {

@@ -9,7 +9,7 @@ namespace HotStuff.Storage;
 /// </summary>
 /// <remarks>
 /// The file (record.generation), big-endian: tag "hotstuff/record-generation/1", generation (8), SHA-256 of both (32). It is replaced
-/// atomically and never flushed. A stale, missing or corrupt file detects less, but raises no false alarm.
+/// atomically and never fsynced. A stale, missing or corrupt file may miss lost records, but raises no false alarm.
 /// </remarks>
 internal sealed class StoredRecord
 {
@@ -81,7 +81,7 @@ internal sealed class StoredRecord
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // A stale number only detects less. The next write reports a full disk.
+            // A stale number only weakens the detection of lost records. The next write reports a full disk.
         }
 
         _noted = _generation;

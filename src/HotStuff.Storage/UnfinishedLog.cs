@@ -4,14 +4,14 @@ using System.Numerics;
 namespace HotStuff.Storage;
 
 /// <summary>
-/// Tells the unfinished end of RocksDB's log, which a loss of power may leave, from damage that could hide a vote. RocksDB refuses both
-/// when the file had its new length before its new content.
+/// Distinguishes a torn tail of RocksDB's log, which a power loss may leave, from corruption that could hide a vote. RocksDB rejects both
+/// if the file's new length reached the disk before its new content.
 /// </summary>
 /// <remarks>
-/// The log has blocks of 32 KiB, and no record crosses their border. A record, integers little-endian: masked CRC-32C of everything behind
-/// the length (4), length of the content (2), type (1), in logs with reused files the log's number (4), content. A longer record is divided
-/// into a first, middle and last one. Writes are flushed one after the other, so no intact write follows an unfinished one. An empty
-/// log may follow it, if the next start was interrupted, too.
+/// The log consists of 32 KiB blocks, and no record crosses a block boundary. A record, little-endian: masked CRC-32C of everything after
+/// the length (4), content length (2), type (1), log number (4, only in recycled log files), content. A longer write is split into first,
+/// middle and last records. Writes are fsynced in order, so no intact write follows an unfinished one. An empty log may follow an
+/// unfinished write, if the next startup was interrupted too.
 /// </remarks>
 internal static class UnfinishedLog
 {
@@ -20,7 +20,7 @@ internal static class UnfinishedLog
     private const int LongHeader = 11;
     private const int TypeAt = 6;
 
-    /// <summary>Whether all that is wrong with the logs of a database is that its last write is unfinished.</summary>
+    /// <summary>Whether the only defect in a database's logs is an unfinished last write.</summary>
     public static bool IsIn(string directory)
     {
         bool? isUnfinished = false;
@@ -29,7 +29,9 @@ internal static class UnfinishedLog
         return isUnfinished == true;
     }
 
-    /// <summary>Whether the last write is unfinished after one more log; null if an intact write follows an unfinished one.</summary>
+    /// <summary>
+    /// Whether the last write is unfinished after reading one more log file; null if an intact write follows an unfinished one.
+    /// </summary>
     private static bool? IsUnfinishedAfter(string log, bool isUnfinished)
     {
         using var file = File.OpenRead(log);
@@ -37,7 +39,7 @@ internal static class UnfinishedLog
         var isBegun = false;
         while (file.ReadAtLeast(block, block.Length, throwOnEndOfStream: false) is > 0 and var length)
         {
-            // Fewer bytes than a header fill the end of a block.
+            // A remainder shorter than a header is padding at the end of a block.
             for (var rest = block.AsSpan(0, length); rest.Length >= ShortHeader;)
             {
                 if (LengthOf(rest) is not { } recordLength)
@@ -74,7 +76,7 @@ internal static class UnfinishedLog
         2 or 6 => (true, false, false),
         3 or 7 => (false, true, false),
         4 or 8 => (false, false, true),
-        // Whole, or about the log itself.
+        // A complete record, or metadata about the log itself.
         _ => (true, false, true),
     };
 

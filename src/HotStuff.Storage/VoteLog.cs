@@ -7,17 +7,19 @@ using RocksDbSharp;
 namespace HotStuff.Storage;
 
 /// <summary>
-/// Preallocated write-ahead log of RocksDB's recent write batches, flushed before each vote. It flushes three times faster than RocksDB's
-/// growing log, which causes journal writes. RocksDB's log is flushed on wraparound and for oversized batches. Not thread-safe.
+/// Preallocated write-ahead log of RocksDB's recent write batches, fsynced before each vote. Its fsync is three times faster than that of
+/// RocksDB's growing log, which causes journal writes. RocksDB's log is fsynced on wraparound and for oversized write batches. Not
+/// thread-safe.
 /// </summary>
 /// <remarks>
 /// <para>
-/// The file (batches.flushed) has 1,025 pages of 4 KiB, big-endian. Page 0: tag "hotstuff/batches/1", salt (32). Page-aligned entries:
-/// first and last RocksDB sequence number (8 each), total length (4), batches with length prefixes (4), SHA-256 of salt and entry (32). The
-/// secret salt keeps clients from forging entries inside batches.
+/// The file (batches.flushed) has 1,025 disk pages of 4 KiB, big-endian. Page 0: tag "hotstuff/batches/1", salt (32). Page-aligned entries:
+/// first and last RocksDB sequence number (8 each), total length (4), write batches with length prefixes (4), SHA-256 of salt and entry
+/// (32). The secret salt keeps clients from forging entries inside write batches.
 /// </para>
 /// <para>
-/// An empty entry hands flushing over to RocksDB. If the latest entry is nonempty, this file covers any missing tail of RocksDB's log.
+/// An empty entry means that RocksDB's log is fsynced from then on. If the latest entry is nonempty, this file covers any missing tail of
+/// RocksDB's log.
 /// </para>
 /// </remarks>
 internal sealed class VoteLog : IDisposable
@@ -29,7 +31,7 @@ internal sealed class VoteLog : IDisposable
     private const int Pages = 1025;
     private const int SaltBytes = 32;
 
-    // Switching logs costs a flush, so switch back only after this many small flushes.
+    // Switching logs costs an fsync, so switch back only after this many small writes in a row.
     private const int SmallFlushesInARow = 8;
 
     private const int Header = 8 + 8 + 4;
@@ -60,7 +62,7 @@ internal sealed class VoteLog : IDisposable
 
     public static void Create(string directory)
     {
-        // Write every page: first writes into merely reserved space cause journal writes.
+        // Write every disk page: first writes into merely reserved space cause journal writes.
         var pages = new byte[Pages * Page];
         var writer = new CanonicalWriter(pages);
         writer.Tag(Tag);
@@ -98,7 +100,7 @@ internal sealed class VoteLog : IDisposable
         return new LoggedBatches(entries);
     }
 
-    /// <summary>Opens the log. Its batches must already be durable in RocksDB.</summary>
+    /// <summary>Opens the log. Its write batches must already be durable in RocksDB.</summary>
     public static VoteLog Open(string directory, Action flushDatabase)
     {
         var file = File.OpenHandle(Path.Combine(directory, FileName), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
@@ -107,7 +109,7 @@ internal sealed class VoteLog : IDisposable
         return new VoteLog(file, salt, flushDatabase);
     }
 
-    /// <summary>Buffers an applied batch until the next <see cref="Flush"/>.</summary>
+    /// <summary>Buffers an applied write batch until the next <see cref="Flush"/>.</summary>
     public void Add(ulong first, ulong last, ReadOnlySpan<byte> batch)
     {
         if (_length == 0 && !_isTooLarge)
@@ -174,7 +176,7 @@ internal sealed class VoteLog : IDisposable
         writer.Int32(_length);
         Digest.Of(_buffer.AsSpan(0, end)).CopyTo(_buffer.AsSpan(end));
 
-        // Whole pages avoid a read-modify-write.
+        // Whole disk pages avoid a read-modify-write.
         var pages = PagesOf(_length);
         RandomAccess.Write(_file, _buffer.AsSpan(SaltBytes, pages * Page), (long)_page * Page);
         DurableFile.FlushData(_file);
@@ -229,6 +231,6 @@ internal sealed class LoggedBatches
         Native.Instance.rocksdb_flush_wal(database.Handle, 1);
     }
 
-    /// <summary>Length-prefixed batches with their sequence range. Empty if RocksDB took over flushing.</summary>
+    /// <summary>Length-prefixed write batches with their sequence range. Empty if RocksDB's log took over the fsyncs.</summary>
     internal readonly record struct Entry(ulong First, ulong Last, ReadOnlyMemory<byte> Batches);
 }

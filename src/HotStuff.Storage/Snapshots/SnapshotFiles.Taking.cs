@@ -54,7 +54,7 @@ internal sealed partial class SnapshotFiles
             files.Flush(_file);
             _file.Dispose();
             var whole = manifest(_digests);
-            // Replay after a restart retakes the snapshot; keep its certificate.
+            // Replay after a restart takes the same snapshot again; keep its certificate.
             var kept = files.Install(new StoredSnapshot(whole, files.Find(whole.Digest)?.Certificate), path);
             Dispose();
             return kept;

@@ -21,7 +21,7 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
     private readonly bool _flushes;
     private readonly SortedDictionary<Height, StoredSnapshot> _all = [];
 
-    /// <exception cref="StoreException">The directory cannot be used, or a newer program wrote there.</exception>
+    /// <exception cref="StoreException">The directory cannot be used, or a newer version wrote to it.</exception>
     public SnapshotFiles(string directory, ChainId chain, bool flushes)
     {
         _directory = directory;
@@ -36,7 +36,7 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
             HashSet<string> known = [.. _all.Keys.Select(NameOf).Append(Partial).SelectMany(name => new[] { name + Head, name + Data })];
             foreach (var file in Directory.EnumerateFiles(directory).Where(file => !known.Contains(Path.GetFileName(file))))
                 File.Delete(file);
-            // The previous process may have placed a head and then failed to flush the directory.
+            // The previous process may have placed a head and then failed to fsync the directory.
             if (flushes)
                 DurableFile.FlushDirectory(directory);
         });
@@ -132,7 +132,7 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
         return file.Exists && file.Length <= SnapshotHead.MaxSize ? SnapshotHead.TryDecode(_chain, File.ReadAllBytes(path), path) : null;
     }
 
-    /// <summary>Installs a flushed data file as a snapshot.</summary>
+    /// <summary>Installs an fsynced data file as a snapshot.</summary>
     private StoredSnapshot Install(StoredSnapshot snapshot, string data)
     {
         lock (_gate)
@@ -276,7 +276,7 @@ internal static class SnapshotHead
     }
 
     /// <summary>Returns null if corrupt or of another chain.</summary>
-    /// <exception cref="StoreException">A newer program wrote it.</exception>
+    /// <exception cref="StoreException">A newer version wrote the file.</exception>
     public static StoredSnapshot? TryDecode(ChainId chain, ReadOnlySpan<byte> encoded, string file)
     {
         if (!RecordFields.IsSealed(encoded))

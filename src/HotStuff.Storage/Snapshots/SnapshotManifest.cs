@@ -57,7 +57,7 @@ public sealed class SnapshotManifest
     /// <summary>SHA-256 of <see cref="Encode"/>.</summary>
     public Digest Digest { get; }
 
-    /// <summary>Kept, because peers ask for it piece by piece, and it may have megabytes.</summary>
+    /// <summary>Cached, because peers request the manifest piece by piece, and it may take megabytes.</summary>
     internal ReadOnlyMemory<byte> Encoded { get; }
 
     internal static int MaxStoredBytes => MaxEncodedBytes(LeastChunkBytes);
