@@ -81,8 +81,8 @@ public sealed class Invariants
     }
 
     /// <summary>
-    /// Checks only a replica's commits from now on, not its signatures. After a disk rollback, all witnesses of these may be down or
-    /// Byzantine.
+    /// Checks only a replica's commits from now on, not its signatures. After a disk rollback, all peers that saw those signatures may be
+    /// down or Byzantine.
     /// </summary>
     public void Excuse(SimulatedReplica replica)
     {
@@ -103,7 +103,7 @@ public sealed class Invariants
         }
     }
 
-    /// <summary>The per-thread default. Tests set it to see whether the model alone finds a violation.</summary>
+    /// <summary>The per-thread default. Tests set it to see whether the Dafny model alone finds a violation.</summary>
     internal static Judges DefaultJudges
     {
         get => s_judges ?? Judges.Both;
@@ -119,7 +119,7 @@ public sealed class Invariants
         }
         catch (InvariantBrokenException)
         {
-            // The model decides.
+            // Only the Dafny model may fail this run.
         }
     }
 
@@ -385,7 +385,7 @@ public sealed class Invariants
 
     private void CheckTime(SimulatedReplica replica, Block block)
     {
-        // In the one-round protocol, each consecutive Byzantine leader may add one clock tolerance (Replica.IsFromTheFuture).
+        // In the one-round protocol, each consecutive Byzantine leader may add one clock tolerance (BlockClock.IsFromTheFuture).
         var committee = _cluster.Keys.Committee;
         var tolerances = committee.Resilience == Resilience.OneFifth ? committee.MaxFaulty + 1 : 1;
         var latest = SimulatedReplica.FirstDay + _cluster.Now + SimulatedReplica.MostAhead + (tolerances * _cluster.Options.ClockTolerance);

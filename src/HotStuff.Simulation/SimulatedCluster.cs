@@ -75,7 +75,9 @@ public sealed class SimulatedCluster
     /// <summary>The latest epoch that any replica has begun.</summary>
     public SimulatedEpoch Latest => Epochs.Latest;
 
-    /// <summary>Whether replicas send recovery requests before signing. Off with twins, which would discover each other.</summary>
+    /// <summary>
+    /// Whether replicas send recovery requests before signing. Off with twins, which would discover each other's signatures.
+    /// </summary>
     public bool Inquires { get; set; }
 
     /// <summary>Snapshot interval in blocks. Older blocks are pruned; null keeps all.</summary>
@@ -183,10 +185,10 @@ public sealed class SimulatedCluster
     /// <summary>Schedules an action after a non-negative delay.</summary>
     public void Schedule(TimeSpan after, Action action) => _agenda.Enqueue(action, new Moment(Now.Ticks + after.Ticks, _order++));
 
-    /// <summary>Reserves two recovery request numbers per start.</summary>
+    /// <summary>Reserves two recovery request nonces per start.</summary>
     internal UInt128? NextInquiry() => Inquires ? (UInt128)(_inquiries += 2) : null;
 
-    /// <summary>Tells the replicas which of their peers run, after one has started or crashed.</summary>
+    /// <summary>Tells the replicas which of their peers are running, after one has started or crashed.</summary>
     internal void UpdateLinks()
     {
         var running = _replicas.Where(replica => replica.IsUp).DistinctBy(replica => replica.Id).ToList();

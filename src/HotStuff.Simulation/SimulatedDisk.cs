@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// A simulated write-ahead log. <see cref="Persist"/> flushes all writes. A power failure may lose unflushed writes, newest first.
+/// A simulated write-ahead log. <see cref="Persist"/> fsyncs all writes. A power failure may lose unsynced writes, newest first.
 /// </summary>
 public sealed class SimulatedDisk(ChainId chain)
 {
@@ -24,10 +24,10 @@ public sealed class SimulatedDisk(ChainId chain)
     /// <summary>Handovers of past epochs.</summary>
     public IReadOnlyList<Handover> Ends => _ends;
 
-    /// <summary>Number of unflushed writes.</summary>
+    /// <summary>Number of writes not yet fsynced.</summary>
     public int Unflushed => _unflushed.Count;
 
-    /// <summary>Writes the record and optional block, and flushes.</summary>
+    /// <summary>Writes the record and optional block, and fsyncs.</summary>
     public void Persist(SafetyRecord record, Block? block)
     {
         Record = record;
@@ -36,7 +36,7 @@ public sealed class SimulatedDisk(ChainId chain)
         _unflushed.Clear();
     }
 
-    /// <summary>Writes an epoch's handover, committed opening block and initial record, and flushes.</summary>
+    /// <summary>Writes an epoch's handover, committed opening block and initial record, and fsyncs.</summary>
     public void Begin(Block opening, Handover end)
     {
         _ends.Add(end);
@@ -44,14 +44,14 @@ public sealed class SimulatedDisk(ChainId chain)
         Persist(SafetyRecord.Initial(end.End.Opening), opening);
     }
 
-    /// <summary>Writes a block without flushing.</summary>
+    /// <summary>Writes a block without an fsync.</summary>
     public void Keep(Block block)
     {
         if (Add(block))
             _unflushed.Add(new Write([block], [], _committed.Count) { CertificateBefore = _certificate });
     }
 
-    /// <summary>Commits blocks, oldest first, and drops their rivals without flushing.</summary>
+    /// <summary>Commits blocks, oldest first, and drops their rivals without an fsync.</summary>
     public void Commit(IReadOnlyList<Block> blocks) => Commit(blocks, certificate: null);
 
     /// <summary>Also stores the last block's certificate.</summary>
@@ -76,7 +76,7 @@ public sealed class SimulatedDisk(ChainId chain)
         _certificate = certificate;
     }
 
-    /// <summary>Installs a fetched snapshot, represented by its blocks, and flushes.</summary>
+    /// <summary>Installs a fetched snapshot, represented by its blocks, and fsyncs.</summary>
     internal void Restart(IEnumerable<Block> blocks)
     {
         _committed.Clear();
@@ -85,7 +85,7 @@ public sealed class SimulatedDisk(ChainId chain)
         _unflushed.Clear();
     }
 
-    /// <summary>Discards the newest unflushed writes, like a power failure.</summary>
+    /// <summary>Discards the newest unsynced writes, like a power failure.</summary>
     public void Lose(int writes)
     {
         for (; writes > 0; writes--)
@@ -101,7 +101,7 @@ public sealed class SimulatedDisk(ChainId chain)
         }
     }
 
-    /// <summary>Copies the disk, including unflushed writes.</summary>
+    /// <summary>Copies the disk, including unsynced writes.</summary>
     public SimulatedDisk Copy()
     {
         var copy = new SimulatedDisk(chain) { Record = Record, _certificate = _certificate };

@@ -8,10 +8,10 @@ public sealed partial class SimulatedReplica
     private GroupCommit _group = new();
     private bool _isWriteDurable;
 
-    /// <summary>Draws the durations of flushes and of waits in the mailbox; null while both take no time.</summary>
+    /// <summary>Draws the durations of fsyncs and mailbox waits; null while both take no time.</summary>
     internal (Func<TimeSpan> Flush, Func<TimeSpan> Mailbox)? Stall { get; set; }
 
-    /// <summary>The epoch may change between the verification of a message and its turn.</summary>
+    /// <summary>The epoch may change between the verification of a message and its handling.</summary>
     private void Enqueue(ReplicaEvent verified)
     {
         if (Stall is not { } stall)

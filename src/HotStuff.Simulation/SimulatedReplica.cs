@@ -61,7 +61,7 @@ public sealed partial class SimulatedReplica
     internal TimeSpan Lasting(TimeSpan duration) => new(duration.Ticks * RightClock / Clock);
 
     /// <summary>
-    /// Its wall clock, which leads by up to <see cref="MostAhead"/> and steps either way every twenty seconds. Skew beyond
+    /// Its wall clock, which leads by up to <see cref="MostAhead"/> and jumps forward or back every twenty seconds. Skew beyond
     /// <see cref="ReplicaOptions.ClockTolerance"/> counts as faulty.
     /// </summary>
     public DateTimeOffset TimeOfDay
@@ -74,7 +74,7 @@ public sealed partial class SimulatedReplica
         }
     }
 
-    /// <summary>Its settings, from its next start on. By default it has neither dissemination nor adaptive timeouts.</summary>
+    /// <summary>Its settings, applied at its next start. By default, dissemination and adaptive timeouts are off.</summary>
     internal DriverSettings Settings { get; set; }
 
     private ClockReading Now => new(new TimeSpan(_cluster.Now.Ticks * Clock / RightClock), TimeOfDay);
@@ -90,7 +90,7 @@ public sealed partial class SimulatedReplica
     /// <summary>Its signer process, if any. Byzantine behaviours bypass it.</summary>
     internal RecordedSigner? Signer { get; private set; }
 
-    /// <summary>Whether it runs.</summary>
+    /// <summary>Whether the replica is running.</summary>
     public bool IsUp => _driver is not null;
 
     /// <summary>The protocol status; only while it runs.</summary>
@@ -111,7 +111,7 @@ public sealed partial class SimulatedReplica
     /// <summary>Command results since the last start.</summary>
     public IReadOnlyList<SegmentResults> Replies => _replies;
 
-    /// <summary>Refusal counts by reason, across restarts.</summary>
+    /// <summary>Counts of rejected inputs by reason, across restarts.</summary>
     public IReadOnlyDictionary<Refusal, int> Refusals => _refusals;
 
     /// <summary>Starts the replica from its disk.</summary>
@@ -158,7 +158,7 @@ public sealed partial class SimulatedReplica
 
     /// <summary>
     /// Crashes after <paramref name="effects"/> more effects; immediately for 0. With <paramref name="whenUnflushed"/>, effects count only
-    /// while writes are unflushed.
+    /// while writes are not yet fsynced.
     /// </summary>
     public void CrashAfter(int effects, bool whenUnflushed = false)
     {

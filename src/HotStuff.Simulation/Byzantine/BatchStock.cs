@@ -5,18 +5,18 @@ namespace HotStuff.Simulation;
 /// <summary>Which batch an adversary puts into a message.</summary>
 internal enum BatchChoice
 {
-    /// <summary>A new batch of its own.</summary>
+    /// <summary>A new batch from the adversary's own client.</summary>
     Fresh,
 
-    /// <summary>One batch of its own, until that is committed.</summary>
+    /// <summary>The same batch from the adversary's own client, until it is committed.</summary>
     Repeated,
     SignedAgain,
 
-    /// <summary>Other commands, with another expiry, under the number of its repeated batch.</summary>
+    /// <summary>Different commands, with a different expiry, under the sequence number of the repeated batch.</summary>
     Conflicting,
     Expiring,
 
-    /// <summary>The oldest batch of a client that is not committed.</summary>
+    /// <summary>The oldest uncommitted batch of a client.</summary>
     OldestPending,
     NewestPending,
     AnySeen,
@@ -36,7 +36,7 @@ internal sealed class BatchStock(Random random)
     private long _sessions;
     private long _signatures;
 
-    /// <summary>Notes batches, and returns whether one is a client's.</summary>
+    /// <summary>Records batches, and returns whether any is from a real client.</summary>
     public bool Note(IEnumerable<CommandSegment> segments)
     {
         var hasReal = false;
@@ -63,7 +63,7 @@ internal sealed class BatchStock(Random random)
         }
     }
 
-    /// <summary>Null if it has seen no such batch.</summary>
+    /// <summary>Null if the replica has seen no such batch.</summary>
     public CommandSegment? Choose(ByzantineContext self, BatchChoice choice)
     {
         var height = self.Replica.Status.Committed.Number;
@@ -90,7 +90,7 @@ internal sealed class BatchStock(Random random)
         list.Add(segment);
     }
 
-    /// <summary>Stays within the client window, so that the commands execute although earlier ones are lost.</summary>
+    /// <summary>Stays within the client window, so that the commands execute even if earlier ones are lost.</summary>
     private CommandSegment Next(ByzantineContext self, long validUntil)
     {
         if (_client is null || _client.Given >= self.Options.Limits.ClientWindow)

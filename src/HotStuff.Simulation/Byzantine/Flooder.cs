@@ -23,7 +23,7 @@ public sealed class Flooder(Notebook notes, Random random) : Misbehaviour(notes,
         return false;
     }
 
-    /// <summary>A junk command with further bytes.</summary>
+    /// <summary>A junk command with padding.</summary>
     internal static ReadOnlyMemory<byte> MadeUp(int padding) => (byte[])[.. Junk, .. new byte[padding]];
 
     /// <inheritdoc/>

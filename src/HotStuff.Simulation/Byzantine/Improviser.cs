@@ -3,8 +3,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// The generic adversary. It draws a few tactics, each a trigger, a kind of message, its recipients and its timing, and follows them for
-/// hundreds of views. Attacks on liveness need that persistence, which independent random choices would never have.
+/// The generic adversary. It randomly picks a few tactics, each consisting of a trigger, a kind of message, recipients and timing, and
+/// follows them for hundreds of views. Attacks on liveness need that persistence, which independent random choices would never have.
 /// </summary>
 internal sealed class Improviser : Misbehaviour
 {
@@ -12,10 +12,10 @@ internal sealed class Improviser : Misbehaviour
 
     private const int ViewsOfPlan = 500;
 
-    // For each tactic. Two improvisers would answer each other without end.
+    // A limit per tactic. Without it, two improvisers would respond to each other indefinitely.
     private const int MaxActsInView = 4;
 
-    // It rests after this number of views without a client's command, so that an idle cluster stays idle.
+    // The adversary pauses after this number of views without a client command, so that an idle cluster stays idle.
     private const int ActiveViews = 150;
 
     private readonly Repertoire _repertoire;
@@ -51,7 +51,7 @@ internal sealed class Improviser : Misbehaviour
         Anybody,
     }
 
-    /// <summary>How it changes the messages of its honest core.</summary>
+    /// <summary>How the adversary alters the messages of its honest core.</summary>
     [Flags]
     private enum Omissions
     {
@@ -63,10 +63,10 @@ internal sealed class Improviser : Misbehaviour
         Punctuality = 16,
     }
 
-    /// <summary>The longest delay in time; zero where the host cannot run <see cref="Later"/>. It then delays by counting events.</summary>
+    /// <summary>The maximum delay; zero if the host cannot run <see cref="Later"/>. Delays are then counted in events.</summary>
     public TimeSpan MaxDelay { get; set; }
 
-    /// <summary>Whether it has stopped adding messages for good.</summary>
+    /// <summary>Whether the adversary has permanently stopped adding messages.</summary>
     public bool HasRetired { get; set; }
 
     protected override IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect)

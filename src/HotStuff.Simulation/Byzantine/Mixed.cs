@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>Chains random behaviours, drawn anew for each view. Uses <see cref="Later"/>.</summary>
+/// <summary>Chains random behaviours, chosen again for each view. Uses <see cref="Later"/>.</summary>
 public sealed class Mixed(Notebook notes, Random random, ImmutableArray<IBehaviour> behaviours) : IBehaviour
 {
     private const int MostAtATime = 3;

@@ -11,7 +11,10 @@ internal enum News
     View = 2,
     Batch = 4,
 
-    /// <summary>A client's batch, at the own gateway or in a block. Forwards may be another adversary's repeats.</summary>
+    /// <summary>
+    /// A client's batch, at this replica's gateway or in a block. Forwarded batches do not count, since another adversary may be repeating
+    /// them.
+    /// </summary>
     ClientCommand = 8,
 }
 
@@ -30,7 +33,7 @@ internal enum MoveKind
     Replay,
 }
 
-/// <summary>How a number that the sender is free to choose is chosen.</summary>
+/// <summary>How the adversary picks a number that the protocol leaves to the sender.</summary>
 internal enum Numbering
 {
     Rising,
@@ -62,7 +65,7 @@ internal sealed class Repertoire(Notebook notes, Random random)
     private long _number = long.MaxValue / 4;
     private News _news;
 
-    /// <summary>The block of the latest proposal of this epoch, own or received.</summary>
+    /// <summary>The block of the latest proposal of this epoch, sent or received.</summary>
     public Block? LatestBlock { get; private set; }
 
     public Move DrawMove() =>
@@ -87,7 +90,7 @@ internal sealed class Repertoire(Notebook notes, Random random)
         }
     }
 
-    /// <summary>Notes an event after its effects, and returns the news of both.</summary>
+    /// <summary>Records an event, after its effects have been recorded, and returns the news from both.</summary>
     public News Note(ReplicaEvent happened)
     {
         switch (happened)
@@ -118,7 +121,9 @@ internal sealed class Repertoire(Notebook notes, Random random)
         return news;
     }
 
-    /// <summary>Builds a message, and returns its effect for each recipient; null if it has seen too little for it.</summary>
+    /// <summary>
+    /// Builds a message, and returns a function that addresses it to a recipient; null if the replica has not seen enough to build it.
+    /// </summary>
     public Func<ReplicaId, Effect>? Build(ByzantineContext self, Move move)
     {
         if (move.Kind == MoveKind.Forward)

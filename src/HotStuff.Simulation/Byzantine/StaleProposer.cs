@@ -83,7 +83,7 @@ public sealed class StaleProposer(Notebook notes, Random random) : Misbehaviour(
     {
         var older = Notes.Certificates.Where(qc => qc.View < newest.View && BlockOf(self, qc) is not null)
             .OrderByDescending(qc => qc.View).ToList();
-        // Prefers recent QCs, which are refused less often.
+        // Prefers recent QCs, which are rejected less often.
         return older.Count == 0 ? null : older[Math.Min(Random.Next(4), Random.Next(older.Count))];
     }
 

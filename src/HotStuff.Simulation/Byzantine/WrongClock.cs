@@ -7,7 +7,8 @@ public sealed class WrongClock(Notebook notes, Random random) : Misbehaviour(not
 {
     internal const string Name = "wrong-clock";
 
-    // Without this replica's votes and statuses, a block that only some accept stays uncertified, and the next leader must extend it.
+    // Without this replica's votes and statuses, a block that only some replicas accept stays uncertified, and the next leader must extend
+    // it.
     private bool _abstains;
 
     /// <inheritdoc/>

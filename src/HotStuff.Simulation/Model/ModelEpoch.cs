@@ -97,7 +97,7 @@ internal sealed class ModelEpoch
         return true;
     }
 
-    /// <summary>Rebuilds a full model with twice the capacity.</summary>
+    /// <summary>Rebuilds the model with twice the capacity if it is full.</summary>
     private void MakeRoom()
     {
         if (_replay.blocks < _replay.capacity && _replay.complaints < _replay.capacity)

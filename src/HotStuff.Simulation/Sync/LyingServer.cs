@@ -3,7 +3,9 @@ using HotStuff.Sync;
 
 namespace HotStuff.Simulation;
 
-/// <summary>The catch-up server of a Byzantine replica. Its dice choose the data that it shows, its pace, and how often it lies.</summary>
+/// <summary>
+/// The catch-up server of a Byzantine replica. Random draws determine which data it serves, how fast it responds, and how often it lies.
+/// </summary>
 internal sealed class LyingServer(Dice dice, TimeSpan timeout)
 {
     private readonly Stock _stock = dice.Chance(300) ? Stock.OldestCheckpoint : dice.Pick(Enum.GetValues<Stock>());
@@ -17,13 +19,13 @@ internal sealed class LyingServer(Dice dice, TimeSpan timeout)
     {
         Honest,
 
-        /// <summary>It has pruned nothing, and offers no checkpoint.</summary>
+        /// <summary>The server has pruned nothing, and offers no checkpoint.</summary>
         AllBlocks,
 
-        /// <summary>It offers the oldest checkpoint that the requester lacks, and has all snapshots.</summary>
+        /// <summary>The server offers the oldest checkpoint that the requester lacks, and has all snapshots.</summary>
         OldestCheckpoint,
 
-        /// <summary>It offers the newest checkpoint even to a requester that lacks few blocks.</summary>
+        /// <summary>The server offers the newest checkpoint even to a requester that lacks few blocks.</summary>
         NewestCheckpoint,
     }
 
@@ -37,7 +39,7 @@ internal sealed class LyingServer(Dice dice, TimeSpan timeout)
         Silent,
     }
 
-    /// <summary>The data from which it answers a request.</summary>
+    /// <summary>The data from which the server responds to a request.</summary>
     public ServedDisk ViewOf(ServedDisk disk, SyncRequest request)
     {
         if (_stock == Stock.Honest)
@@ -50,7 +52,7 @@ internal sealed class LyingServer(Dice dice, TimeSpan timeout)
             : disk.With(new Height(long.MaxValue), [_stock == Stock.OldestCheckpoint ? useful[0] : useful[^1]]);
     }
 
-    /// <summary>The responses that it sends in place of the true one, with their delays.</summary>
+    /// <summary>The responses that the server sends in place of the true one, with their delays.</summary>
     public IEnumerable<(TimeSpan After, SyncResponse Response)> Instead(SyncRequest request, SyncResponse truth)
     {
         if (_sendsSingleBlocks && truth is SyncResponse.Blocks { NewestFirst: [var first, _, ..] } several)
@@ -58,7 +60,7 @@ internal sealed class LyingServer(Dice dice, TimeSpan timeout)
         var earlier = _earlier ?? truth;
         _earlier = truth;
 
-        // An offer is prompt, to be the first one.
+        // An offer of a checkpoint is sent immediately, so that it arrives first.
         if ((truth is SyncResponse.Blocks { Checkpoint: not null } ? TimeSpan.Zero : NextDelay()) is not { } after)
             return [];
         return (dice.Chance(_liesPerMille) ? dice.Below(6) : -1) switch

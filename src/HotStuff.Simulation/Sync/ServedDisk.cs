@@ -49,14 +49,14 @@ internal sealed class ServedDisk(SimulatedCluster cluster, SimulatedReplica repl
         }
     }
 
-    /// <summary>After a fetched snapshot, the replica has nothing below it.</summary>
+    /// <summary>After installing a fetched snapshot, the replica has no blocks below it.</summary>
     public void Restart(Height root)
     {
         _kept = [cluster.Checkpoints.At(root)];
         _oldest = root;
     }
 
-    /// <summary>A view for a liar that has kept other data. It offers the last of the snapshots.</summary>
+    /// <summary>The disk as shown by a lying server that has kept different data. It offers the last of the snapshots.</summary>
     public ServedDisk With(Height oldest, IEnumerable<SimulatedCheckpoint> snapshots) =>
         new(cluster, replica, epoch) { Served = Served, _oldest = oldest, _kept = [.. snapshots] };
 

@@ -12,7 +12,9 @@ internal sealed class SimulatedCheckpoints(SimulatedCluster cluster)
     private readonly List<Block> _chain = [];
     private readonly List<SimulatedCheckpoint> _all = [];
 
-    /// <summary>The limits of catch-up: chunks of 1 KiB, and a snapshot that is large compared with the blocks between two.</summary>
+    /// <summary>
+    /// The limits of catch-up: chunks of 1 KiB, and a snapshot that is large compared with the blocks between two checkpoints.
+    /// </summary>
     public static ProtocolLimits Limits { get; } = new() { MaxBlockBytes = 1024, SnapshotBytes = 256 };
 
     /// <summary>The certified checkpoints, lowest first.</summary>
@@ -59,7 +61,7 @@ internal sealed class SimulatedCheckpoint(Block block, SimulatedEpoch epoch, IRe
 
     private byte[] Contents => _contents ??= Draw();
 
-    /// <summary>False until its certificate has been handed out, since no replica can know the digest before.</summary>
+    /// <summary>False until the certificate has been handed out, since no replica can know the digest earlier.</summary>
     public bool Is(Digest snapshot) => _snapshot?.Manifest.Digest == snapshot;
 
     public ReadOnlyMemory<byte> Chunk(int index) =>

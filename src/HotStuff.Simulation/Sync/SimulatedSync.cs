@@ -8,9 +8,10 @@ namespace HotStuff.Simulation;
 
 /// <summary>A catch-up message in the simulated network.</summary>
 /// <param name="Message">The request or response.</param>
-/// <param name="Wanted">The protocol's request that it serves, which is the public <see cref="Envelope.Message"/>.</param>
+/// <param name="Wanted">The protocol's fetch request that this message serves. It appears as the public
+/// <see cref="Envelope.Message"/>.</param>
 /// <param name="Epoch">The requester's epoch.</param>
-/// <param name="Requester">Stands for the link token, which keeps responses from a twin or a restarted replica.</param>
+/// <param name="Requester">Stands in for the link token, which keeps responses from reaching a twin or a restarted replica.</param>
 internal sealed record SyncPacket(SyncMessage Message, Effect.FetchBlocks Wanted, Epoch Epoch, CatchUp Requester);
 
 /// <summary>Runs the node's <see cref="CatchUp"/> and <see cref="SyncServer"/> for one replica, in place of its two sync actors.</summary>
@@ -23,7 +24,7 @@ internal sealed class SimulatedSync(SimulatedCluster cluster, SimulatedReplica r
     private List<ReplicaId> _peers = [];
     private TimeSpan _wakeAt;
 
-    /// <summary>Limit of block bytes in a response.</summary>
+    /// <summary>Maximum block bytes in a response.</summary>
     public int MaxResponseBytes { get; set; } = 512 * 1024;
 
     /// <summary>Changes the responses while the replica is Byzantine.</summary>
@@ -31,10 +32,10 @@ internal sealed class SimulatedSync(SimulatedCluster cluster, SimulatedReplica r
 
     public Height CommittedHeight => new(replica.Committed.Count);
 
-    /// <summary>The request timeout, in the scale of the cluster's other timeouts.</summary>
+    /// <summary>The request timeout, scaled to the cluster's other timeouts.</summary>
     public static TimeSpan TimeoutOf(SimulatedCluster cluster) => 5 * cluster.Options.Pacemaker.FetchDelay;
 
-    /// <summary>Drops all that a process has in memory.</summary>
+    /// <summary>Drops all in-memory state.</summary>
     public void Crash()
     {
         _catchUp = null;
@@ -57,7 +58,7 @@ internal sealed class SimulatedSync(SimulatedCluster cluster, SimulatedReplica r
             ParallelRequests = 4,
         });
 
-        // A crash ends connections, whereas a partition is silent.
+        // A crash closes connections, whereas a partition is silent.
         List<ReplicaId> peers = [.. cluster.Replicas.Where(peer => peer.IsUp && peer.Id != replica.Id).Select(peer => peer.Id).Distinct()];
         if (!peers.SequenceEqual(_peers))
             Post(new SyncInput.Connected(_peers = peers));
@@ -101,7 +102,7 @@ internal sealed class SimulatedSync(SimulatedCluster cluster, SimulatedReplica r
         DiskIn(root.Epoch).Restart(root.Height);
     }
 
-    // Simulated replicas enter an epoch only through its end, so they know no later one.
+    // Simulated replicas enter an epoch only through the end of the previous one, so they know no later epoch.
     private MessageVerifier? VerifierOf(Epoch epoch) => epoch <= replica.Epoch.Committee.Epoch ? cluster.Epochs.At(epoch).Verifier : null;
 
     private void Post(SyncInput input)

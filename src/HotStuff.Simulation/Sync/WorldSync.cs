@@ -3,8 +3,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// Draws a world's catch-up settings and liars, and checks the invariant CatchUp: after GST, an honest replica that keeps asking for blocks
-/// soon reaches the height that honest replicas had when it began to ask.
+/// Draws the catch-up settings and lying servers of a simulation run, and checks the CatchUp invariant: after GST, an honest replica that
+/// keeps requesting blocks soon reaches the height that honest replicas had at its first request.
 /// </summary>
 internal sealed class WorldSync
 {
@@ -14,7 +14,7 @@ internal sealed class WorldSync
     // After four losses before GST, a request to an honest peer takes this long to expire.
     private const int TimeoutsOfHealing = 16;
 
-    // A snapshot takes 14 round trips. The rest is for blocks, of which a response may hold only one.
+    // A snapshot takes 14 round trips. The rest is for blocks, since a response may hold only one block.
     private const int RoundTrips = 64;
 
     private readonly SimulatedCluster _cluster;
@@ -41,7 +41,7 @@ internal sealed class WorldSync
     public static void Attach(SimulatedCluster cluster, WorldPlan plan)
     {
         var dice = new Dice(plan.Seed ^ 0x73796E63);
-        // Small responses make the short gaps of a world take many requests, and ranges.
+        // With small responses, even the short gaps of a simulation run need many requests, including range requests.
         var maxResponseBytes = dice.Pick([1024, 4096, 512 * 1024]);
         foreach (var replica in cluster.Replicas)
         {
@@ -59,7 +59,7 @@ internal sealed class WorldSync
         if (effect is not Effect.FetchBlocks fetch || now < _plan.Gst || !IsHonest(replica))
             return;
 
-        // The protocol repeats its request many times in a timeout, for as long as it misses a block.
+        // The protocol repeats its request many times per timeout, for as long as a block is missing.
         var wait = _waits[replica.Node];
         if (wait is null || fetch.Above.Number >= wait.Target || now - wait.LastAsked > 4 * SimulatedSync.TimeoutOf(_cluster))
             wait = new Wait(now, _cluster.Replicas.Where(IsHonest).Max(honest => honest.Committed.Count), now);

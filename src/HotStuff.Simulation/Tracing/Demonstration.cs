@@ -52,7 +52,7 @@ public static class Demonstration
         leader.Crash();
         tracer.Crashed(leader.Node, 0);
         cluster.Run(TimeSpan.FromMilliseconds(20));
-        // The unanswered client retries at all gateways.
+        // The client has no response and retries at all gateways.
         foreach (var replica in cluster.Replicas)
             replica.Advance(new ReplicaEvent.CommandsArrived([Command(1)], PassedOn: true));
         SubmitAll(cluster, [0, 2, 3], 2, 4);

@@ -9,7 +9,7 @@ public enum TraceKind
     /// <summary>A message is lost.</summary>
     Lost,
 
-    /// <summary>A replica writes its record and flushes.</summary>
+    /// <summary>A replica writes its record and fsyncs.</summary>
     Persist,
 
     /// <summary>A replica enters a view.</summary>

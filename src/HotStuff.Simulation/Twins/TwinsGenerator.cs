@@ -18,7 +18,7 @@ namespace HotStuff.Simulation;
 /// </list>
 /// <para>
 /// Renaming the twins, or honest replicas of equal role, gives equivalent scenarios. Only the first of each class is kept (class size up to
-/// 3! x 2, after a calm 2 x 2). The round-robin views that follow are not symmetric, and thus only sampled.
+/// 3! x 2, or 2 x 2 after unpartitioned rounds). The round-robin views that follow are not symmetric, and thus only sampled.
 /// </para>
 /// </remarks>
 public static class TwinsGenerator

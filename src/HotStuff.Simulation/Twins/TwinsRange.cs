@@ -21,7 +21,7 @@ public sealed class TwinsRange(IReadOnlyList<TwinsScenario> scenarios, long firs
     public long Violated => Interlocked.Read(ref _violated);
 
     /// <summary>Runs them all.</summary>
-    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
+    /// <exception cref="OperationCanceledException">The run was cancelled.</exception>
     public TwinsRangeResult Run(CancellationToken cancellationToken = default)
     {
         var start = Stopwatch.GetTimestamp();

@@ -22,7 +22,7 @@ public sealed record TwinsScenario(int Size, ImmutableArray<ReplicaId> Twins, Im
     public int Nodes => Size + Twins.Length;
 
     /// <summary>Reads the text form.</summary>
-    /// <exception cref="FormatException">It is not a scenario.</exception>
+    /// <exception cref="FormatException">The text is not a scenario.</exception>
     public static TwinsScenario Parse(string text)
     {
         var parts = text.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);

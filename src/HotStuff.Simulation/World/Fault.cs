@@ -98,13 +98,13 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
 
     /// <summary>A replica crashes and restarts.</summary>
     /// <param name="From">Earliest crash time.</param>
-    /// <param name="Until">Restart time, postponed as much as the crash, but not past GST.</param>
+    /// <param name="Until">Restart time, postponed by as much as the crash, but not past GST.</param>
     /// <param name="Chance">Random seed.</param>
     /// <param name="Replica">Replica index.</param>
     /// <param name="Effects">
-    /// Effects before the crash. With <paramref name="LosesWrites"/>, they count only while writes are unflushed.
+    /// Effects before the crash. With <paramref name="LosesWrites"/>, they count only while writes are not yet fsynced.
     /// </param>
-    /// <param name="LosesWrites">Whether a power failure loses unflushed writes.</param>
+    /// <param name="LosesWrites">Whether a power failure loses unsynced writes.</param>
     /// <param name="Stays">Whether the crash is permanent; it then always happens by GST.</param>
     public sealed record Crash(TimeSpan From, TimeSpan Until, ulong Chance, int Replica, int Effects, bool LosesWrites, bool Stays)
         : Fault(From, Until, Chance)
@@ -120,7 +120,7 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
 
     /// <summary>
     /// A replica crashes at <see cref="Fault.Until"/> and restarts with a disk that is empty, rolled back to <see cref="Fault.From"/>, or
-    /// missing its last flushed records. <see cref="Forgetting"/> states the guarantees.
+    /// missing its last fsynced records. <see cref="Forgetting"/> states the guarantees.
     /// </summary>
     public sealed record Restore(TimeSpan From, TimeSpan Until, ulong Chance, int Replica, bool Empty) : Fault(From, Until, Chance)
     {
@@ -207,7 +207,7 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public override string ToString() => $"{Ms(From)} ms: r{Replica}'s clock is set by {Ms(By)} ms";
     }
 
-    /// <summary>A replica's flushes take up to <paramref name="Most"/>, and verified messages wait in its mailbox.</summary>
+    /// <summary>A replica's fsyncs take up to <paramref name="Most"/>, and verified messages wait in its mailbox.</summary>
     internal sealed record Stall(TimeSpan From, TimeSpan Until, ulong Chance, int Replica, TimeSpan Most) : Fault(From, Until, Chance)
     {
         public override string Kind => FaultKinds.Stall;
@@ -215,7 +215,7 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public override string ToString() => $"{Window}: r{Replica}'s flushes take up to {Ms(Most)} ms";
     }
 
-    /// <summary>Each client submits further commands after GST, so that lasting faults meet a lasting load.</summary>
+    /// <summary>Each client submits further commands after GST, so that permanent faults are tested under sustained load.</summary>
     internal sealed record Load(ulong Chance, int Commands) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
         public override string Kind => FaultKinds.Load;
@@ -223,7 +223,7 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public override string ToString() => $"after GST: each client gives {Commands} more commands";
     }
 
-    /// <summary>Each client has up to <paramref name="Batches"/> in flight. Those of its first round after GST are padded.</summary>
+    /// <summary>Each client has up to <paramref name="Batches"/> in flight. The batches of its first round after GST are padded.</summary>
     internal sealed record Pipelining(ulong Chance, int Batches, int Padding) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
         public override string Kind => FaultKinds.Pipelining;
@@ -231,7 +231,7 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public override string ToString() => $"always: each client has up to {Batches} batches in flight, of up to {Padding} more bytes";
     }
 
-    /// <summary>A Byzantine client attacks from this time until the honest clients have all their answers.</summary>
+    /// <summary>A Byzantine client attacks from this time until the honest clients have all their responses.</summary>
     internal sealed record HostileClient(TimeSpan From, ulong Chance, IReadOnlyList<ClientTactic> Tactics) : Fault(From, From, Chance)
     {
         public override string Kind => FaultKinds.Clients;
@@ -239,7 +239,9 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public override string ToString() => $"from {Ms(From)} ms on: a client is Byzantine: {string.Join(", ", Tactics)}";
     }
 
-    /// <summary>The replicas run with a node's settings, apart from dissemination at <paramref name="WithoutLanes"/>.</summary>
+    /// <summary>
+    /// The replicas run with a node's settings, except that dissemination is off at replica <paramref name="WithoutLanes"/>.
+    /// </summary>
     internal sealed record Settings(ulong Chance, DriverSettings Driver, int? WithoutLanes, bool BatchDigests, int BatchCommands)
         : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
@@ -322,7 +324,7 @@ public static class FaultKinds
     internal const string Improvisers = "improvisers";
 
     /// <summary>
-    /// All names. <c>disk</c> only makes crashes lose unflushed writes, and <c>improvisers</c> only changes what Byzantine replicas do.
+    /// All names. <c>disk</c> only makes crashes lose unsynced writes, and <c>improvisers</c> only changes what Byzantine replicas do.
     /// </summary>
     public static IReadOnlyList<string> Names { get; } =
     [
@@ -349,7 +351,7 @@ public enum MessageKind
     /// <summary><see cref="Effect.PassOn"/>.</summary>
     Commands,
 
-    /// <summary><see cref="Effect.FetchBlocks"/> and its answer.</summary>
+    /// <summary><see cref="Effect.FetchBlocks"/> and its response.</summary>
     Fetch,
 
     /// <summary><see cref="Consensus.Inquiry"/>.</summary>

@@ -66,7 +66,9 @@ internal sealed class Forgetting
         }
     }
 
-    /// <summary>One flush can write the next vote together with earlier records, before the effect runs that trusts the record.</summary>
+    /// <summary>
+    /// One fsync can write the next vote together with earlier records, before the effect that marks the record as trusted has run.
+    /// </summary>
     private void Foresee(SimulatedReplica replica, ReplicaEvent happened, ImmutableArray<Effect> effects)
     {
         if (_begun && replica == _replica && happened is not ReplicaEvent.Started && effects.Any(TrustsOldRecord))

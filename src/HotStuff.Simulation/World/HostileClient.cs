@@ -5,10 +5,10 @@ namespace HotStuff.Simulation;
 /// <summary>What a Byzantine client does.</summary>
 internal enum ClientTactic
 {
-    /// <summary>Signs one waiting batch again and again.</summary>
+    /// <summary>Repeatedly re-signs one pending batch.</summary>
     SignAgain,
 
-    /// <summary>Signs different commands, with different expiries, under one number.</summary>
+    /// <summary>Signs different commands, with different expiries, under one sequence number.</summary>
     Conflict,
 
     /// <summary>Signs batches that expire about when they would be proposed.</summary>
@@ -16,14 +16,16 @@ internal enum ClientTactic
     Flood,
 }
 
-/// <summary>A Byzantine client. It draws its gateways and its pace, and keeps up its tactics until the honest clients are done.</summary>
+/// <summary>
+/// A Byzantine client. It picks its gateways and its rate at random, and keeps attacking until the honest clients are done.
+/// </summary>
 internal sealed class HostileClient
 {
     private const long FirstSession = 0xBAD0_0000_0000;
     private const long FarAhead = 1_000_000;
     private const int MaxFloodCommands = 8;
 
-    // Six of these exceed a node's default threshold of dissemination.
+    // Six batches of this size exceed a node's default dissemination threshold.
     private const int LargeBytes = 60_000;
     private const int LargeBatches = 6;
 
@@ -91,7 +93,7 @@ internal sealed class HostileClient
             : Sign(session, waiting.FirstSequence, _dice.Chance(500) ? FarAhead : soon, _dice.Pick([1, 1, 2]), _dice.Below(4));
     }
 
-    /// <summary>Stays within the client window, so that the commands execute although earlier ones have expired.</summary>
+    /// <summary>Stays within the client window, so that the commands execute even if earlier ones have expired.</summary>
     private CommandSegment Next(Session session, long validUntil, int commands, int padding)
     {
         if (session.Signer is null || session.Given + (2 * MaxFloodCommands) > _world.Cluster.Options.Limits.ClientWindow)
@@ -108,7 +110,7 @@ internal sealed class HostileClient
         _world.Cluster.Keys.Committee.Chain, session.Signer!, first, new Height(validUntil),
         [.. Enumerable.Repeat(Flooder.MadeUp(padding), commands)]);
 
-    /// <summary>It chooses the time of arrival, so the network neither delays nor loses its batches.</summary>
+    /// <summary>The attacker controls the arrival time, so the network neither delays nor loses its batches.</summary>
     private void Submit(SimulatedReplica gateway, CommandSegment segment)
     {
         _world.Counters.ByzantineActs++;

@@ -41,7 +41,7 @@ public sealed class Liveness
     /// <summary>Time from GST to view synchronization.</summary>
     public TimeSpan SynchronizedAfter { get; private set; }
 
-    /// <summary>Most views needed to execute a command everywhere.</summary>
+    /// <summary>The maximum number of views needed to execute a command everywhere.</summary>
     public long MostViewsToExecute { get; private set; }
 
     /// <summary>Execution deadline in views after GST or submission: several leader rotations.</summary>
@@ -75,7 +75,7 @@ public sealed class Liveness
     /// <exception cref="InvariantBrokenException">They differ.</exception>
     public void RequireRest()
     {
-        // Each recent Byzantine leader may have omitted a replica, which catches up with the next command.
+        // Each recent Byzantine leader may have left out a replica, which catches up with the next command.
         if (ViewsApart() is not { } apart || apart > 1 + _cluster.Replicas.Count(replica => replica.Behaviour is not null))
             throw new InvariantBrokenException("ViewSync", $"at rest replicas are in {Views()}");
         // A Byzantine leader may keep proposing its own commands, so heights may differ.

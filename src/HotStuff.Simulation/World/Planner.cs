@@ -3,17 +3,17 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>Draws the plan of a world from its seed.</summary>
+/// <summary>Draws the plan of a simulation run from its seed.</summary>
 public static class Planner
 {
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly string[] LeaderNames = [.. LeaderElections.Names];
-    // The other two are drawn separately, so that regression seeds keep their worlds.
+    // The other two behaviours are drawn separately, so that regression seeds still produce the same runs.
     private static readonly string[] MostBehaviours =
         [.. Behaviours.Names.Where(name => name is not (WrongClock.Name or Improviser.Name))];
     private static readonly MessageKind[] MessageKinds = [.. Enum.GetValues<MessageKind>().Where(kind => kind != MessageKind.End)];
-    // Only worlds that begin with the one-round protocol change to it, for the same reason.
+    // Only runs that begin with the one-round protocol may change to it, also to preserve regression seeds.
     private static readonly string[] Protocols =
         [.. ProtocolRules.Names.Where(name => ProtocolRules.ResilienceOf(name) == Resilience.OneThird)];
 
@@ -41,7 +41,7 @@ public static class Planner
         KeepAnHonestQuorum(faults, Committee.Of(spec.Protocol, spec.Replicas).MaxFaulty);
         KeepCommittees(faults, spec);
         gst = faults.Select(fault => fault.Until).Append(gst).Max();
-        // A network so slow that no view fits into the eighth of a timeout that a failed leader gets (FailedLeaders).
+        // A network so slow that no view fits into the shortened timeout (one eighth) of a failed leader (FailedLeaders).
         if (faults.OfType<Fault.ShortViews>().FirstOrDefault() is { } views && views.Chance % 2 == 0)
             delay = views.Longest / DelaysInShortView(spec);
         return new WorldPlan(seed, spec, spec.Leaders ?? leaders, delay, gst, clients.ToImmutable(), faults.ToImmutable());
@@ -156,7 +156,7 @@ public static class Planner
                         : dice.Chance(500) ? dice.Between(-20 * Second, 20 * Second)
                         : dice.Between(-86_400 * Second, 86_400 * Second);
                     var set = new Fault.ClockSet(Start(), dice.Next(), dice.Below(spec.Replicas), by);
-                    // Tolerated steps of one clock add up. Their sum must not make a replica faulty that is counted as honest.
+                    // Tolerated jumps of one clock add up. Their sum must not exceed the tolerance for a replica that counts as honest.
                     var sum = faults.OfType<Fault.ClockSet>().Where(other => other.Replica == set.Replica && other.IsTolerated)
                         .Aggregate(by, (total, other) => total + other.By);
                     if (!set.IsTolerated || sum >= tolerated)
@@ -196,7 +196,7 @@ public static class Planner
             case FaultKinds.Pipelining when dice.Chance(250):
                 faults.Add(new Fault.Pipelining(dice.Next(), dice.Between(2, 12), dice.Pick([0, 0, 1_000, 60_000])));
                 break;
-            // It keeps the chain busy, so it starts late to keep a run short.
+            // A Byzantine client keeps the chain busy, so it starts late to keep the run short.
             case FaultKinds.Clients when dice.Chance(200):
                 var tactics = dice.Some(dice.Pick([1, 1, 1, 2, 4]), Enum.GetValues<ClientTactic>().Length).Select(i => (ClientTactic)i);
                 faults.Add(new Fault.HostileClient(gst - dice.Between(TimeSpan.Zero, Millisecond * 40), dice.Next(), [.. tactics]));
@@ -229,7 +229,7 @@ public static class Planner
     }
 
     /// <summary>
-    /// Limits Byzantine, dead, rolled-back and clock-skewed replicas to f in total. Occasionally allows one extra rollback
+    /// Limits Byzantine, permanently crashed, rolled-back and clock-skewed replicas to f in total. Occasionally allows one extra rollback
     /// (<see cref="WorldPlan.IsBeyondBound"/>).
     /// </summary>
     private static void KeepAnHonestQuorum(ImmutableArray<Fault>.Builder faults, int most)

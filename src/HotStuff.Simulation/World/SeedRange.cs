@@ -31,7 +31,7 @@ public sealed class SeedRange : ISimulatedRange
     public long Violated => Interlocked.Read(ref _violated);
 
     /// <summary>Runs them all.</summary>
-    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
+    /// <exception cref="OperationCanceledException">The run was cancelled.</exception>
     public SeedRangeResult Run(int threads = -1, CancellationToken cancellationToken = default)
     {
         var start = Stopwatch.GetTimestamp();
@@ -68,7 +68,7 @@ public sealed class SeedRange : ISimulatedRange
     }
 }
 
-/// <summary>Totals of many worlds.</summary>
+/// <summary>Totals of many simulation runs.</summary>
 /// <param name="Seeds">Seeds run.</param>
 /// <param name="Counters">Combined counters.</param>
 /// <param name="Violations">Violations by seed.</param>

@@ -94,7 +94,7 @@ public sealed class World
         return result;
     }
 
-    /// <summary>Gives a client's batch to a gateway, which answers it from its client table or orders it.</summary>
+    /// <summary>Submits a client's batch to a gateway, which responds from its client table or orders the batch.</summary>
     internal void Submit(SimulatedReplica gateway, CommandSegment segment, bool isRetry)
     {
         if (gateway.IsUp && gateway.State.FindResults(segment) is { } known)
@@ -139,7 +139,7 @@ public sealed class World
         }
         catch (Exception unexpected) when (unexpected is not OutOfMemoryException)
         {
-            // Any exception would stop a real node.
+            // Any exception would crash a real node.
             violation = world.Violated("NeverThrows", unexpected.ToString());
         }
 

@@ -55,7 +55,7 @@ internal sealed class WorldClient
             ThinkThenSubmit();
     }
 
-    /// <summary>An attack takes some views to build up, and must then meet honest commands.</summary>
+    /// <summary>An attack takes some views to build up, and honest commands must still be arriving then.</summary>
     private static int RoundsAfterGst(Fault fault) => fault switch
     {
         Fault.Load load => load.Commands,
@@ -75,7 +75,7 @@ internal sealed class WorldClient
     {
         _round++;
         var batches = _pipelining is null ? 1 : _dice.Between(1, _pipelining.Batches);
-        // The large batches come once, after GST, to keep a run short. One gateway gets them all, and so uses its lane.
+        // Large batches are sent only once, after GST, to keep the run short. They all go to one gateway, so that it uses its lane.
         var padding = _round == _plan.Commands.Length + 1 ? _pipelining?.Padding ?? 0 : 0;
         var gateway = _dice.Below(_world.Cluster.Replicas.Count);
         for (var i = 0; i < batches; i++)

@@ -63,16 +63,16 @@ public sealed class WorldCounters
     /// <summary>Longest time from GST to view synchronization.</summary>
     public TimeSpan LongestSync { get; set; }
 
-    /// <summary>Most views from submission or GST until all honest replicas executed a command.</summary>
+    /// <summary>The maximum number of views from submission or GST until all honest replicas executed a command.</summary>
     public long MostViewsToExecute { get; set; }
 
     /// <summary>Honest steps replayed through the model of docs/proofs.md.</summary>
     public long ModelSteps { get; set; }
 
-    /// <summary>Worlds where replay stopped because faults exceeded the model's assumptions.</summary>
+    /// <summary>Runs where replay stopped because faults exceeded the model's assumptions.</summary>
     public long BeyondModel { get; set; }
 
-    /// <summary>Merges another world's counters.</summary>
+    /// <summary>Merges another run's counters.</summary>
     public void Add(WorldCounters other)
     {
         Steps += other.Steps;
@@ -100,7 +100,7 @@ public sealed class WorldCounters
         MostViewsToExecute = Math.Max(MostViewsToExecute, other.MostViewsToExecute);
     }
 
-    /// <summary>Each figure with its name, in a fixed order.</summary>
+    /// <summary>Each counter with its name, in a fixed order.</summary>
     public IReadOnlyList<(string Name, long Value)> Figures() =>
     [
         ("steps", Steps), ("commits", Commits), ("commands", Commands), ("views", Views), ("view changes", ViewChanges), ("lost", Lost),

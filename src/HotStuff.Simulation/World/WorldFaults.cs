@@ -12,7 +12,7 @@ internal sealed class WorldFaults
     private readonly TimeSpan[] _return;
     private readonly List<(SimulatedReplica One, SimulatedReplica Other)> _lost = [];
     private readonly List<HostileClient> _hostileClients = [];
-    // Drawn separately, so that regression seeds keep their other draws.
+    // Drawn separately, so that the other draws of regression seeds do not change.
     private readonly bool _connectionsEnd;
     private bool _crashesNow;
 
@@ -96,7 +96,7 @@ internal sealed class WorldFaults
         }
     }
 
-    /// <summary>Stops the attackers that would keep the cluster busy for ever.</summary>
+    /// <summary>Stops the attackers that would keep the cluster busy indefinitely.</summary>
     public void RetireAttackers()
     {
         _hostileClients.ForEach(client => client.HasRetired = true);

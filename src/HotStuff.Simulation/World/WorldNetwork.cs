@@ -90,7 +90,9 @@ internal sealed class WorldNetwork
         return latency < latest ? latency : latest;
     }
 
-    /// <summary>After GST a lane keeps its order, as on a connection. A falling number would mean a restart.</summary>
+    /// <summary>
+    /// After GST a lane's batches arrive in order, as on a real connection. A decreasing number would be taken for a restart of the sender.
+    /// </summary>
     private TimeSpan InOrder(Envelope envelope, TimeSpan latency)
     {
         if (envelope.Message is not LaneBatch || !IsSynchronous)

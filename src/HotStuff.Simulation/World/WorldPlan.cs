@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
-/// <summary>A world's parameters, apart from its seed.</summary>
+/// <summary>A simulation run's parameters, apart from its seed.</summary>
 public sealed record WorldSpec
 {
     /// <summary>One of <see cref="ProtocolRules.Names"/>.</summary>
@@ -78,7 +78,7 @@ public sealed record WorldPlan(
                 options = options with { BatchCommands = drawn.BatchCommands, Limits = limits };
             }
 
-            // Leaves room for the honest clients beside a flooding one's share.
+            // Leaves room for the honest clients in addition to a flooding client's share.
             return Faults.Any(fault => fault is Fault.HostileClient or Fault.Pipelining) ? options with { MempoolCommands = 256 } : options;
         }
     }

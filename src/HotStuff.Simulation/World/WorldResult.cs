@@ -1,6 +1,6 @@
 namespace HotStuff.Simulation;
 
-/// <summary>A world's outcome.</summary>
+/// <summary>A simulation run's outcome.</summary>
 /// <param name="Plan">The plan.</param>
 /// <param name="Counters">The event counts.</param>
 /// <param name="Violation">The violation, or null.</param>
