@@ -5,7 +5,9 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Follows all changes during the faults, and checks that it sees each value of each counter once, in order.</summary>
+/// <summary>
+/// Subscribes to the change feed during the faults, and checks that it sees each value of each counter exactly once, in order.
+/// </summary>
 internal sealed class ChaosFollower : IAsyncDisposable
 {
     private static readonly byte[] Prefix = [.. "chaos/"u8];
@@ -19,7 +21,7 @@ internal sealed class ChaosFollower : IAsyncDisposable
     private int _restarts;
     private int _excused;
 
-    /// <summary>The load must not have begun.</summary>
+    /// <summary>Must be created before the load starts.</summary>
     public ChaosFollower(HotStuffClient client)
     {
         _client = client;
@@ -28,14 +30,14 @@ internal sealed class ChaosFollower : IAsyncDisposable
 
     public long Changes => Interlocked.Read(ref _changes);
 
-    /// <summary>How often the replicas said that they lacked changes.</summary>
+    /// <summary>How often the replicas reported that they no longer had the requested changes.</summary>
     public int Restarts => Volatile.Read(ref _restarts);
 
-    /// <summary>Waits until it has all changes so far.</summary>
+    /// <summary>Waits until the subscriber has received all changes so far.</summary>
     /// <param name="mayLack">Whether all replicas have restarted since the last call. They keep changes in memory only.</param>
-    /// <param name="bound">The longest wait.</param>
+    /// <param name="bound">The timeout.</param>
     /// <param name="cancellation">Stops waiting.</param>
-    /// <exception cref="ProblemException">It has missed a change, or stays behind.</exception>
+    /// <exception cref="ProblemException">The subscriber has missed a change, or does not catch up in time.</exception>
     public async Task CatchUpAsync(bool mayLack, TimeSpan bound, CancellationToken cancellation)
     {
         var (now, start) = (await KeyValueWatch.NowAsync(_client, Prefix, cancellation), TimeProvider.System.GetTimestamp());

@@ -7,7 +7,9 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Continuous client load. Few paced workers per key keep the history checkable. Each check interval uses new keys.</summary>
+/// <summary>
+/// Continuous client load. A small number of rate-limited workers per key keeps the history checkable. Each check interval uses new keys.
+/// </summary>
 internal sealed class ChaosLoad(Sessions sessions, ulong seed) : IAsyncDisposable
 {
     // Longer than any round.
@@ -78,7 +80,7 @@ internal sealed class ChaosLoad(Sessions sessions, ulong seed) : IAsyncDisposabl
         return problem;
     }
 
-    /// <summary>Awaits the first response to a command sent after the given time. Both are <see cref="Stopwatch"/> timestamps.</summary>
+    /// <summary>Waits for the first response to a command sent after the given time. Both are <see cref="Stopwatch"/> timestamps.</summary>
     public Task<long> AnsweredAfterAsync(long since)
     {
         var answered = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);

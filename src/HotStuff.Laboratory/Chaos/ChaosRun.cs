@@ -6,7 +6,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Laboratory;
 
 /// <summary>Injects rounds of faults into a running cluster, with periodic consistency checks.</summary>
-/// <remarks>The load must not have begun. A null network means the host's own.</remarks>
+/// <remarks>The load must not have started. A null network means the host's own network.</remarks>
 internal sealed class ChaosRun(
     LocalCluster cluster, ChaosLoad load, ChaosSchedule schedule, VirtualSwitch? network, CancellationToken cancellationToken)
 {
@@ -22,7 +22,7 @@ internal sealed class ChaosRun(
     private int _checks;
     private (long Changes, int Restarts) _followed;
 
-    // Starts refused because of a damaged disk.
+    // Number of times that a replica refused to start because of a damaged disk.
     private int _refusals;
 
     // Commands checked for linearizability.

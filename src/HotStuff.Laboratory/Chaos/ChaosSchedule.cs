@@ -19,7 +19,7 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
     // Put is called only for fetched blocks, all in one call.
     private const int LastPut = 1;
 
-    // Each checkpoint writes a batch.
+    // Each checkpoint causes one write batch.
     private const int LastBatch = 3;
 
     // Relative frequencies.
@@ -29,7 +29,7 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
         ("isolate", 20), ("split", 15), ("weather", 25)
     ];
 
-    // Long enough for timeouts, short enough that connections are not given up.
+    // Long enough to cause timeouts, but too short for connections to be dropped.
     private static readonly TimeSpan ShortestCut = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan LongestCut = TimeSpan.FromMilliseconds(2000);
     private static readonly TimeSpan ShortestDelay = TimeSpan.FromMilliseconds(10);
@@ -46,7 +46,7 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
 
     public ulong Seed => seed;
 
-    /// <summary>Whether all replicas write their state to a database, which adds death points and a kind of damage.</summary>
+    /// <summary>Whether all replicas write their state to a database, which adds crash points and a kind of damage.</summary>
     public bool HasDatabases { get; init; }
 
     public static IReadOnlyList<string> Kinds { get; } = [.. Weights.Select(entry => entry.Kind), Reconfigure, Power];
@@ -98,7 +98,7 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
         return new DeathPoint(point, dice.Between(1, last));
     }
 
-    /// <summary>The values from <paramref name="withDatabase"/> on need a database.</summary>
+    /// <summary>The values from <paramref name="withDatabase"/> onwards need a database.</summary>
     private T Pick<T>(Dice dice, T withDatabase)
         where T : struct, Enum =>
         dice.Pick(Enum.GetValues<T>().Where(value => HasDatabases || value.CompareTo(withDatabase) < 0).ToArray());
@@ -145,7 +145,7 @@ internal sealed record KillAction(ImmutableArray<ReplicaId> Victims, TimeSpan Do
 /// <summary>Kills and restarts all replicas at once. Exceeding f is safe here, because no writes are lost.</summary>
 internal sealed record BlackoutAction(ImmutableArray<ReplicaId> Victims, TimeSpan Down) : ChaosAction("blackout", Victims);
 
-/// <summary>All replicas lose power, and their unflushed writes, after running for <paramref name="After"/>.</summary>
+/// <summary>All replicas lose power, and their unsynced writes, after running for <paramref name="After"/>.</summary>
 internal sealed record PowerLossAction(ImmutableArray<ReplicaId> Victims, TimeSpan After) : ChaosAction("power", Victims);
 
 /// <summary>SIGSTOP, and SIGCONT after a while.</summary>

@@ -85,7 +85,7 @@ internal sealed class SmallDisk(string directory) : IAsyncDisposable
     private static string Outside(string directory) => directory + ".outside";
 }
 
-/// <summary>Temporarily moves directories to a journaled ext4 image. The image file holds only flushed or written-back data.</summary>
+/// <summary>Temporarily moves directories to a journaled ext4 image. The image file holds only fsynced or written-back data.</summary>
 internal sealed class PoweredDisk(IReadOnlyList<string> directories) : IAsyncDisposable
 {
     private const long Mebibyte = 1024 * 1024;
@@ -176,6 +176,6 @@ internal sealed class PoweredDisk(IReadOnlyList<string> directories) : IAsyncDis
 
     private string PlaceOf(int directory) => Path.Combine(_mounted, $"{directory}");
 
-    // By default, ext4 commits unflushed writes every five seconds.
+    // By default, ext4 commits unsynced writes every five seconds.
     private async Task MountAsync(string image) => Require(await Executable.RunAsync("mount", "-o", "loop,commit=300", image, _mounted));
 }

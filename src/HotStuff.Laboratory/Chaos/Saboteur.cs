@@ -10,7 +10,7 @@ namespace HotStuff.Laboratory;
 internal readonly record struct SabotageOutcome(string? Words, bool Refused = false);
 
 /// <summary>Injects a fault, then waits until the affected replicas run, are connected and have caught up.</summary>
-/// <remarks>A null network means the host's own.</remarks>
+/// <remarks>A null network means the host's own network.</remarks>
 internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, VirtualSwitch? network, CancellationToken cancellationToken)
 {
     private static readonly TimeSpan RecoveryBound = TimeSpan.FromSeconds(90);
@@ -144,7 +144,7 @@ internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, V
         return RecoveredAsync(replicas, cancellationToken);
     }
 
-    /// <exception cref="ProblemException">One of the replicas stopped, or it takes too long.</exception>
+    /// <exception cref="ProblemException">One of the replicas stopped, or recovery timed out.</exception>
     private async Task RecoveredAsync(IReadOnlyList<ReplicaId> replicas, CancellationToken cancellation)
     {
         var polling = new Polling(RecoveryBound, cancellation) { Interval = Interval };
@@ -323,7 +323,9 @@ internal static class DiskFaults
         return string.Create(CultureInfo.InvariantCulture, $"{flips} of {stream.Length} bytes of {file.Name} flipped");
     }
 
-    /// <summary>Damages the first block of every table, so that the next start notices it. Checkpoints share these files.</summary>
+    /// <summary>
+    /// Damages the first block of every table, so that the next startup detects the damage. Checkpoints share these files.
+    /// </summary>
     private static string? FlipState(string directory)
     {
         var tables = Directory.Exists(directory) ? Directory.GetFiles(directory, "*.sst", SearchOption.AllDirectories) : [];

@@ -88,7 +88,7 @@ internal sealed record NetworkConditions(ImmutableHashSet<int> Side, ImmutableHa
 
 /// <summary>
 /// A Linux TUN interface (Documentation/networking/tuntap.rst). It starts in this process's network namespace and stays attached when
-/// moved. It lasts until it or its namespace is deleted, or this process ends.
+/// moved. It lasts until it or its namespace is deleted, or this process exits.
 /// </summary>
 internal sealed partial class TunDevice(string name, SafeFileHandle handle) : IDisposable
 {

@@ -148,7 +148,7 @@ internal sealed class BenchCommand : HostCommand
     {
         var spec = _cluster.Read(arguments);
         var limits = spec.Limits;
-        // Raises the limits so that a full batch fits a block, and a client's outstanding commands fit its window.
+        // Raises the limits so that the maximum number of commands fits a block, and a client's outstanding commands fit its window.
         var batchBytes = limits.SegmentOverhead + ((long)limits.MaxBlockCommands * (load.Payload + Varint.SizeOf(load.Payload)));
         return spec with
         {

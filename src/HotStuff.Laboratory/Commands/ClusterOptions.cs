@@ -5,9 +5,9 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>The options of commands that make a new cluster.</summary>
+/// <summary>The options of commands that create a new cluster.</summary>
 /// <param name="snapshotBlocks">Overrides the default snapshot interval.</param>
-/// <param name="restarts">Whether replicas are restarted, so that they can change the place of their state.</param>
+/// <param name="restarts">Whether replicas are restarted, so that their state can move between memory and disk.</param>
 internal sealed class ClusterOptions(int? snapshotBlocks = null, bool restarts = false)
 {
     private static readonly ProtocolLimits DefaultLimits = new();

@@ -6,7 +6,7 @@ namespace HotStuff.Laboratory;
 /// <summary><c>hotstuff experiment</c>: runs and summarizes a matrix of benchmarks.</summary>
 internal sealed class ExperimentCommand : HostCommand
 {
-    // Starting and stopping a cluster, and comparing its replicas.
+    // The time per run for starting and stopping a cluster, and comparing its replicas.
     private static readonly TimeSpan AroundEachRun = TimeSpan.FromSeconds(10);
 
     private readonly Argument<string> _file = new("FILE") { Description = "The definition, for example benchmarks/experiments/quick.json" };

@@ -7,7 +7,7 @@ using Serilog;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Replicas that are Byzantine, or die while they write.</summary>
+/// <summary>Node options that make a replica Byzantine, or crash it at a write.</summary>
 internal sealed class NodeFaults : INodeExtension
 {
     private readonly Option<string?> _misbehave = NewOption.OptionalChoice(

@@ -32,7 +32,7 @@ internal sealed class StepFolder(string root)
 {
     public string FileOf(ReplicaId id) => Path.Combine(root, $"replica-{id.Index}.steps");
 
-    /// <summary>Makes a directory, which must not have steps of another run.</summary>
+    /// <summary>Creates a directory, which must not contain steps of another run.</summary>
     public static StepFolder Create(string path)
     {
         try

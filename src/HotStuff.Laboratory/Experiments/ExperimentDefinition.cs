@@ -9,7 +9,7 @@ internal sealed record ExperimentDefinition(
     int Repeats,
     IReadOnlyList<ChartDefinition> Charts)
 {
-    /// <summary>The metrics in the table of <c>--markdown</c>.</summary>
+    /// <summary>The metrics in the table written by <c>--markdown</c>.</summary>
     public required IReadOnlyList<Metric> Figures { get; init; }
 
     /// <summary>The Cartesian product of the axes; the last varies fastest.</summary>

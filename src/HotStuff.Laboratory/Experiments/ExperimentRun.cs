@@ -32,7 +32,9 @@ internal sealed class ExperimentRun(ExperimentDefinition definition, string dire
         return failed;
     }
 
-    /// <summary>Writes a completed plan's medians between the experiment's marks in a Markdown file, or appends them with marks.</summary>
+    /// <summary>
+    /// Writes a completed plan's medians between the experiment's markers in a Markdown file, or appends them with markers.
+    /// </summary>
     public void WriteSection(IReadOnlyList<PlannedRun> plan, string file, string command)
     {
         var runs = plan.Select(run => RawRun.Load(Path.Combine(RawDirectory, run.FileName))).ToArray();
@@ -126,7 +128,7 @@ internal static class Tables
         ],
         definition.Combinations().Select(combination => Row(combination, combination.RunsIn(runs))));
 
-    /// <summary>One row per combination that ran, with the medians of the definition's figures.</summary>
+    /// <summary>One row per combination that ran, with the medians of the definition's metrics.</summary>
     public static string Markdown(ExperimentDefinition definition, IReadOnlyList<RawRun> runs)
     {
         string[] header = [.. definition.Axes.Select(axis => axis.Name), .. definition.Figures.Select(metric => metric.Label)];

@@ -7,7 +7,7 @@ namespace HotStuff.Laboratory;
 /// <summary>The parameters of a new local cluster.</summary>
 internal sealed record ClusterSpec
 {
-    /// <summary>Each replica changes between memory and disk whenever it starts.</summary>
+    /// <summary>Each replica switches its state between memory and disk at every start.</summary>
     public const string Alternating = "alternating";
 
     public required int Replicas { get; init; }
@@ -37,22 +37,24 @@ internal sealed record ClusterSpec
     /// <summary>Artificial network delay between replicas.</summary>
     public int DelayMs { get; init; }
 
-    /// <summary>The bytes a second that each replica can send to the others; null for no limit.</summary>
+    /// <summary>The bandwidth from each replica to the others, in bytes/s; null for no limit.</summary>
     public int? Bandwidth { get; init; }
 
-    /// <summary>One-way delays between places, in milliseconds.</summary>
+    /// <summary>One-way delays between sites, in milliseconds.</summary>
     public int[][] Places { get; init; } = [];
 
-    /// <summary>The threshold of dissemination; null for 8 ms of the <see cref="Bandwidth"/>, or else the node's default.</summary>
+    /// <summary>
+    /// The dissemination threshold in bytes; null for 8 ms of the <see cref="Bandwidth"/>, or the node's default if that is null too.
+    /// </summary>
     public int? SpreadAbove { get; init; }
 
     /// <summary>Whether even local connections are encrypted.</summary>
     public bool Tls { get; init; }
 
-    /// <summary>Whether replicas never restart. They have nothing to recover then, and need not wait long for absent peers.</summary>
+    /// <summary>Whether replicas never restart. They then have nothing to recover, and need not wait long for absent peers.</summary>
     public bool StartsOnce { get; init; }
 
-    /// <summary>Whether replicas have the management cluster, the page and the port for operator commands.</summary>
+    /// <summary>Whether replicas have the management cluster, the live page and the operator port.</summary>
     public bool Operators { get; init; } = true;
 
     /// <summary>Whether each replica has its keys in a signer process.</summary>
@@ -60,7 +62,7 @@ internal sealed record ClusterSpec
 
     public PortPlan Ports => BasePort is { } port ? PortPlan.From(port) : PortPlan.Default;
 
-    /// <exception cref="ProblemException">A killed replica would stop the cluster, or could not return.</exception>
+    /// <exception cref="ProblemException">A killed replica would stop the cluster, or could not rejoin it.</exception>
     public void RequireRestartable(string advice = "")
     {
         if (Replicas < 4)
@@ -91,7 +93,7 @@ internal sealed record ClusterSpec
         "",
     ]);
 
-    /// <summary>Checks the ports, and makes keys and files in <paramref name="path"/> or else in a new temporary directory.</summary>
+    /// <summary>Checks the ports, and creates keys and files in <paramref name="path"/> or else in a new temporary directory.</summary>
     public ClusterDirectory CreateDirectory(string? path = null)
     {
         // Only loopback ports can be probed.
@@ -102,7 +104,7 @@ internal sealed record ClusterSpec
         return directory;
     }
 
-    /// <summary>Makes keys, genesis file and configuration in <paramref name="directory"/>.</summary>
+    /// <summary>Creates keys, genesis file and configuration in <paramref name="directory"/>.</summary>
     public Genesis CreateFiles(ClusterDirectory directory)
     {
         var (genesis, keys) = KeyGenerator.Generate(

@@ -5,7 +5,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>A moment at which a replica writes to its disk.</summary>
+/// <summary>A point at which a replica writes to its disk.</summary>
 internal enum PersistencePoint
 {
     BeforePersist,
@@ -20,7 +20,7 @@ internal enum PersistencePoint
     AfterLink,
 }
 
-/// <summary>A crash point: the n-th time since its start, counted from 1, that a replica reaches a persistence point.</summary>
+/// <summary>A crash point: the n-th time (counted from 1) that a replica reaches a persistence point after it starts.</summary>
 internal sealed record DeathPoint(PersistencePoint Point, int Number)
 {
     public static IReadOnlyList<string> Names { get; } = [.. Enum.GetValues<PersistencePoint>().Select(NameOf)];

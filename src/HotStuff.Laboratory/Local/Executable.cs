@@ -6,7 +6,10 @@ namespace HotStuff.Laboratory;
 /// <summary>Launches programs.</summary>
 internal static class Executable
 {
-    /// <summary>This program again, natively or through <c>dotnet</c>. The optional launcher is a command prefix that execs it.</summary>
+    /// <summary>
+    /// Describes how to start this program again, natively or through <c>dotnet</c>. The optional launcher is a command prefix that execs
+    /// it.
+    /// </summary>
     public static ProcessStartInfo StartInfo(IEnumerable<string> arguments, IReadOnlyList<string>? launcher = null)
     {
         var path = Environment.ProcessPath

@@ -21,7 +21,7 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
 
     public static LastingCluster Create(ClusterDirectory directory, ClusterSpec spec)
     {
-        // Only now can the ports still be moved.
+        // Check now, because the ports cannot be changed once the cluster exists.
         for (var i = 0; i < spec.Replicas; i++)
             PortProbe.RequireFree(spec.Ports.Of(i), new ReplicaId(i).ToString());
         return new(directory, spec.CreateFiles(directory));
@@ -84,7 +84,7 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
 
         bool IsExpected(ReplicaId id) => !broken.ContainsKey(id) && Latest.Committee.Contains(id);
 
-        // A late replica keeps running, like the others.
+        // A late replica is reported as failed, but is left running like the others.
         string? Late(ReplicaId id) => Problem(id) ?? (Stopwatch.GetElapsedTime(start) > bound
             ? broken[id] = $"replica {id} is not ready after {bound.TotalSeconds:0} s (log: {Directory.LogFile(id)})"
             : null);
@@ -108,7 +108,7 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
         return process?.Id;
     }
 
-    /// <summary>Stops all replicas; returns how many ran.</summary>
+    /// <summary>Stops all replicas; returns how many were running.</summary>
     public async Task<int> StopAsync()
     {
         var stopped = await Task.WhenAll(Genesis.Committee.Members.Select(StopOneAsync));
@@ -120,7 +120,7 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
         var info = Executable.StartInfo([.. Directory.NodeArguments(id), "--own-session"]);
         if (EpochFile is not null)
             info.Environment["HOTSTUFF__NEXT_EPOCH_FILE"] = Path.GetFullPath(EpochFile);
-        // The Windows counterpart of --own-session: closing a console ends its processes.
+        // The Windows counterpart of --own-session: closing a console terminates its processes.
         info.CreateNoWindow = true;
         var process = ProcessorShare.Start(info, id.Index, Genesis.Committee.Size)
             ?? throw new ProblemException($"replica {id} could not be started");

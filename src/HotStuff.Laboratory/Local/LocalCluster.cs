@@ -30,7 +30,7 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
     /// <summary>An optional command prefix for each replica.</summary>
     public Func<ReplicaId, IReadOnlyList<string>>? Launcher { get; init; }
 
-    /// <summary>Whether each replica has a session of its own, as those of <c>up</c> have.</summary>
+    /// <summary>Whether each replica runs in its own Unix session, like the replicas of <c>up</c>.</summary>
     public bool OwnSessions { get; init; }
 
     /// <summary>The folder for recorded steps; null disables recording.</summary>
@@ -39,10 +39,10 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
     /// <summary>The latest epoch's file; null in the genesis epoch.</summary>
     public string? EpochFile { get; private set; }
 
-    /// <summary>Whether the directory stays when the cluster is disposed.</summary>
+    /// <summary>Whether the directory is kept when the cluster is disposed.</summary>
     public bool KeepFiles { get; set; }
 
-    /// <summary>Starts all replicas and waits until each answers clients.</summary>
+    /// <summary>Starts all replicas and waits until each serves clients.</summary>
     public Task StartAsync(TimeSpan bound, CancellationToken cancellationToken) =>
         StartAsync([.. Genesis.Committee.Members], bound, cancellationToken);
 
@@ -144,7 +144,7 @@ internal interface IReplicaCluster : IAsyncDisposable
 
     Genesis Genesis { get; }
 
-    /// <summary>Starts some of the replicas, a quorum at least, and waits until each of them answers clients.</summary>
+    /// <summary>Starts some of the replicas, at least a quorum, and waits until each of them serves clients.</summary>
     Task StartAsync(IReadOnlyList<ReplicaId> members, TimeSpan bound, CancellationToken cancellationToken);
 
     bool IsRunning(ReplicaId id);

@@ -8,11 +8,11 @@ namespace HotStuff.Laboratory;
 /// <summary>The live pages of the replicas on this machine.</summary>
 internal static class Pages
 {
-    /// <summary>Whether the settings serve pages on loopback at the genesis file's ports.</summary>
+    /// <summary>Whether the settings serve live pages on loopback at the genesis file's ports.</summary>
     public static bool AreServed(ClusterDirectory directory) =>
         SettingsOf(directory) is { Enabled: true, Port: 0, Host: "127.0.0.1" or "localhost" or "0.0.0.0" or "::1" or "::" };
 
-    /// <summary>The page's URL. Uses IPv4 unless the directory's settings select IPv6.</summary>
+    /// <summary>The live page's URL. Uses IPv4 unless the directory's settings select IPv6.</summary>
     public static Uri AddressOf(ReplicaAddress replica, ClusterDirectory? directory = null)
     {
         var isIPv6 = directory is not null && SettingsOf(directory).Host is "::1" or "::";

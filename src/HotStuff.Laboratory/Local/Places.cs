@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Reads the file of <c>bench --places</c>: a line for each place, with its name and its one-way delays to all places.</summary>
+/// <summary>Reads the file of <c>bench --places</c>: one line per site, with its name and its one-way delays to all sites.</summary>
 internal static class Places
 {
     private const int LongestMs = 10_000;
 
-    /// <summary>The delays in milliseconds, by place.</summary>
-    /// <exception cref="ProblemException">The file is missing, or no square table.</exception>
+    /// <summary>The delays in milliseconds, by site.</summary>
+    /// <exception cref="ProblemException">The file is missing, or is not a square table.</exception>
     public static int[][] Load(string path)
     {
         if (!File.Exists(path))

@@ -5,8 +5,8 @@ using System.Runtime.InteropServices;
 namespace HotStuff.Laboratory;
 
 /// <summary>
-/// Pins local replicas to separate processors as far as possible, to mimic separate machines. Many virtual machines hide the cache
-/// topology. Linux then wakes a message's receiver on the sender's processor, even if another is idle.
+/// Pins local replicas to separate CPUs as far as possible, to mimic separate machines. Many virtual machines hide the cache topology.
+/// Linux then wakes a message's receiver on the sender's CPU, even if another is idle.
 /// </summary>
 internal static partial class ProcessorShare
 {
@@ -24,7 +24,7 @@ internal static partial class ProcessorShare
         if (Allowed() is not { } all)
             return Process.Start(process);
 
-        // .NET behaves differently if it sees only one processor.
+        // .NET behaves differently if it sees only one CPU.
         process.Environment.TryAdd("DOTNET_PROCESSOR_COUNT", $"{Environment.ProcessorCount}");
         // A child inherits the affinity of the starting thread.
         SetAffinity(0, (nuint)all.Length, ShareOf(all, index, replicas));
@@ -38,7 +38,7 @@ internal static partial class ProcessorShare
         }
     }
 
-    /// <summary>A replica's affinity mask: an equal share, or one shared processor if there are too few.</summary>
+    /// <summary>A replica's affinity mask: an equal share, or one shared CPU if there are too few.</summary>
     public static byte[] ShareOf(byte[] all, int index, int replicas)
     {
         var processors = ProcessorsIn(all);
@@ -53,7 +53,9 @@ internal static partial class ProcessorShare
         return share;
     }
 
-    /// <summary>Measures how many of this process's processors other programs keep busy; 0 where replicas are not pinned.</summary>
+    /// <summary>
+    /// Measures how many of the CPUs available to this process are kept busy by other programs; 0 where replicas are not pinned.
+    /// </summary>
     public static async Task<double> UsedByOthersAsync(CancellationToken cancellationToken)
     {
         if (Allowed() is not { } all)
@@ -65,7 +67,7 @@ internal static partial class ProcessorShare
         double SecondsOfOthers() => BusySeconds(File.ReadLines("/proc/stat"), all) - Environment.CpuUsage.TotalTime.TotalSeconds;
     }
 
-    /// <summary>The time that the processors of a mask have worked for programs, from the lines of <c>/proc/stat</c>.</summary>
+    /// <summary>The CPU time that processes have used on the CPUs of a mask, from the lines of <c>/proc/stat</c>.</summary>
     public static double BusySeconds(IEnumerable<string> lines, byte[] mask)
     {
         var names = ProcessorsIn(mask).Select(processor => $"cpu{processor}").ToHashSet(StringComparer.Ordinal);

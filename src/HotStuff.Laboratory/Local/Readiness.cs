@@ -11,7 +11,7 @@ internal static class Readiness
 {
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(1);
 
-    /// <summary>The startup timeout. Each replica needs seconds of CPU time, and all compete for few processors.</summary>
+    /// <summary>The startup timeout. Each replica needs seconds of CPU time, and all compete for few CPUs.</summary>
     public static TimeSpan BoundFor(int replicas) => TimeSpan.FromSeconds(60 + (5 * replicas));
 
     /// <summary>Waits until each member is ready, has left the chain, or has failed, as reported by <paramref name="problem"/>.</summary>
@@ -35,7 +35,7 @@ internal static class Readiness
             var hopeless = unready.Select(problem).OfType<string>().ToList();
             if (hopeless.Count > mayMiss)
                 throw new ProblemException(hopeless[0]);
-            // On a busy machine a replica may answer before the client has learnt of its epoch.
+            // On a busy machine a replica may respond before the client has learnt of its epoch.
             if (hopeless.Count == unready.Length && !answers.Any(answer => answer?.Epoch > epoch.Epoch))
                 return epoch;
             await polling.PauseAsync("not ready", $": {string.Join(", ", unready)}");
@@ -57,7 +57,7 @@ internal static class Readiness
         status is { IsStopping: false } && status.PeersProven >= committee.Quorum - 1;
 }
 
-/// <summary>Waits for a condition of other processes.</summary>
+/// <summary>Polls other processes until a condition holds or a timeout expires.</summary>
 internal sealed class Polling(TimeSpan bound, CancellationToken cancellationToken)
 {
     private readonly long _start = Stopwatch.GetTimestamp();
@@ -67,7 +67,7 @@ internal sealed class Polling(TimeSpan bound, CancellationToken cancellationToke
     public TimeSpan Elapsed => Stopwatch.GetElapsedTime(_start);
 
     /// <summary>Pauses before the next attempt.</summary>
-    /// <exception cref="ProblemException">The time is over. The message has the failure, the bound and the detail.</exception>
+    /// <exception cref="ProblemException">The timeout has expired. The message names the failure, the timeout and the detail.</exception>
     public Task PauseAsync(string failure, string detail = "") => Elapsed > bound
         ? throw new ProblemException($"{failure} after {bound.TotalSeconds:0} s{detail}")
         : Task.Delay(Interval, cancellationToken);

@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>The output of <c>bench --json</c>. Keys are the property names in snake case; released keys must not change.</summary>
+/// <summary>The output of <c>bench --json</c>. Keys are the property names in snake case; existing keys must not change.</summary>
 internal record BenchReport
 {
     public required string Protocol { get; init; }
@@ -36,10 +36,10 @@ internal record BenchReport
     /// <summary>Commands with f+1 matching replies.</summary>
     public required long Committed { get; init; }
 
-    /// <summary>Commands that the replicas refused.</summary>
+    /// <summary>Commands that the replicas rejected.</summary>
     public long Rejected { get; init; }
 
-    /// <summary>Commands that were acknowledged and are not executed.</summary>
+    /// <summary>Commands that were acknowledged but not executed.</summary>
     public required long Lost { get; init; }
 
     /// <summary>Executions beyond one for each command.</summary>
@@ -77,10 +77,12 @@ internal record BenchReport
     /// <summary>Artificial delay between replicas.</summary>
     public int? DelayMs { get; init; }
 
-    /// <summary>The bytes a second that each replica could send; null without a limit.</summary>
+    /// <summary>The bandwidth limit of each replica, in bytes/s; null without a limit.</summary>
     public int? Bandwidth { get; init; }
 
-    /// <summary>The commands' bytes a second, with their lengths, as a share of <see cref="Bandwidth"/>. At most n/(n-1).</summary>
+    /// <summary>
+    /// The throughput in command bytes/s, including length prefixes, as a fraction of <see cref="Bandwidth"/>. At most n/(n-1).
+    /// </summary>
     public double? LinkUse =>
         Bandwidth is { } cap ? Math.Round(ThroughputRps * (Payload + Consensus.Varint.SizeOf(Payload)) / cap, 3) : null;
 
@@ -96,7 +98,7 @@ internal record BenchReport
     /// <summary>Whether replicas and clients shared one process.</summary>
     public bool InProcess { get; init; }
 
-    /// <summary>The kind of the Byzantine client; null without one. Commands of this client are in no count of the clients.</summary>
+    /// <summary>The kind of the Byzantine client; null without one. Its commands are excluded from all client counts.</summary>
     public string? HostileClient { get; init; }
 
     /// <summary>Batches that the Byzantine client sent in the whole run.</summary>
@@ -123,7 +125,7 @@ internal record BenchReport
     /// <summary>Commands with an unknown outcome.</summary>
     public long? Unanswered { get; init; }
 
-    /// <summary>Client batches refused temporarily and retried later.</summary>
+    /// <summary>Client batches rejected temporarily and retried later.</summary>
     public long? SegmentsRefused { get; init; }
 
     /// <summary>Client batches resent.</summary>
@@ -211,17 +213,17 @@ internal sealed record DemoReport : BenchReport
 
 /// <summary>One replica in a report.</summary>
 /// <param name="Id">Its index.</param>
-/// <param name="CpuS">Processor seconds that its processes used; null when unknown.</param>
+/// <param name="CpuS">CPU seconds that its processes used; null when unknown.</param>
 /// <param name="RssMb">Memory of its process at the end, in MiB; null when unknown.</param>
-/// <param name="Height">Its executed height; null when it does not answer.</param>
-/// <param name="StateDigest">The digest of its state, hexadecimal; null when it does not answer.</param>
+/// <param name="Height">Its executed height; null when it does not respond.</param>
+/// <param name="StateDigest">The digest of its state, hexadecimal; null when it does not respond.</param>
 internal sealed record NodeReport(int Id, double? CpuS, double? RssMb, long? Height, string? StateDigest)
 {
     /// <summary>Peak resident memory in MiB.</summary>
     public double? RssPeakMb { get; init; }
 
     /// <summary>
-    /// User CPU seconds during measurement. The following figures are null when unknown. CPU and allocation figures are also null for
+    /// User CPU seconds during measurement. The following metrics are null when unknown. CPU and allocation metrics are also null for
     /// in-process replicas.
     /// </summary>
     public double? CpuUserS { get; init; }
@@ -240,7 +242,7 @@ internal sealed record NodeReport(int Id, double? CpuS, double? RssMb, long? Hei
 
     public WireBytes? WireBytesPerCommand { get; init; }
 
-    /// <summary>Flushes of the disk per second of the measured time.</summary>
+    /// <summary>Fsyncs per second of the measured time.</summary>
     public double? FlushesPerS { get; init; }
 
     /// <summary>Views per second of the measured time.</summary>

@@ -121,8 +121,8 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         if (spec.InProcess)
             return new InProcessCluster(spec.Cluster);
 
-        // Linux divides a processor among sessions first, so pinned replicas of one session together get less of it than one other
-        // program. On an idle machine, a session for each is slower.
+        // Linux divides a CPU among Unix sessions first, so pinned replicas in one session together get less CPU time than a single other
+        // program. On an idle machine, however, one session per replica is slower.
         var others = await ProcessorShare.UsedByOthersAsync(cancellationToken);
         var cluster = new LocalCluster(spec.Cluster) { Misbehaviour = spec.Misbehaviour, OwnSessions = others >= BusyProcessors };
         if (cluster.OwnSessions)
@@ -225,7 +225,7 @@ internal sealed record BenchSpec
     /// <summary>Relative to the start of measurement; null for no kill.</summary>
     public TimeSpan? KillLeaderAt { get; init; }
 
-    /// <summary>How many replicas, the last ones, are never started.</summary>
+    /// <summary>The number of replicas that are never started. They are the last ones.</summary>
     public int Crashed { get; init; }
 
     /// <summary>The last replica's Byzantine behaviour; null if honest.</summary>

@@ -17,7 +17,7 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null
 
     private const int MaxAsked = 3;
 
-    // Many replicas share a few processors.
+    // Many replicas share a few CPUs.
     private TimeSpan AnswerBound => TimeSpan.FromSeconds(2 + (genesis.Validators.Length / 8));
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
@@ -66,7 +66,8 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null
     /// <summary>The replicas that are ready and caught up; empty unless a quorum responds.</summary>
     public async Task<IReadOnlyList<ReplicaId>> UpToDateAsync(CancellationToken cancellationToken)
     {
-        // The first poll fixes the target height. One block of lag is allowed: if the load ends, only the next leader commits the last.
+        // The first poll fixes the target height. One block of lag is allowed: if the load ends, only the next leader commits the last
+        // block.
         var before = await AskReachableAsync(cancellationToken);
         if (before.Count < genesis.Committee.Quorum)
             return [];
@@ -87,7 +88,8 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null
             && (HasOthers ? reachable.GroupBy(status => status.Executed).All(AreSame) : AreSame(reachable));
     }
 
-    // A large state on disk has no digest. A replica has a certified checkpoint only if its state was that of a quorum.
+    // A large state on disk has no digest, so checkpoints are compared instead: a replica has a certified checkpoint only if its state
+    // matched a quorum's.
     private static bool AreSame(IEnumerable<NodeStatus> replicas) =>
         replicas.Select(replica => replica.StateDigest).Distinct().ToArray() switch
         {

@@ -6,7 +6,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>The demo's load: many workers on few sessions, paced for watching.</summary>
+/// <summary>The demo's load: many workers on few sessions, rate-limited so that a person can follow it.</summary>
 /// <remarks>With a history, operations are recorded and workers share keys.</remarks>
 internal sealed class DemoWorkload(Sessions sessions, int requests, CommandHistory? history)
 {
@@ -14,7 +14,7 @@ internal sealed class DemoWorkload(Sessions sessions, int requests, CommandHisto
     private const int SlowestPerSecond = 800;
     private const double LongestSeconds = 6;
 
-    // Enough concurrency to make progress while a dead replica slows the views.
+    // Enough concurrency to make progress while a crashed replica slows the views.
     private const int MostClerks = 1000;
     private const int RequestsPerClerk = 20;
     private const int ClerksPerSharedKey = 4;
@@ -88,7 +88,7 @@ internal sealed class DemoWorkload(Sessions sessions, int requests, CommandHisto
         }
     }
 
-    /// <summary>Skips turns missed during an outage, because a catch-up burst would be too fast to watch.</summary>
+    /// <summary>Skips time slots missed during an outage, because a catch-up burst would be too fast to watch.</summary>
     private TimeSpan UntilNextTurn()
     {
         lock (_lock)
@@ -161,7 +161,7 @@ internal sealed class DemoClerk(KeyValueClient client, int number, SharedKeyWork
     private async Task IncrementAsync(CancellationToken cancellationToken)
     {
         var sum = await client.NumberAsync(KeyValueCommand.Increment(_counterKey, 1), cancellationToken);
-        // The sum says at once whether an earlier increment was lost or ran twice.
+        // The sum shows immediately whether an earlier increment was lost or ran twice.
         _counter++;
         CompareCounter(sum);
     }

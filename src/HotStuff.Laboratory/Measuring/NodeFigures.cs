@@ -25,7 +25,7 @@ internal sealed record RunStatuses(
     /// </summary>
     public long? Executed => After.OfType<NodeStatus>().Max(after => after.CommandsExecuted - BaselineOf(after)?.CommandsExecuted);
 
-    /// <summary>The growth of a figure's highest value among all replicas.</summary>
+    /// <summary>The growth of a metric's highest value among all replicas.</summary>
     public long Growth(Func<NodeStatus, long> figure) => After.OfType<NodeStatus>().Select(figure).DefaultIfEmpty().Max()
         - Before.OfType<NodeStatus>().Select(figure).DefaultIfEmpty().Max();
 
@@ -37,7 +37,7 @@ internal sealed record RunStatuses(
         Before.FirstOrDefault(before => before?.Replica == after.Replica && after.Uptime - before.Uptime >= Loaded * 0.99);
 }
 
-/// <summary>The figures of each replica.</summary>
+/// <summary>Computes the metrics of each replica.</summary>
 internal static class NodeFigures
 {
     private const double Mebibyte = 1024 * 1024;
@@ -50,7 +50,7 @@ internal static class NodeFigures
     {
         if (statuses.After[index] is not { } after)
             return new NodeReport(index, null, null, null, null);
-        // An epoch may have changed the replicas.
+        // An epoch change may have changed the set of replicas.
         var before = OfSameReplica(statuses.Before) is { } earlier && statuses.IsOneProcess(earlier, after) ? earlier : null;
         var report = new NodeReport(
             after.Replica.Index,

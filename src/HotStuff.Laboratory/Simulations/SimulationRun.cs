@@ -20,7 +20,7 @@ internal sealed class SimulationRun(
     private static readonly JsonSerializerOptions PageJson =
         new(JsonSerializerDefaults.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
 
-    /// <summary>Shows a small fixed scenario, by default as a trace. A page uses the scenario's longer version.</summary>
+    /// <summary>Shows a small fixed scenario, by default as a trace. A replay page uses the scenario's longer version.</summary>
     public async Task ScenarioAsync(string scenario)
     {
         if (display.PageFile is not null)
@@ -36,7 +36,7 @@ internal sealed class SimulationRun(
             await WriteDiagramsAsync(Scenarios.Run(scenario, spec.Protocol), Scenarios.Replicas, asText);
     }
 
-    /// <exception cref="ProblemException">An invariant broke.</exception>
+    /// <exception cref="ProblemException">An invariant was violated.</exception>
     public async Task SeedsAsync()
     {
         var range = new SeedRange(spec, first, last);
@@ -55,7 +55,7 @@ internal sealed class SimulationRun(
         throw new ProblemException($"{result.Violations.Count} of {result.Seeds} seeds break an invariant");
     }
 
-    /// <exception cref="ProblemException">An invariant broke, or there is no such scenario.</exception>
+    /// <exception cref="ProblemException">An invariant was violated, or there is no such scenario.</exception>
     public async Task TwinsAsync(bool areSeedsGiven)
     {
         var scenarios = TwinsScenarios(areSeedsGiven);

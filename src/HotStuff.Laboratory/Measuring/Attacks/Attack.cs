@@ -6,7 +6,9 @@ using HotStuff.StateMachine;
 namespace HotStuff.Laboratory;
 
 /// <summary>The endless series of batches that a <see cref="HostileClient"/> sends over one connection. All commands are no-ops.</summary>
-/// <remarks><paramref name="start"/> is a timestamp that all connections share. <paramref name="command"/> is the benchmark's.</remarks>
+/// <remarks>
+/// <paramref name="start"/> is a timestamp that all connections share. <paramref name="command"/> is the benchmark's command.
+/// </remarks>
 internal sealed class Attack(HostileConnection gateway, Genesis genesis, ClientSigner signer, ReadOnlyMemory<byte> command, long start)
 {
     public const string SignAgain = "sign-again";
@@ -23,10 +25,10 @@ internal sealed class Attack(HostileConnection gateway, Genesis genesis, ClientS
     // Gateways reject batches that are valid for no more blocks than this.
     private const long ShortestLife = 10_000;
 
-    // As many as an honest client puts into a batch.
+    // The maximum number of commands that an honest client puts into a batch.
     private const int MaxFloodCommands = 1024;
 
-    // Either run of large batches exceeds the default threshold of dissemination.
+    // This many large batches in a row exceed the default dissemination threshold.
     private const int LargeBatches = 6;
     private static readonly ReadOnlyMemory<byte> Large = KeyValueCommand.Noop(new byte[65_000]);
     private static readonly TimeSpan LargeInterval = TimeSpan.FromSeconds(2);
@@ -73,7 +75,10 @@ internal sealed class Attack(HostileConnection gateway, Genesis genesis, ClientS
         }
     }
 
-    /// <summary>All connections use one session, and take its sequence number from the clock, so that they sign the same ones.</summary>
+    /// <summary>
+    /// All connections use one session and derive the sequence number from the clock, so that they sign different commands under the same
+    /// numbers.
+    /// </summary>
     private CommandSegment Conflicting()
     {
         const int CopiesPerGateway = 4;

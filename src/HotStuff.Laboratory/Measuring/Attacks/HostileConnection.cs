@@ -9,7 +9,9 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>A session at one gateway that sends any batch. It reads all answers, to stay connected, and verifies none.</summary>
+/// <summary>
+/// A session at one gateway that can send arbitrary batches. It reads all responses, to stay connected, and verifies none.
+/// </summary>
 internal sealed class HostileConnection(Stream stream) : IAsyncDisposable
 {
     // A flood should block on the gateway, and not fill the kernel's buffers first.
@@ -27,10 +29,10 @@ internal sealed class HostileConnection(Stream stream) : IAsyncDisposable
 
     public Welcome Welcome { get; private set; } = new();
 
-    /// <summary>The highest executed height that the gateway has mentioned.</summary>
+    /// <summary>The highest executed height that the gateway has reported.</summary>
     public long Height => Volatile.Read(ref _height);
 
-    /// <summary>The first sequence number of a batch. It becomes 0 when the batch's results arrive.</summary>
+    /// <summary>The first sequence number of the batch whose results are awaited. It becomes 0 when they arrive.</summary>
     public long Awaited
     {
         get => Volatile.Read(ref _awaited);
@@ -73,7 +75,7 @@ internal sealed class HostileConnection(Stream stream) : IAsyncDisposable
     public ValueTask SubmitAsync(CommandSegment batch, CancellationToken cancellation) =>
         SendAsync(FrameType.Submit, new Submit { Segment = UnsafeByteOperations.UnsafeWrap(batch.Encoded) }, cancellation);
 
-    /// <summary>Waits as long as a rejection since the last call has asked for.</summary>
+    /// <summary>Waits for the retry delay of the latest rejection since the last call, if any.</summary>
     public Task PauseIfOverloadedAsync(CancellationToken cancellation) =>
         Task.Delay(TimeSpan.FromMilliseconds(Interlocked.Exchange(ref _retryAfterMs, 0)), cancellation);
 

@@ -31,7 +31,7 @@ internal sealed record LoadResult
 
     public long Committed { get; init; }
 
-    /// <summary>Commands refused permanently.</summary>
+    /// <summary>Commands rejected permanently.</summary>
     public long Rejected { get; init; }
 
     /// <summary>Commands never sent because of the per-client limit.</summary>
@@ -51,7 +51,7 @@ internal sealed record LoadResult
 
     public double SlotSeconds { get; init; }
 
-    /// <summary>Client batches refused temporarily.</summary>
+    /// <summary>Client batches rejected temporarily.</summary>
     public long SegmentsRefused { get; init; }
 
     /// <summary>Client batches resent.</summary>

@@ -45,7 +45,7 @@ internal sealed class LoadRun(Sessions sessions, LoadSpec load, CommandHistory? 
         var loops = Task.WhenAll(history is null
             ? sessions.Zip(load.Indexes, (client, index) => LoopAsync(client, index, tally, cancellationToken))
             : Enumerable.Range(0, load.Outstanding!.Value).Select(number => WorkAsync(number, tally, cancellationToken)));
-        // A stuck window keeps a client's last commands unsent. They count as unanswered.
+        // If a client's window is stuck, its last commands are never sent. They count as unanswered.
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         await await Task.WhenAny(loops, LoadWindow.WaitForAsync(LoadWindow.After(window.To, 1.5 * OverallTimeout), ended.Token));
         await ended.CancelAsync();

@@ -36,7 +36,7 @@ internal sealed class LoadTally(LoadWindow window)
     /// <summary>Counts commands dropped by the per-client limit.</summary>
     public void Limit(long count) => Interlocked.Add(ref _limited, count);
 
-    /// <summary>Counts a permanent refusal.</summary>
+    /// <summary>Counts a permanent rejection.</summary>
     public void Reject() => Interlocked.Increment(ref _rejected);
 
     /// <summary>Records the send lag of commands due during measurement.</summary>

@@ -20,7 +20,7 @@ internal sealed class OpenLoopClient(
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<long> _due = [];
 
-    // The schedule holds one count, so that draining cannot finish early.
+    // Starts at 1 for the running schedule, so that draining cannot finish early.
     private long _underWay = 1;
 
     /// <summary>Runs the schedule, then waits until every command has completed or failed.</summary>
