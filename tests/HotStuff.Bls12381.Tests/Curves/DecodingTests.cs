@@ -4,7 +4,7 @@ using HotStuff.Bls12381.Tests.Vectors;
 
 namespace HotStuff.Bls12381.Tests.Curves;
 
-/// <summary>The fuzzer's target with bytes of our own making, in every run of the tests.</summary>
+/// <summary>Runs the fuzzer's target on generated inputs in every test run.</summary>
 public sealed class DecodingTests
 {
     private static readonly byte[][] Valid = [.. VectorFile.Read("noble.json").GetProperty("multiples").EnumerateArray().SelectMany(multiple =>

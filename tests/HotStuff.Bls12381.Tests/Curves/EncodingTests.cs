@@ -60,7 +60,7 @@ public sealed class EncodingTests
     [MemberData(nameof(Bad))]
     public void A_bad_encoding_is_refused(string what, byte[] bytes)
     {
-        // An uncompressed point of G1 and a compressed one of G2 are equally long: what is bad for one may be good for the other.
+        // An uncompressed point of G1 and a compressed one of G2 have the same length: bytes invalid for one may be valid for the other.
         if (!what.Contains("of G2", StringComparison.Ordinal))
         {
             Assert.False(G1.TryReadCompressed(bytes, out _), what);

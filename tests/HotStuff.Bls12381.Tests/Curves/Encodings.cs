@@ -2,7 +2,7 @@ using HotStuff.Curves;
 
 namespace HotStuff.Bls12381.Tests.Curves;
 
-/// <summary>Points in bytes.</summary>
+/// <summary>Byte encodings of points.</summary>
 internal static class Encodings
 {
     public static byte[] Compressed(Point<Fp> point)

@@ -60,7 +60,7 @@ public sealed class GroupTests
             Assert.False(G1.IsInSubgroup(point));
             Assert.False(Point<Fp>.IsInfinity(Multiple(Point<Fp>.From(point), Numbers.R)));
 
-            // The point times r is of an order that divides the cofactor; added to a point of the group it still is none.
+            // The point times r has an order that divides the cofactor; its sum with a point of the group is still outside the group.
             Point<Fp>.Add(Multiple(Point<Fp>.From(point), Numbers.R), P1, out var mixed);
             Assert.True(Point<Fp>.TryToAffine(mixed, out var affine));
             Assert.False(G1.IsInSubgroup(affine));

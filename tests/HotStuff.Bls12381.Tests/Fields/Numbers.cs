@@ -5,7 +5,7 @@ using HotStuff.Curves;
 
 namespace HotStuff.Bls12381.Tests.Fields;
 
-/// <summary>The fields' elements as whole numbers, and numbers worth trying.</summary>
+/// <summary>Field elements as integers, and generators of edge cases.</summary>
 internal static class Numbers
 {
     public static readonly BigInteger P = Hex("1a0111ea397fe69a4b1ba7b6434bacd764774b84f38512bf6730d2a0f6b0f6241eabfffeb153ffffb9feffffffffaaab");

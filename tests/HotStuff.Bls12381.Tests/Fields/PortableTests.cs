@@ -5,7 +5,7 @@ using System.Runtime.Intrinsics.X86;
 
 namespace HotStuff.Bls12381.Tests.Fields;
 
-/// <summary>The kernels on processors without the instructions they like best.</summary>
+/// <summary>The portable kernels, which run on CPUs without the preferred instructions.</summary>
 public sealed class PortableTests
 {
     private const string Switch = "DOTNET_EnableHWIntrinsic";
@@ -21,7 +21,7 @@ public sealed class PortableTests
     [Trait("Run", "long")]
     public async Task Portable_code_passes_the_same_tests()
     {
-        // The child runs everything but this.
+        // The child process runs every test except this one.
         if (Environment.GetEnvironmentVariable(Switch) == "0")
             return;
 

@@ -5,7 +5,7 @@ using static HotStuff.Bls12381.Tests.Fields.Numbers;
 
 namespace HotStuff.Bls12381.Tests.Fields;
 
-/// <summary>The extensions: Fp2 against whole numbers, the rest against plain sums over Fp2.</summary>
+/// <summary>The extension fields: Fp2 is compared with integer arithmetic, the others with naive sums over Fp2.</summary>
 public sealed class TowerTests
 {
     private static readonly Gen<Fp2> Fp2s = Gen.Select(BelowP, BelowP).Select(pair => ToFp2(pair.Item1, pair.Item2));
@@ -34,7 +34,7 @@ public sealed class TowerTests
             Fp2.Sqr(root, out var again);
             Assert.True(Fp2.Equal(again, square));
 
-            // 1 + u is no square.
+            // 1 + u is not a square.
             Fp2.TimesXi(square, out var other);
             Assert.Equal(Fp2.IsZero(a), Fp2.TrySqrt(other, out _));
         },

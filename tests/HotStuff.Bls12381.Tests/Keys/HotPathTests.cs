@@ -1,6 +1,6 @@
 namespace HotStuff.Bls12381.Tests.Keys;
 
-/// <summary>What is done for each message: without allocations, and from several threads.</summary>
+/// <summary>The per-message operations allocate nothing and are thread-safe.</summary>
 public sealed class HotPathTests : IDisposable
 {
     private readonly ThresholdDeal _deal = ThresholdDealer.Deal(3, 4);
@@ -90,11 +90,11 @@ public sealed class HotPathTests : IDisposable
 #if !DEBUG
     private static long Allocated(Action action)
     {
-        // Caches, pools and the tiers of the compiler settle first.
+        // Warm up caches, pools and tiered compilation first.
         for (var i = 0; i < 3; i++)
             action();
 
-        // The least of a few: a collection at the same time is counted as some kilobytes.
+        // Take the minimum of several runs: a concurrent garbage collection is counted as a few kilobytes.
         var least = long.MaxValue;
         for (var i = 0; i < 5; i++)
         {

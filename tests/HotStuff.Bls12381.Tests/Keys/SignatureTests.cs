@@ -68,7 +68,7 @@ public sealed class SignatureTests
     [Fact]
     public void A_signature_moved_by_a_point_of_small_order_is_refused()
     {
-        // The pairing does not see it: only the subgroup check does.
+        // The pairing does not detect the moved signature: only the subgroup check does.
         using var secret = BlsSecretKey.Generate();
         var message = HashedMessage.Of("message"u8);
         Assert.True(BlsSignature.TryRead(secret.Signed(message), out var signature));

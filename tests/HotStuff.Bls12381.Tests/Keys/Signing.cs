@@ -12,7 +12,7 @@ internal static class Signing
     }
 }
 
-/// <summary>Repeatable bytes: the hash of a counter.</summary>
+/// <summary>Deterministic bytes: the hash of a counter.</summary>
 internal sealed class CountingRandom : RandomNumberGenerator
 {
     private int _count;

@@ -5,10 +5,10 @@ using HotStuff.Curves;
 
 namespace HotStuff.Bls12381.Tests.Keys;
 
-/// <summary>Points out of the group that pairings cannot tell from points of the group.</summary>
+/// <summary>Points outside the group that pairings cannot distinguish from points of the group.</summary>
 internal static class Strangers
 {
-    /// <summary>The point and another one, whose order divides the cofactor.</summary>
+    /// <summary>The sum of the point and a point whose order divides the cofactor.</summary>
     public static Point<Fp> Move(Point<Fp> point)
     {
         Assert.True(G1.TryReadCompressed(VectorFile.Read("noble.json").GetProperty("strangers").GetProperty("g1")[0].Bytes(), out var stranger));
@@ -19,7 +19,7 @@ internal static class Strangers
         return moved;
     }
 
-    /// <summary>The same in bytes.</summary>
+    /// <summary>The same for an encoded signature.</summary>
     public static byte[] Move(ReadOnlyMemory<byte> signature)
     {
         Assert.True(BlsSignature.TryRead(signature.Span, out var point));

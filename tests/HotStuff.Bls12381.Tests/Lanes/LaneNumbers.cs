@@ -5,7 +5,7 @@ using HotStuff.Curves;
 
 namespace HotStuff.Bls12381.Tests.Lanes;
 
-/// <summary>Lanes from whole numbers and back, and their extremes.</summary>
+/// <summary>Converts between lanes and integers, and generates extreme values.</summary>
 internal static class LaneNumbers
 {
     /// <summary>The largest limb of a reduced number.</summary>

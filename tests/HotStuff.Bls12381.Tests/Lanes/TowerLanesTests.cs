@@ -32,7 +32,7 @@ public sealed class TowerLanesTests
     public void Three_times_a_cyclotomic_square_follows_from_three_times_the_number() => Elements.Sample(
         tripled =>
         {
-            // The formula is the same for numbers outside of the subgroup, where it gives something else than squares.
+            // The formula also holds for numbers outside the subgroup, although it does not give their squares.
             var number = Times(ToScalar(tripled), FpOf(3, inverse: true));
             Fp12.CyclotomicSqr(number, out var square);
             AssertValue(Times(square, FpOf(3, inverse: false)), tripled, (ref TowerLanes tower) => tower.SqrTripled());
@@ -91,7 +91,7 @@ public sealed class TowerLanesTests
         operation(ref tower);
         Assert.True(Fp12.Equal(ToScalar(tower.Value), expected));
 
-        // Squares need it.
+        // Squaring needs lanes 6 and 7 to stay zero.
         for (var i = 0; i < FpLanes.Limbs; i++)
             Assert.Equal((0.0, 0.0, 0.0, 0.0), (tower.Value.C0[i][6], tower.Value.C0[i][7], tower.Value.C1[i][6], tower.Value.C1[i][7]));
     }

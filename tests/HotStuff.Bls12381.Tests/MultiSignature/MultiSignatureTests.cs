@@ -86,13 +86,13 @@ public sealed class MultiSignatureTests : IDisposable
     [Fact]
     public void Who_may_choose_a_key_freely_signs_for_all_and_cannot_prove_its_possession()
     {
-        // The rogue key: a known key less the others' keys. Its owner knows the secret of the sum, not of the key.
+        // A rogue key: a known key minus the others' keys. Its owner knows the secret of the sum, but not that of the rogue key.
         using var known = BlsSecretKey.Generate();
         var rogue = BlsPublicKey.Aggregate([known.ToPublicKey(), .. _secrets[..2].Select(secret => Negative(secret.ToPublicKey()))]);
         var attacked = new MultiSignatureKeys([.. _secrets[..2].Select(secret => secret.ToPublicKey()), rogue], 3);
         Assert.True(attacked.Verify(Message, [1, 2, 3], known.Signed(Message)));
 
-        // What it can make: signatures with the secret that it knows, over whatever it likes, and sums with what others showed.
+        // The attacker can only sign arbitrary messages with the known secret, and add up signatures that others have published.
         Span<byte> encoded = stackalloc byte[BlsPublicKey.Size];
         rogue.Write(encoded);
         var overRogue = HashedMessage.Of(encoded, "BLS_POP_BLS12381G1_XMD:SHA-256_SSWU_RO_POP_"u8);
@@ -124,7 +124,7 @@ public sealed class MultiSignatureTests : IDisposable
     [Fact]
     public void Points_of_small_order_are_refused_in_sums_and_blamed_in_shares()
     {
-        // The pairing does not see them: only the subgroup check does.
+        // The pairing does not detect moved points: only the subgroup check does.
         var shares = Shares(_secrets);
         Assert.False(_keys.Verify(Message, [1, 2, 3], Strangers.Move(Combined(_keys, shares[..3]))));
 

@@ -138,8 +138,8 @@ public sealed class ThresholdTests
     [Fact]
     public void Bad_shares_that_cancel_each_other_are_found_when_the_sum_is_looked_into()
     {
-        // Lagrange's coefficients of participants 1, 2, 3 are 3, -3, 1: adding d to both of the first two leaves the combination as it was, and nobody is harmed. Another
-        // pair of shares brings them to light.
+        // The Lagrange coefficients of participants 1, 2, 3 are 3, -3, 1, so adding d to the first two shares leaves the combination
+        // unchanged, which is harmless. Combining another set of shares exposes them.
         using var deal = ThresholdDealer.Deal(3, 4);
         var keys = deal.Keys();
         var shares = Shares(deal, Message);
@@ -161,7 +161,7 @@ public sealed class ThresholdTests
     [Fact]
     public void A_share_moved_by_a_point_of_small_order_is_blamed()
     {
-        // Its pairing is that of the good share: the subgroup tells.
+        // The moved share has the same pairing as the good share: only the subgroup check detects it.
         using var deal = ThresholdDealer.Deal(3, 4);
         var keys = deal.Keys();
         var shares = Shares(deal, Message);
@@ -185,7 +185,7 @@ public sealed class ThresholdTests
         Assert.True(keys.TryCombine(Message, spoiled, new byte[48], bad));
         Assert.Empty(bad);
 
-        // Once its share was combined and blamed, it is verified even where it would not have been combined.
+        // Once a participant has been blamed, its share is verified even when it is not needed for the combination.
         Assert.False(keys.TryCombine(Message, spoiled.AsSpan(1), new byte[48], bad));
         Assert.Equal([4], bad);
         bad.Clear();
@@ -322,7 +322,7 @@ public sealed class ThresholdTests
         for (var count = 0; count <= signed.Length; count++)
             Assert.True(keys.VerifyAll(signed.AsSpan(0, count)));
 
-        // Exchanged signatures have the right sum, and only the weights tell.
+        // Swapped signatures have the right sum: only the weights detect the swap.
         (signed[1], signed[4]) = (signed[1] with { Signature = signed[4].Signature }, signed[4] with { Signature = signed[1].Signature });
         Assert.False(keys.VerifyAll(signed));
         Assert.True(keys.VerifyAll(signed.AsSpan(2, 2)));

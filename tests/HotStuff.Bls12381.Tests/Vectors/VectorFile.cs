@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace HotStuff.Bls12381.Tests.Vectors;
 
-/// <summary>Reads the vectors that lie beside the tests.</summary>
+/// <summary>Reads the test vector files next to the tests.</summary>
 internal static class VectorFile
 {
     public static JsonElement Read(string name)
@@ -12,7 +12,7 @@ internal static class VectorFile
         return document.RootElement.Clone();
     }
 
-    /// <summary>Bytes of hexadecimal digits, with or without 0x before them.</summary>
+    /// <summary>Decodes a hexadecimal string, with or without the prefix 0x.</summary>
     public static byte[] Bytes(this JsonElement element)
     {
         var digits = element.GetString()!;
