@@ -5,10 +5,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Tests;
 
-/// <summary>Where clients sign their commands.</summary>
+/// <summary>The tests on a chain whose clients sign their commands.</summary>
 public sealed class SignedBatchTests() : BatchTests(isSigned: true);
 
-/// <summary>Where they do not, as on chains made before they could.</summary>
+/// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>
 public sealed class UnsignedBatchTests() : BatchTests(isSigned: false);
 
 public abstract class BatchTests(bool isSigned)
@@ -20,7 +20,7 @@ public abstract class BatchTests(bool isSigned)
         await using var client = await cluster.ConnectToAllAsync(options => options with { MaxOutstanding = 4_000, MaxBatchCommands = 500 });
         var sink = new Sink();
 
-        // More than fit the window: the call waits for room.
+        // More commands than fit the window: the call waits for free capacity.
         await client.SubmitManyAsync(Commands(0, 10_000), sink, tag: 7).AsTask().Soon();
         await Eventually.Holds(() => sink.Outcomes.Count == 10_000, "all outcomes");
 

@@ -4,7 +4,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Tests;
 
-/// <summary>How far the chain is, as far as a client knows.</summary>
+/// <summary>The client's estimate of the chain's height.</summary>
 public sealed class ChainHeightsTests
 {
     private static readonly Committee First = new(default, Epoch.Genesis, 4);

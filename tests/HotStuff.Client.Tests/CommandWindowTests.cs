@@ -14,7 +14,7 @@ public sealed class CommandWindowTests
 
     private static readonly ClientId Client = new(1);
 
-    /// <summary>Against a model that keeps every replica's latest word and counts.</summary>
+    /// <summary>Compares with a model that keeps each replica's latest reply and counts them.</summary>
     [Fact]
     public void A_command_is_decided_by_the_first_result_that_f_plus_1_replicas_latest_votes_agree_on()
     {

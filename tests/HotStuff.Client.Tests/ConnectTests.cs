@@ -7,10 +7,10 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests;
 
-/// <summary>Where clients sign their commands.</summary>
+/// <summary>The tests on a chain whose clients sign their commands.</summary>
 public sealed class SignedConnectTests() : ConnectTests(isSigned: true);
 
-/// <summary>Where they do not, as on chains made before they could.</summary>
+/// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>
 public sealed class UnsignedConnectTests() : ConnectTests(isSigned: false);
 
 public abstract class ConnectTests(bool isSigned)

@@ -9,7 +9,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests;
 
-/// <summary>What both sides do with frames about epochs that no honest one sends.</summary>
+/// <summary>How replica and client handle epoch frames that no honest party sends.</summary>
 public sealed class EpochListenerTests
 {
     public static TheoryData<string, ClientDisconnect> Malformed => new()

@@ -4,13 +4,13 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests;
 
-/// <summary>Where clients sign their commands.</summary>
+/// <summary>The tests on a chain whose clients sign their commands.</summary>
 public sealed class SignedEpochTests() : EpochTests(isSigned: true);
 
-/// <summary>Where they do not, as on chains made before they could.</summary>
+/// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>
 public sealed class UnsignedEpochTests() : EpochTests(isSigned: false);
 
-/// <summary>A client whose replicas go from epoch to epoch, or say so.</summary>
+/// <summary>A client whose replicas change epochs, or claim to.</summary>
 public abstract class EpochTests(bool isSigned)
 {
     private static readonly byte[] Command = "put a 1"u8.ToArray();
@@ -33,7 +33,7 @@ public abstract class EpochTests(bool isSigned)
         await Eventually.Holds(() => cluster[4].Listener.Connections == 1, "a connection to the new replica");
         Assert.False(submitted.IsCompleted);
 
-        // Now f+1 are in epoch 1, and so is the client: it asks again who is there.
+        // Now f+1 replicas are in epoch 1, and so is the client: it retries with that epoch's replicas.
         cluster[2].OnSubmitted = (_, again) => cluster[2].Execute(again);
         cluster[2].Enter(next);
         Assert.Equal(Command, (await submitted.Soon()).Result.ToArray());

@@ -5,7 +5,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests;
 
-/// <summary>Replicas forget the sessions that were idle the longest. Clients go on all the same, and their commands run once.</summary>
+/// <summary>Replicas evict the sessions that were idle the longest. Clients still continue, and their commands run once.</summary>
 public sealed class IdleSessionTests
 {
     private static readonly byte[] Command = "put a 1"u8.ToArray();

@@ -5,7 +5,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests;
 
-/// <summary>The client without replicas does what a chain would do.</summary>
+/// <summary>The in-memory client behaves like a client of a real chain.</summary>
 public sealed class InMemoryClientTests
 {
     [Fact]

@@ -8,7 +8,7 @@ namespace HotStuff.Client.Tests;
 
 public sealed class ListenerTests
 {
-    // So many at once fill what the system buffers in a moment.
+    // A burst of this size quickly fills the operating system's buffers.
     private const int Burst = 20;
 
     private static readonly byte[] Command = [1, 2, 3];

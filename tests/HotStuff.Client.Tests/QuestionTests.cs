@@ -5,10 +5,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Tests;
 
-/// <summary>Where clients sign their commands.</summary>
+/// <summary>The tests on a chain whose clients sign their commands.</summary>
 public sealed class SignedQuestionTests() : QuestionTests(isSigned: true);
 
-/// <summary>Where they do not, as on chains made before they could.</summary>
+/// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>
 public sealed class UnsignedQuestionTests() : QuestionTests(isSigned: false);
 
 public abstract class QuestionTests(bool isSigned)

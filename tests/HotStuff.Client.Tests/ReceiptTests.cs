@@ -7,7 +7,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests;
 
-/// <summary>Receipts that replicas sign, and what is none.</summary>
+/// <summary>Valid and invalid receipts.</summary>
 public sealed class ReceiptTests
 {
     private static readonly byte[] Command = "put a 1"u8.ToArray();
@@ -90,7 +90,7 @@ public sealed class ReceiptTests
         Refused(cluster.Genesis, Changed(json, file => file["handovers"]!.AsArray().Clear()), "the ends of 0 epochs");
         Refused(cluster.Genesis, Changed(json, file => (file["epoch"], file["handovers"]) = (0, new JsonArray())), "did not sign this");
 
-        // Those of another chain signed that its epoch ended, and not that this one's did.
+        // The handover is signed by the replicas of another chain, and for that chain.
         await using var liars = await FakeCluster.StartAsync(isSigned: true);
         var forged = (await liars.NextAsync(EpochChain.Of(liars.Genesis), [0, 1, 2, 3])).Since(Epoch.Genesis).Single();
         var forgery = Changed(json, file => file["handovers"] = new JsonArray(Convert.ToHexStringLower(HandoverCodec.Encode(forged))));
@@ -207,7 +207,7 @@ public sealed class ReceiptTests
             damaged[at] = dice.Next(2) == 0 ? (byte)dice.Next(256) : (byte)"0123456789abcdef"[dice.Next(16)];
             try
             {
-                // Nothing of what is proven may be another: the damage was in a space, or none.
+                // A receipt that still verifies must be unchanged: the damage hit white space or changed nothing.
                 if (Receipt.Read(damaged).Verify(cluster.Genesis, out _) is { } proven)
                     Assert.Equal(json, proven.Receipt.ToJson());
             }
@@ -229,7 +229,7 @@ public sealed class ReceiptTests
         var segment = cluster.Replicas.SelectMany(replica => replica.Received).Single();
         var honest = Results.Of(segment, command => command, new Height(3));
 
-        // A batch that never was, with the right result in it: it counts as a result, but nobody could check it in a receipt.
+        // A batch that never existed, with the right result in it: it counts as a result, but could not be verified in a receipt.
         cluster[0].Reply(client.ClientId, SegmentResults.TryRead(
             client.ClientId, 1, 2, (byte[])[0, 7, .. Command, 0, 0], honest.Execution)!);
         cluster[1].Reply(client.ClientId, Results.Of(segment, _ => "no"u8.ToArray(), new Height(3)));

@@ -4,10 +4,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Tests;
 
-/// <summary>Where clients sign their commands.</summary>
+/// <summary>The tests on a chain whose clients sign their commands.</summary>
 public sealed class SignedResendTests() : ResendTests(isSigned: true);
 
-/// <summary>Where they do not, as on chains made before they could.</summary>
+/// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>
 public sealed class UnsignedResendTests() : ResendTests(isSigned: false);
 
 public abstract class ResendTests(bool isSigned)
@@ -360,14 +360,14 @@ public abstract class ResendTests(bool isSigned)
         cluster.Replicas.ForEach(replica => replica.Proposer = new ReplicaId(1));
         await AllGoToAsync(cluster[1]);
 
-        // Replicas that spread batches name none.
+        // Replicas that disseminate batches name no proposer.
         cluster.Replicas.ForEach(replica => replica.Proposer = null);
         var before = cluster[3].Received.Count;
         for (var i = 0; i < 20; i++)
             await client.SubmitAsync(Command).Soon();
         Assert.NotEqual(before, cluster[3].Received.Count);
 
-        // Answers that are under way still name the one before.
+        // Responses in flight still name the previous proposer.
         async Task AllGoToAsync(FakeReplica proposer)
         {
             for (var (answered, inTurn) = (0, 0); inTurn < 8; answered++)
@@ -404,12 +404,12 @@ public abstract class ResendTests(bool isSigned)
         Refuse(cluster[0]);
         await using var client = await cluster.ConnectToAllAsync(options => options with { Gateways = GatewayChoice.Sticky });
         Assert.Equal(Command, (await client.SubmitAsync(Command).Soon()).Result.ToArray());
-        // On a busy machine the others may have answered before.
+        // On a busy machine the other replicas may have responded first.
         await Eventually.Holds(() => client.Statistics.Rejections == 1);
 
         cluster.Replicas.ForEach(Refuse);
         Assert.Equal(ClientFailure.SessionExpired, (await FailureOf(client.SubmitAsync(Command).AsTask())).Reason);
-        // The numbers have a gap now. Only where clients sign their commands they can go on with a new session.
+        // The sequence numbers now have a gap. Only a client that signs its commands can continue with a new session.
         cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, segment) => cluster.Execute(segment));
         Assert.Equal(isSigned, await Record.ExceptionAsync(() => client.SubmitAsync(Command).Soon()) is null);
 

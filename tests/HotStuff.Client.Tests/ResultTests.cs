@@ -6,10 +6,10 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests;
 
-/// <summary>Where clients sign their commands.</summary>
+/// <summary>The tests on a chain whose clients sign their commands.</summary>
 public sealed class SignedResultTests() : ResultTests(isSigned: true);
 
-/// <summary>Where they do not, as on chains made before they could.</summary>
+/// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>
 public sealed class UnsignedResultTests() : ResultTests(isSigned: false);
 
 public abstract class ResultTests(bool isSigned)
@@ -40,7 +40,7 @@ public abstract class ResultTests(bool isSigned)
         await Eventually.Holds(() => client.Statistics.RepliesCounted == 1, "the one reply");
         Assert.False(submitted.IsCompleted);
 
-        // The same replica again adds nothing; a second one does.
+        // A second reply from the same replica does not count; one from another replica does.
         var segment = cluster.Replicas.Single(replica => replica.Received.Count == 1).Received.Single();
         cluster[0].Execute(segment);
         await Eventually.Holds(() => client.Statistics.RepliesCounted == 2, "the same reply again");

@@ -6,7 +6,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests;
 
-/// <summary>What a replica accepts where clients sign their commands.</summary>
+/// <summary>The listener on a chain whose clients sign their commands.</summary>
 public sealed class SignedListenerTests
 {
     private static readonly ReadOnlyMemory<byte>[] Commands = [new byte[] { 1, 2, 3 }];
@@ -135,7 +135,7 @@ public sealed class SignedListenerTests
         using var client = await RawClient.ConnectAsync(cluster[0].Listener);
         byte[] chain = cluster.Genesis.ChainId.Hash.ToArray();
 
-        // As written by the first version: length, type 1, protocol_version 1, chain_id, client_id.
+        // As written by a client of data format 1: length, type 1, protocol_version 1, chain_id, client_id.
         await client.SendAsync([0, 0, 0, 55, 1, 0x08, 1, 0x12, 32, .. chain, 0x1a, 16, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 77]);
 
         var (type, message) = (await client.ReceiveAsync())!.Value;

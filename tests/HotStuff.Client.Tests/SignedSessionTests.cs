@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests;
 
-/// <summary>What only clients that sign their commands can know and do.</summary>
+/// <summary>Behaviour that is specific to clients that sign their commands.</summary>
 public sealed class SignedSessionTests
 {
     private static readonly byte[] Command = "put a 1"u8.ToArray();

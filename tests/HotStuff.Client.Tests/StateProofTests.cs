@@ -7,7 +7,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests;
 
-/// <summary>Where clients sign their commands.</summary>
+/// <summary>The tests on a chain whose clients sign their commands.</summary>
 public sealed class SignedStateProofTests() : StateProofTests(isSigned: true)
 {
     [Fact]
@@ -24,10 +24,10 @@ public sealed class SignedStateProofTests() : StateProofTests(isSigned: true)
     }
 }
 
-/// <summary>Where they do not, as on chains made before they could.</summary>
+/// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>
 public sealed class UnsignedStateProofTests() : StateProofTests(isSigned: false);
 
-/// <summary>What replicas prove of a key at a checkpoint.</summary>
+/// <summary>Proofs of a key's value at a checkpoint.</summary>
 public abstract class StateProofTests(bool isSigned)
 {
     private static readonly (string, string)[] Entries = [("b", "1"), ("d", ""), ("f", "3"), ("h", "4"), ("j", "5")];
@@ -95,7 +95,7 @@ public abstract class StateProofTests(bool isSigned)
         var first = (await client.ReadWithProofAsync(Bytes("a")).Soon()).Proof.ToJson();
         var last = EntryOf(JsonNode.Parse((await client.ReadWithProofAsync(Bytes("k")).Soon()).Proof.ToJson())!, 0);
 
-        // True entries, signed by all, and yet f has a value.
+        // The entries are genuine and signed by all, but they do not prove that key f has no value.
         Refused(cluster.Genesis, Changed(between, file => file["key"] = Hex("f")), "not those beside it");
         Refused(cluster.Genesis, Changed(between, file => file["key"] = Hex("d")), "not those beside it");
         var apart = Changed(between, file => (file["key"], file["entries"]![1]) = (Hex("h"), last.DeepClone()));
@@ -151,7 +151,7 @@ public abstract class StateProofTests(bool isSigned)
         using var hasLied = new ManualResetEventSlim();
         cluster[0].Lies = true;
 
-        // The same lie twice is no second vote; and it comes first.
+        // The liar replies first and repeats its lie, which must not count as a second vote.
         cluster[0].OnProof = (key, sign) =>
         {
             var lie = forged.Prove(key, sign);

@@ -7,12 +7,12 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests;
 
-/// <summary>Clients that ask and do not read what they are answered.</summary>
+/// <summary>Clients that send requests and do not read the responses.</summary>
 public sealed class UnreadAnswersTests
 {
     private const int MaxQueued = 1024 * 1024;
 
-    // More than the system buffers for a connection, and the replica may queue.
+    // More than the operating system's buffers and the replica's queue can hold for a connection.
     private const int Enough = 24 * 1024 * 1024;
 
     [Theory]

@@ -12,7 +12,7 @@ internal sealed class FakeCluster : IAsyncDisposable
 
     private FakeCluster(Genesis genesis) => Genesis = genesis;
 
-    /// <summary>The genesis of the replicas, at the ports they have.</summary>
+    /// <summary>The genesis, with the ports on which the replicas listen.</summary>
     public Genesis Genesis { get; private set; }
 
     public List<FakeReplica> Replicas { get; } = [];
@@ -52,15 +52,15 @@ internal sealed class FakeCluster : IAsyncDisposable
             : null,
     };
 
-    /// <summary>The keys with which an epoch knows a replica.</summary>
+    /// <summary>The signer with the keys that an epoch lists for a replica.</summary>
     public ReplicaSigner SignerOf(Validator validator) => _signers.Concat(_later).First(signer => signer.HasKeysOf(validator));
 
     /// <summary>
-    /// The epoch after the latest one of a chain, proven by its validators; nobody is in it yet. New replicas are started.
+    /// Creates the next epoch of a chain, certified by its validators, and starts new replicas. No replica enters it yet.
     /// </summary>
-    /// <param name="chain">The epochs until now.</param>
-    /// <param name="members">Who belongs to it.</param>
-    /// <param name="renewed">Who of them has new keys.</param>
+    /// <param name="chain">The epochs so far.</param>
+    /// <param name="members">The members of the next epoch.</param>
+    /// <param name="renewed">The members that get new keys.</param>
     public async Task<EpochChain> NextAsync(EpochChain chain, int[] members, params int[] renewed)
     {
         while (Replicas.Count <= members.Max())
@@ -83,7 +83,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>A next epoch, as a quorum ended the one before.</summary>
+    /// <summary>Appends an epoch, with a quorum's signatures on the end of the previous one.</summary>
     public static EpochChain Prove(EpochChain chain, NextEpoch next, Height closing, Func<Validator, ReplicaSigner> signerOf)
     {
         var change = next.ToChange(chain.Latest.Limits);
@@ -108,7 +108,7 @@ internal sealed class FakeCluster : IAsyncDisposable
 
     public Task<HotStuffClient> ConnectAsync(Func<ClientOptions, ClientOptions>? configure = null)
     {
-        // Nothing is sent again, unless a test wants it: on a busy machine a second is not long.
+        // No retries unless a test asks for them: on a busy machine a second passes quickly.
         var options = new ClientOptions { Genesis = Genesis, ResendAfter = TimeSpan.FromMinutes(10), OverallTimeout = TimeSpan.FromHours(1) };
         return HotStuffClient.ConnectAsync(configure?.Invoke(options) ?? options).Soon();
     }

@@ -8,7 +8,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests.Support;
 
-/// <summary>A replica as clients see it: a real listener, real signatures, and behaviour to order.</summary>
+/// <summary>A replica as clients see it: a real listener, real signatures, and configurable behaviour.</summary>
 internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : IClientHandler, IAsyncDisposable
 {
     private ReplicaSigner _signer = signer;
@@ -20,7 +20,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     private readonly ConcurrentQueue<CommandSegment> _retries = new();
     private readonly Lock _opening = new();
 
-    // Replies to sessions that are not open here yet: the test, or the other replicas, may have been quicker.
+    // Replies for sessions that are not open here yet: the test or the other replicas may have been faster.
     private readonly List<(ClientId Client, SegmentResults[] Batch)> _early = [];
     private ClientListener? _listener;
 
@@ -29,64 +29,62 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     /// <summary>The epochs that the replica knows; it is in the latest of them.</summary>
     public EpochChain Chain => _chain ?? EpochChain.Of(cluster.Genesis);
 
-    /// <summary>What the replica sends of epochs: what it knows, unless a test wants something else.</summary>
+    /// <summary>Overrides the epochs that the replica sends; by default it sends those that it knows.</summary>
     public Func<EpochChain>? Shown { get; set; }
 
-    /// <summary>What the replica says to a proposed epoch.</summary>
+    /// <summary>The replica's response to a proposed epoch.</summary>
     public Func<NextEpoch, string?> OnProposed { get; set; } = _ => null;
 
     public ClientListener Listener => _listener!;
 
-    /// <summary>
-    /// What is done with commands that a client sent here: passed on to all replicas, unless a test wants something else.
-    /// </summary>
+    /// <summary>Handles the commands that a client sent to this replica; by default all replicas execute them.</summary>
     public Action<ClientConnection, CommandSegment> OnSubmitted { get; set; } = (_, segment) => cluster.Execute(segment);
 
-    /// <summary>What the replica says that a command's result is: the command itself, unless a test wants something else.</summary>
+    /// <summary>Computes a command's result; by default the result is the command itself.</summary>
     public Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> Apply { get; set; } = command => command;
 
     /// <summary>Executes commands where a test wants more than <see cref="Apply"/>.</summary>
     public Func<CommandSegment, SegmentResults>? OnExecuted { get; set; }
 
-    /// <summary>What the replica answers to executed commands; nothing when false.</summary>
+    /// <summary>Whether the replica replies to executed commands.</summary>
     public bool Replies { get; set; } = true;
 
-    /// <summary>Whether segments are released as soon as they are here.</summary>
+    /// <summary>Whether segments are released as soon as they arrive.</summary>
     public bool Releases { get; set; } = true;
 
-    /// <summary>Who the replica says proposes next; null: it does not say.</summary>
+    /// <summary>The replica that is named as the next proposer; null for none.</summary>
     public ReplicaId? Proposer { get; set; }
 
-    /// <summary>What happens to signatures on their way out.</summary>
+    /// <summary>Transforms outgoing signatures.</summary>
     public Func<Signature, Signature> Sign { get; set; } = signature => signature;
 
     public Func<ReadOnlyMemory<byte>, (Height, ReadOnlyMemory<byte>)?> OnQuery { get; set; } = query => (new Height(7), query);
 
-    /// <summary>What the replica proves of a key, signed with the function; nothing, unless a test wants that.</summary>
+    /// <summary>Builds the proofs for a key, signed with the given function; by default the replica has no proofs.</summary>
     public Func<ReadOnlyMemory<byte>, Func<byte[], Signature>, KeyProofs>? OnProof { get; set; }
 
-    /// <summary>At which height, the last time, it says that the client uses no grant instead of a proof.</summary>
+    /// <summary>If set, the replica denies the next proof request at this height, because the client uses no grant.</summary>
     public Height? DeniesProofAt { get; set; }
 
-    /// <summary>Whether it proves more checkpoints than it was asked for.</summary>
+    /// <summary>Whether the replica sends proofs for more checkpoints than were requested.</summary>
     public bool Lies { get; set; }
 
-    /// <summary>Takes the sending of a query's answer, and may put it off.</summary>
+    /// <summary>Receives the action that sends a query's response, and may delay it.</summary>
     public Action<Action> OnAnswer { get; set; } = send => send();
 
-    /// <summary>Whether it answers when it is asked for its status.</summary>
+    /// <summary>Whether the replica responds to status requests.</summary>
     public bool SaysStatus { get; set; } = true;
 
     /// <summary>Called for each status request.</summary>
     public Action? OnStatusAsked { get; set; }
 
-    /// <summary>How far the replica says that it is.</summary>
+    /// <summary>The height that the replica reports.</summary>
     public Height Height { get; set; } = new(7);
 
     /// <summary>Segments that clients sent here.</summary>
     public IReadOnlyCollection<CommandSegment> Received => _received;
 
-    /// <summary>Those of them that were marked as retries.</summary>
+    /// <summary>The received segments that were marked as retries.</summary>
     public IReadOnlyCollection<CommandSegment> Retries => _retries;
 
     public async Task StartAsync(ClientListenerOptions options)
@@ -99,7 +97,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
         _listener = await ClientListener.StartAsync(options with { Epochs = epochs }, this);
     }
 
-    /// <summary>Goes on in a later epoch, perhaps with other keys, and tells its clients.</summary>
+    /// <summary>Enters a later epoch, possibly with other keys, and notifies its clients.</summary>
     public void Enter(EpochChain chain)
     {
         _chain = chain;
@@ -131,7 +129,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
             Reply(connection, batch);
     }
 
-    /// <summary>Sends the same results to every client that is connected, signed for nobody.</summary>
+    /// <summary>Sends the same results to every connected client, without a signature.</summary>
     public void ReplyToAll(SegmentResults results)
     {
         foreach (var connection in _connections.Keys)

@@ -6,7 +6,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Client.Tests.Support;
 
-/// <summary>Welcomes clients and then sends them bytes without meaning.</summary>
+/// <summary>Welcomes clients and then sends them garbage.</summary>
 internal sealed class GarbageReplica : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -41,7 +41,7 @@ internal sealed class GarbageReplica : IAsyncDisposable
                 using var socket = await _listener.AcceptSocketAsync();
                 await socket.SendAsync(bytes.WrittenMemory);
 
-                // Until the client has had enough.
+                // Read until the client disconnects.
                 var buffer = new byte[1024];
                 while (await socket.ReceiveAsync(buffer) > 0)
                 {

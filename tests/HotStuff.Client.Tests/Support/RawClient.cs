@@ -9,7 +9,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests.Support;
 
-/// <summary>A connection to a listener on which a test sends what it wants.</summary>
+/// <summary>A connection to a listener on which a test can send arbitrary frames.</summary>
 internal sealed class RawClient : IDisposable
 {
     private static int _lastId = 100;
@@ -30,7 +30,7 @@ internal sealed class RawClient : IDisposable
         return client;
     }
 
-    /// <summary>Connects, and says a proper Hello.</summary>
+    /// <summary>Connects, and sends a valid Hello.</summary>
     public static async Task<RawClient> GreetAsync(ClientListener listener, ChainId chain, string from = "127.0.0.1", ulong? id = null)
     {
         var sent = listener.BytesSent;
@@ -40,8 +40,8 @@ internal sealed class RawClient : IDisposable
         await client.SendAsync(FrameType.Hello, client.Hello(chain));
         Assert.Equal(FrameType.Welcome, (await client.ReceiveAsync())?.Type);
 
-        // The replica's thread may be behind the client's: until it has counted the welcome, it takes the client for one that does not
-        // read.
+        // The replica's thread may lag behind the client's: until it has counted the welcome as sent, it treats the client as one that does
+        // not read.
         await Eventually.Holds(() => listener.BytesSent > sent, "the welcome to be counted as sent");
         return client;
     }
@@ -56,7 +56,7 @@ internal sealed class RawClient : IDisposable
         return client;
     }
 
-    /// <summary>Says Hello where clients sign their commands, and returns the replica's nonce.</summary>
+    /// <summary>Sends the Hello of a client that signs its commands, and returns the replica's nonce.</summary>
     public async Task<ByteString> GreetSignedAsync(ChainId chain)
     {
         await SendAsync(FrameType.Hello, new Hello

@@ -15,7 +15,7 @@ internal static class Results
         return SegmentResults.TryRead(segment.Client, segment.FirstSequence, segment.Count, encoded.WrittenMemory, ExecutionOf(segment, height, commands))!;
     }
 
-    /// <summary>Results of a segment all of whose commands came to the same.</summary>
+    /// <summary>Results of a segment in which all commands have the same status.</summary>
     public static SegmentResults Of(CommandSegment segment, CommandStatus status, Digest? commands = null)
     {
         var encoded = new ArrayBufferWriter<byte>();

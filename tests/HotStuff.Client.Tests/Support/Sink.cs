@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace HotStuff.Client.Tests.Support;
 
-/// <summary>Keeps all outcomes, and sees to it that they never come two at a time.</summary>
+/// <summary>Records all outcomes, and checks that they are never delivered concurrently.</summary>
 internal sealed class Sink : IResultSink
 {
     private readonly ConcurrentQueue<CommandOutcome> _outcomes = new();

@@ -6,7 +6,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Tests.Support;
 
-/// <summary>A state with entries at a height, and what replicas prove of it.</summary>
+/// <summary>A state with entries at a height, and the proofs that replicas give for it.</summary>
 internal sealed class TestCheckpoint
 {
     private readonly byte[] _snapshot;

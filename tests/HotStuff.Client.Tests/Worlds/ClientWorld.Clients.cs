@@ -26,7 +26,9 @@ internal sealed partial class ClientWorld
         Churn(1);
     }
 
-    /// <summary>Sessions with one command each. By day they push an idle session out of the table within 30 s.</summary>
+    /// <summary>
+    /// Opens sessions with one command each. Except during a simulated night, they evict an idle session from the table within 30 s.
+    /// </summary>
     private void Churn(int number)
     {
         var (chain, gateway) = (Genesis.ChainId, Dice.Pick(Replicas));

@@ -50,7 +50,7 @@ internal sealed partial class ClientWorld
 
     private IReadOnlyList<SimulatedReplica> Replicas => _cluster.Replicas;
 
-    /// <summary>Runs and checks a world, outside the test's synchronization context, and returns its log.</summary>
+    /// <summary>Runs and checks a simulation, outside the test's synchronization context, and returns its log.</summary>
     public static Task<List<string>> RunAsync(int seed) => Task.Run(() =>
     {
         var world = new ClientWorld(seed);
@@ -93,7 +93,7 @@ internal sealed partial class ClientWorld
 
     private void BreakConnections()
     {
-        // The results of a block are under way at that moment.
+        // The results of a block are in flight at that moment.
         Action<SimulatedReplica, Block, IReadOnlyList<SegmentResults>> breaking = (replica, _, results) =>
         {
             if (results.Count > 0 && Dice.Chance(600))

@@ -55,7 +55,7 @@ internal sealed class SimulatedGateway(ClientWorld world, SimulatedReplica repli
         }));
     }
 
-    /// <summary>Breaks all connections. Frames under way are lost.</summary>
+    /// <summary>Breaks all connections. Frames in flight are lost.</summary>
     public void Break()
     {
         foreach (var pipe in _open.Values)

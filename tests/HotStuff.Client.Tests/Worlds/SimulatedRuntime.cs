@@ -3,7 +3,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests.Worlds;
 
-/// <summary>Keeps a client on the thread and in the network of its world.</summary>
+/// <summary>Runs a client on the thread and the network of its simulation.</summary>
 internal sealed class SimulatedRuntime(ClientWorld world) : ClientRuntime
 {
     public override Task<Stream> ConnectAsync(ReplicaDialer dialer, Validator validator, CancellationToken cancellation) =>

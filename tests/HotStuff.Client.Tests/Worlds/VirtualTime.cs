@@ -2,7 +2,7 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Client.Tests.Worlds;
 
-/// <summary>Puts timers and the continuations of async methods on the agenda of a simulated cluster.</summary>
+/// <summary>Puts timers and the continuations of async methods on the event queue of a simulated cluster.</summary>
 internal sealed class VirtualTime(SimulatedCluster cluster) : TimeProvider
 {
     private readonly int _thread = Environment.CurrentManagedThreadId;
