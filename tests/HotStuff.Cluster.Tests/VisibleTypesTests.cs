@@ -5,7 +5,7 @@ namespace HotStuff.Cluster.Tests;
 
 public sealed class VisibleTypesTests
 {
-    // What is public beside these is so since a release, and stays.
+    // The other public types are hidden. They stay public for compatibility with programs that already use them.
     [Fact]
     public void An_editor_offers_only_the_types_that_an_application_needs() => Assert.Equal(
         [

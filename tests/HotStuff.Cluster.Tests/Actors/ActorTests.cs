@@ -6,8 +6,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>
-/// Actors in virtual time. Those made with ActorOfAsTestActorRef run on the thread that tells them something, so nothing races: when Tell or
-/// Advance returns, everything that follows from it is done.
+/// Tests actors in virtual time. Actors made with ActorOfAsTestActorRef run on the sender's thread, so there are no races: when Tell or
+/// Advance returns, all of its consequences have been processed.
 /// </summary>
 public abstract class ActorTests : TestKit
 {
@@ -27,10 +27,10 @@ public abstract class ActorTests : TestKit
 
     internal static TimeSpan Ms(double milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 
-    /// <summary>A neighbour that hands everything to <paramref name="record"/>, at once.</summary>
+    /// <summary>An actor that passes each message to <paramref name="record"/> synchronously.</summary>
     protected IActorRef Recorder(Action<object> record) => ActorOfAsTestActorRef<RecordingActor>(Props.Create(() => new RecordingActor(record)));
 
-    /// <summary>A link to a peer that has proved itself, with tokens that follow from its index.</summary>
+    /// <summary>A link to an authenticated peer, with tokens derived from its index.</summary>
     internal static PeerLink Proven(int peer, IActorRef target) =>
         new(new PeerAddress(new ReplicaId(peer), "localhost", 1000 + peer), target, Proven: true, Expected: TokenOf(peer), Own: OwnTokenFor(peer));
 

@@ -7,7 +7,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>What the consensus actor does with effects, and in which order.</summary>
+/// <summary>How the consensus actor carries out effects, and in which order.</summary>
 public sealed class ConsensusActorTests : ActorTests
 {
     private static readonly CommandSegment Segment = TestValidators.Segment(7, 1, [1, 2, 3]);

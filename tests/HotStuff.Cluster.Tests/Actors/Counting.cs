@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Clients that count: each command adds one to a key and answers the sum, so that a command that ran twice shows.</summary>
+/// <summary>Counting clients: each command increments a key and returns the sum, which reveals a command that ran twice.</summary>
 internal static class Counting
 {
     public static readonly byte[] Increment = KeyValueCommand.Increment("n"u8, 1);
@@ -18,7 +18,7 @@ internal static class Counting
         return long.Parse(KeyValueResult.TryRead(result.Result)!.Value.Span, CultureInfo.InvariantCulture);
     }
 
-    /// <summary>The sums that the commands of some segments answered, in order.</summary>
+    /// <summary>The sums that the commands of some segments returned, in order.</summary>
     public static IReadOnlyList<long> Sums(IEnumerable<SegmentResults> executed)
     {
         var sums = new List<long>();

@@ -5,7 +5,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>What passes the door of replica 0, and what does not. Peers 1 and 2 are proven, 3 is not.</summary>
+/// <summary>Which incoming frames replica 0 accepts. Peers 1 and 2 are authenticated, peer 3 is not.</summary>
 public sealed class CryptoActorTests : ActorTests
 {
     private static readonly TestValidators Validators = TestValidators.Four;
@@ -299,7 +299,7 @@ public sealed class CryptoActorTests : ActorTests
         actor.Tell(Changed(Proven(1, TestActor), Proven(2, TestActor), Proven(3, TestActor) with { Proven = false }));
     }
 
-    /// <summary>As its signer sends it to us.</summary>
+    /// <summary>Encodes a message as its signer would send it to us.</summary>
     private static OutboundFrame Encoded(ConsensusMessage message) => WireEncoder.Encode(message, TokenOf(message.From.Index));
 
     private void Tell(OutboundFrame frame) => _actor.Tell(frame.Received());

@@ -107,7 +107,7 @@ public sealed class ExecutorActorTests : ActorTests
         var actor = Start();
         actor.Tell(new ExecutorActor.SyncReady(sync));
         sync.ExpectMsg<SyncActor.FetchState>();
-        // Consensus does not wait for it.
+        // Consensus does not wait for the executor.
         _store.Commit([_blocks[4]]);
         actor.Tell(new Effect.Commit([_blocks[4]]));
         Clock.Advance(StateRecovery.Repetition);
@@ -256,6 +256,6 @@ public sealed class ExecutorActorTests : ActorTests
         StoreKeepsBlocks = _storeKeepsBlocks,
     });
 
-    /// <summary>The sums that the commands answered, each equal to its sequence number when every command ran once and in order.</summary>
+    /// <summary>The sums that the commands returned, each equal to its sequence number when every command ran once and in order.</summary>
     private static IReadOnlyList<long> Sums(ExecutorActor.Executed executed) => Counting.Sums(executed.Results);
 }

@@ -74,7 +74,7 @@ public sealed class ExecutorQueryTests : ActorTests
             queries.Ask(new ExecutorActor.Ask("many", id, KeyValueCommand.Get("n"u8)), TestActor);
         queries.Ask(new ExecutorActor.Ask("one", 1, KeyValueCommand.Get("n"u8)), TestActor);
 
-        // Only what was asked for in the executor's mailbox is answered, one in each turn.
+        // Queries are answered only in executor runs that the scheduler has requested, one query per run.
         ExpectNoMsg(TimeSpan.Zero);
         Assert.Equal(1, turns);
         queries.AnswerNext();
@@ -148,7 +148,7 @@ public sealed class ExecutorQueryTests : ActorTests
         return new ExecutorActor.Setup(state, chain, new MemoryStore(chain), TestActor, ActorRefs.Nobody) { Counters = _counters, Time = _time };
     }
 
-    /// <summary>A key-value store that throws when it is asked for what is no command.</summary>
+    /// <summary>A key-value store that throws on a query that is not a valid command.</summary>
     internal sealed class Fragile : IStateMachine
     {
         private readonly KeyValueStore _store = new();

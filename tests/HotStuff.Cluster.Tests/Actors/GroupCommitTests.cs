@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Which effects wait for the disk, and which write serves whom.</summary>
+/// <summary>Which effects wait for the disk, and which write releases them.</summary>
 public sealed class GroupCommitTests
 {
     private static readonly SafetyRecord Fresh = SafetyRecord.Initial(Block.GenesisCertificate(TestValidators.Four.Genesis.ChainId));

@@ -8,7 +8,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>What a replica proves of its latest checkpoints.</summary>
+/// <summary>The state proofs that a replica gives for its latest checkpoints.</summary>
 public sealed class ProofActorTests : ActorTests
 {
     private static readonly TestValidators Validators = TestValidators.Four;
@@ -43,7 +43,7 @@ public sealed class ProofActorTests : ActorTests
         Take(20);
         Take(30);
 
-        // What is asked for is what is read: first nothing is there yet.
+        // A checkpoint is loaded on demand, so the first request gets no proof.
         Assert.Empty(Ask(actor).Proofs);
         Assert.Equal([30], Heights(Ask(actor)));
         Assert.Equal([30], Heights(Ask(actor)));
@@ -54,7 +54,7 @@ public sealed class ProofActorTests : ActorTests
         Assert.Equal(["30", "20"], proofs.Proofs.Select(proof => proof.Entries.Single().Value.ToStringUtf8()));
         Assert.Equal([100U, 100U], proofs.Proofs.Select(proof => proof.Count));
 
-        // Those that are forgotten on the disk are not proven any more.
+        // Checkpoints that were pruned from the disk get no more proofs.
         _store.Snapshots.Prune(new Height(30));
         Assert.Equal([30], Heights(Ask(actor)));
     }
@@ -95,7 +95,7 @@ public sealed class ProofActorTests : ActorTests
 
         Assert.Equal(KeyProofs.Types.Lack.Entries, Ask(actor).Lack);
         Assert.Equal(KeyProofs.Types.Lack.Entries, Ask(actor, checkpoints: 2).Lack);
-        // It may be one entry that the state machine cannot read.
+        // The failure may be due to a single unreadable entry, so a later checkpoint is tried again.
         Take(20);
         Assert.Equal(KeyProofs.Types.Lack.Nothing, Ask(actor).Lack);
     }
@@ -113,7 +113,7 @@ public sealed class ProofActorTests : ActorTests
         return KeyProofs.Parser.ParseFrom(answer.Result.Span);
     }
 
-    /// <summary>Executes up to a height, which the entry "height" then has, and takes a snapshot.</summary>
+    /// <summary>Executes up to a height, which is stored in the entry "height", and takes a snapshot.</summary>
     private void Take(int height)
     {
         while (_state.Height.Number < height)

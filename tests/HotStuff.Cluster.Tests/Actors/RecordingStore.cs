@@ -3,12 +3,12 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>A store in memory that says what is written, in order, and can be broken.</summary>
+/// <summary>An in-memory store that reports each write in order, and can be made to fail.</summary>
 internal sealed class RecordingStore(ChainId chain, Action<string> written) : IReplicaStore
 {
     private readonly MemoryStore _store = new(chain);
 
-    /// <summary>What the next write throws.</summary>
+    /// <summary>The exception that the next write throws.</summary>
     public Exception? Broken { get; set; }
 
     public Height CommittedHeight => _store.CommittedHeight;

@@ -8,8 +8,8 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>
-/// The actors of several replicas in one system, with real signatures, linked in memory: what one tells a peer is handed at once to that peer's entry, as the
-/// frame that it would have received.
+/// The actors of several replicas in one system, with real signatures, linked in memory: a message to a peer is delivered immediately to
+/// that peer's entry actor, as the frame that the peer would have received.
 /// </summary>
 internal sealed class ReplicaActors
 {
@@ -36,21 +36,23 @@ internal sealed class ReplicaActors
         Run(PeersActor.HelloInterval);
     }
 
-    /// <summary>How many bytes of blocks a replica hands out at once.</summary>
+    /// <summary>The maximum bytes of blocks in one response.</summary>
     public int MaxResponseBytes { get; init; } = 4096;
 
     public IReadOnlyCollection<One> All => _replicas.Values;
 
-    /// <summary>Those that are neither dead nor cut off.</summary>
+    /// <summary>The replicas that are neither dead nor cut off.</summary>
     public IEnumerable<One> Live => All.Where(replica => !_cut.Contains(replica.Index));
 
     /// <summary>Frames that were delivered, as the manifest and the peer that they went to.</summary>
     public List<(string Manifest, int To)> Delivered { get; } = [];
 
-    /// <summary>Which frames arrive, by sender and receiver. All, at first.</summary>
+    /// <summary>Decides which frames arrive, by sender and receiver. By default all do.</summary>
     public Func<int, int, OutboundFrame, bool> Delivers { get; set; } = (_, _, _) => true;
 
-    /// <summary>What arrives instead of a message, by sender and receiver; null, and for null: the message itself.</summary>
+    /// <summary>
+    /// Replaces a message with a frame, by sender and receiver. If the function or its result is null, the message is unchanged.
+    /// </summary>
     public Func<int, int, PeerMessage, OutboundFrame?>? Forges { get; set; }
 
     private TestScheduler Clock => (TestScheduler)_kit.Sys.Scheduler;
@@ -89,7 +91,7 @@ internal sealed class ReplicaActors
             replica.Replica, replica.Store, peers, replica.Entry, verifier, pacemaker, executor, sync, gateway, replica.Counters)));
     }
 
-    /// <summary>From now on nothing reaches the replica and nothing of it reaches others.</summary>
+    /// <summary>Drops all further messages to and from the replica.</summary>
     public void CutOff(int index) => _cut.Add(index);
 
     public void Reconnect(int index) => _cut.Remove(index);
@@ -98,7 +100,7 @@ internal sealed class ReplicaActors
     public void Submit(int replica, CommandSegment segment) =>
         _replicas[replica].Consensus.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([segment], PassedOn: false)));
 
-    /// <summary>Lets time pass, a little at a time, because a timer that a tick starts counts from the end of the step.</summary>
+    /// <summary>Advances time in small steps, because a timer that a tick starts counts from the end of the step.</summary>
     public void Run(TimeSpan time)
     {
         var step = TimeSpan.FromMilliseconds(10);
@@ -106,7 +108,7 @@ internal sealed class ReplicaActors
             Clock.Advance(step);
     }
 
-    /// <summary>Lets time pass until something holds, at most a minute.</summary>
+    /// <summary>Advances time until the condition holds, for at most a minute.</summary>
     public void RunUntil(Func<bool> condition)
     {
         for (var steps = 0; !condition(); steps++)
@@ -116,7 +118,7 @@ internal sealed class ReplicaActors
         }
     }
 
-    /// <summary>The digest of a replica's state, and the height it is after.</summary>
+    /// <summary>A replica's executed height, and the digest of its state at that height.</summary>
     public (Height Executed, Digest? Digest) StateOf(int index)
     {
         _replicas[index].Consensus.Tell(new StatusInquiry(this, 0, WithDigest: true), _kit.TestActor);
@@ -153,7 +155,7 @@ internal sealed class ReplicaActors
 
         public IActorRef Consensus { get; set; } = null!;
 
-        /// <summary>The results that it told its gateway, in order.</summary>
+        /// <summary>The results that the replica sent to its gateway, in order.</summary>
         public List<SegmentResults> Executed { get; } = [];
 
         public IReadOnlyList<long> Sums => Counting.Sums(Executed);

@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Whole replicas, actor by actor, with real signatures and in virtual time: commands, view changes, stragglers.</summary>
+/// <summary>All actors of several replicas, with real signatures and in virtual time: commands, view changes, stragglers.</summary>
 public sealed class ReplicaActorsTests : ActorTests
 {
     [Fact]
@@ -39,7 +39,7 @@ public sealed class ReplicaActorsTests : ActorTests
         cluster.Delivered.Clear();
         var view = cluster.All.Max(replica => replica.View);
         cluster.Run(Ms(10_000));
-        // Each tells one other at a time where it is.
+        // Each replica only sends reminders of its view, to one peer at a time.
         Assert.All(cluster.Delivered, frame => Assert.Equal(Manifests.NextView, frame.Manifest));
         Assert.InRange(cluster.Delivered.Count, 1, 2 * 4 * Ms(10_000) / PeersActor.ReminderInterval);
         Assert.All(cluster.All, replica => Assert.Equal(view, replica.View));
@@ -65,7 +65,7 @@ public sealed class ReplicaActorsTests : ActorTests
         var cluster = new ReplicaActors(this, TestValidators.Four, 0, 1, 2, 3);
         cluster.CutOff(1);
         cluster.Submit(0, Counting.Segment(7, 1));
-        // The gateway passes the command on to everybody when it has waited for half a timeout; then the others run their timers.
+        // After half a timeout the gateway forwards the command to all replicas, which then start their timers.
         cluster.Run(Ms(240));
         Assert.All(cluster.Live, replica => Assert.Equal(new View(1), replica.View));
         cluster.RunUntil(() => cluster.Live.All(replica => replica.Sums is [1]));

@@ -19,7 +19,7 @@ internal sealed class SchedulerTime(TestScheduler scheduler) : TimeProvider
         return timer;
     }
 
-    /// <summary>Fires once for each change.</summary>
+    /// <summary>Fires once for each call of Change.</summary>
     private sealed class Timer(TestScheduler scheduler, Action callback) : ITimer
     {
         private int _changes;

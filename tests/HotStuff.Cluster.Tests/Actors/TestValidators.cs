@@ -4,14 +4,14 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>The validators of a chain with real keys, and what they say.</summary>
+/// <summary>The validators of a chain with real keys, and builders for their messages.</summary>
 internal sealed class TestValidators
 {
     public static readonly TestValidators One = new(1);
     public static readonly TestValidators Four = new(4);
     public static readonly TestValidators Seven = new(7);
 
-    /// <summary>Four that take a snapshot every 16 blocks, in pieces of 1 KiB.</summary>
+    /// <summary>Four validators that take a snapshot every 16 blocks, in pieces of 1 KiB.</summary>
     public static readonly TestValidators Checkpointing = new(
         4, Samples.Limits with { SnapshotBlocks = 16, MaxBlockBytes = 1024, MaxCommandBytes = 768 });
 
@@ -20,7 +20,7 @@ internal sealed class TestValidators
 
     private TestValidators(int count, ProtocolLimits? limits = null, string protocol = "chained")
     {
-        // The same keys each time: identifiers of blocks depend on them, and so does which snapshots are taken.
+        // Use the same keys in every run: they determine the block ids, and thereby which snapshots are taken.
         var secrets = 0;
         (Genesis, var keys) = KeyGenerator.Generate(
             "actors", count, signedCommands: false, limits: limits ?? Samples.Limits, protocol: protocol,
@@ -34,7 +34,7 @@ internal sealed class TestValidators
 
     private ChainId Chain => Genesis.ChainId;
 
-    /// <summary>The fewest that bear one or two faulty ones in a variant of the protocol.</summary>
+    /// <summary>The smallest committee that tolerates one or two faulty replicas in a variant of the protocol.</summary>
     public static TestValidators ThatBear(int faulty, string protocol) => (faulty, protocol) switch
     {
         (1, "fast") => FastFour,
@@ -57,7 +57,7 @@ internal sealed class TestValidators
         return new Vote(statement, new SignatureShare(new ReplicaId(signer), Signers[signer].SignShare(SignedBytes.Vote(Chain, statement))));
     }
 
-    /// <summary>The proposal of a block on the genesis block in view 1, whose leader is replica 1.</summary>
+    /// <summary>A replica's complaint about a view.</summary>
     public Complaint Complain(int signer, long view)
     {
         var statement = new ComplaintStatement(Epoch.Genesis, new View(view));
@@ -71,12 +71,12 @@ internal sealed class TestValidators
         return new Proposal(block, null, Signers[1].Sign(SignedBytes.Proposal(Chain, block.Epoch, block.View, block.Id)));
     }
 
-    /// <summary>A certificate that the first three replicas' signatures make.</summary>
+    /// <summary>A certificate signed by the first three replicas.</summary>
     public QuorumCertificate Certify(Block block) =>
         new MessageVerifier(Genesis).Combine(StatementOf(block), [.. Enumerable.Range(0, Genesis.Committee.Quorum).Select(i => Vote(i, block).Share)])
             .Certificate!.Value;
 
-    /// <summary>Blocks of the heights 1, 2, ..., of consecutive views, oldest first; their certificates' signatures are nothing.</summary>
+    /// <summary>Blocks at heights 1, 2, ... in consecutive views, oldest first. Their certificates have no valid signatures.</summary>
     public IReadOnlyList<Block> Blocks(int count, Func<int, CommandSegment[]>? segments = null)
     {
         var blocks = new List<Block>();

@@ -3,7 +3,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>A replica says where it is until others let it in.</summary>
+/// <summary>A replica announces its address until the others accept it.</summary>
 public sealed class AddressAnnouncerTests
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(20);
@@ -30,7 +30,7 @@ public sealed class AddressAnnouncerTests
         }
     }
 
-    /// <summary>Every timer runs out at once.</summary>
+    /// <summary>Every timer fires immediately.</summary>
     private sealed class Haste : TimeProvider
     {
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>

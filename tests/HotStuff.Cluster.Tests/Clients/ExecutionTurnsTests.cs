@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>How clients share what their commands cost to execute.</summary>
+/// <summary>How clients share execution time.</summary>
 public sealed class ExecutionTurnsTests
 {
     private readonly ManualTime _time = new();
@@ -102,7 +102,7 @@ public sealed class ExecutionTurnsTests
         Assert.Equal(2, _ordered.Count);
     }
 
-    /// <summary>A client whose segments take so many milliseconds each.</summary>
+    /// <summary>A client whose segments each take the given number of milliseconds to execute.</summary>
     private static ExecutionTurns.Client Client(double cost)
     {
         var client = new ExecutionTurns.Client();

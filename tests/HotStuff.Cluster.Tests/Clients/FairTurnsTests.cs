@@ -2,7 +2,7 @@ using HotStuff.Cluster.Clients;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Turns by what serving a client costs.</summary>
+/// <summary>Fair queueing, weighted by the cost of serving each client.</summary>
 public sealed class FairTurnsTests
 {
     private readonly FairTurns<string, int> _turns = new();

@@ -3,7 +3,7 @@ using HotStuff.Cluster.Clients;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>How much of a connection is read before the client has its answers.</summary>
+/// <summary>Backpressure: how much is read from a connection before the client has received its responses.</summary>
 public sealed class ReadingCreditTests
 {
     private const int QuestionBytes = 10;

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>What a member of the management cluster can say in place of a frame.</summary>
+/// <summary>Valid and invalid frames from members of the management cluster.</summary>
 public sealed class FeedExchangeTests
 {
     private const string Required =

@@ -5,7 +5,7 @@ using CsCheck;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>What a member of the management cluster can do with bytes.</summary>
+/// <summary>Valid and hostile bytes from members of the management cluster.</summary>
 public sealed class HyperionOpsSerializerTests : TestKit
 {
     private readonly HyperionOpsSerializer _serializer;
@@ -23,7 +23,7 @@ public sealed class HyperionOpsSerializerTests : TestKit
     [Theory]
     [InlineData("Frame", new byte[] { 9, 0xc7, 0xff, 0xff, 0x7f })] // an array of 2 GB
     [InlineData("Frame", new byte[] { 255, 5, 0, 0, 0, 65, 66, 67, 68, 69 })] // a type by its name
-    [InlineData("Frame", new byte[] { 254, 1, 0, 0, 0, 0, 0 })] // another message than the manifest says
+    [InlineData("Frame", new byte[] { 254, 1, 0, 0, 0, 0, 0 })] // a message that does not match the manifest
     [InlineData("Frame", new byte[] { })]
     [InlineData("System.IO.FileInfo", new byte[] { 254, 0, 0 })]
     public void Bytes_that_are_none_of_our_messages_are_refused(string manifest, byte[] bytes) =>
@@ -50,7 +50,7 @@ public sealed class HyperionOpsSerializerTests : TestKit
             }
             catch (SerializationException)
             {
-                // As it should be.
+                // A rejection is an acceptable outcome.
             }
 
             Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);

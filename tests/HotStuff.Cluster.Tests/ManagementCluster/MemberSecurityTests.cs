@@ -6,7 +6,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Who is let into the management cluster, as if all came from other machines.</summary>
+/// <summary>Admission to the management cluster, with all callers treated as remote.</summary>
 public sealed class MemberSecurityTests : IDisposable
 {
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Generate("members", 4);

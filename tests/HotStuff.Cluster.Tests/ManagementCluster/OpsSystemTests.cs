@@ -78,7 +78,7 @@ public sealed class OpsSystemTests : IAsyncLifetime
 
         await Eventually.Holds(() =>
         {
-            // Nothing is kept for members that are not known to listen yet.
+            // Frames are not queued for members that are not yet known to listen.
             exchange.Tell(new FeedExchange.Own(frame));
             return !received.IsEmpty;
         });

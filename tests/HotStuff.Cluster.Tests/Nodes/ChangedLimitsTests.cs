@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Whole nodes whose chain goes on with other limits.</summary>
+/// <summary>Real nodes whose chain changes its limits.</summary>
 [Trait("Run", "long")]
 public sealed class ChangedLimitsTests
 {
@@ -29,7 +29,7 @@ public sealed class ChangedLimitsTests
         for (var i = 0; i < 5; i++)
             await client.SubmitAsync(put);
 
-        // What is in its store now are blocks and a snapshot of two epochs.
+        // The node's store now holds blocks and a snapshot from two epochs.
         await nodes.Nodes[3].StopAsync();
         await client.SubmitAsync(put);
         await nodes.StartAsync(3, Settings, durable: true);

@@ -3,13 +3,13 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Clients of whole nodes that go on with others.</summary>
+/// <summary>Clients of real nodes whose membership changes.</summary>
 [Trait("Run", "long")]
 public sealed class ClientEpochTests
 {
     private const string Settings = "view-timeout.base = 150 ms";
 
-    // So often clients count on in each epoch.
+    // The number of increments that the clients must complete in each epoch.
     private const int CountedInEpoch = 30;
 
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(10);
@@ -64,7 +64,7 @@ public sealed class ClientEpochTests
         var enough = Volatile.Read(ref _counted) + CountedInEpoch;
         return Eventually.Holds(async () =>
         {
-            // Nobody stops counting yet: who does says why.
+            // No client should have stopped yet: await any that has, to surface its exception.
             foreach (var stopped in counting.Where(one => one.IsCompleted))
                 await stopped;
             return Volatile.Read(ref _counted) >= enough;

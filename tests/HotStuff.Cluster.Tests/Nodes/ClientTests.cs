@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Clients of whole nodes, on both kinds of chains.</summary>
+/// <summary>Clients of real nodes, on chains with and without signed commands.</summary>
 public sealed class ClientTests
 {
     [Theory]

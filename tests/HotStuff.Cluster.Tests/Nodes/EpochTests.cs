@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Whole nodes that go on with others.</summary>
+/// <summary>Real nodes whose membership changes.</summary>
 public sealed class EpochTests
 {
     private const string Settings = "view-timeout.base = 150 ms";
@@ -62,7 +62,7 @@ public sealed class EpochTests
         await Eventually.Holds(() => nodes.Nodes[1].Propose(next) is null);
         await Eventually.Holds(() => nodes.Nodes.Where(node => node.Key < 3).All(node => node.Value.Configuration.Epoch == new Epoch(1)));
 
-        // Enough views for it to be the leader of some.
+        // Enough views for the replica to lead some of them.
         for (var i = 0; i < 20; i++)
             await client.SubmitAsync(StateMachine.KeyValueCommand.Increment("n"u8, 1));
     }
@@ -202,7 +202,7 @@ public sealed class EpochTests
         await client.SubmitAsync(StateMachine.KeyValueCommand.Increment("n"u8, 1));
         await Eventually.Holds(async () =>
             (await client.StatusAsync(includeDigest: true, TimeSpan.FromSeconds(5))).Select(status => status?.StateDigest).Distinct().Count() == 1);
-        // A slow one may need a second.
+        // A slow replica may need a second snapshot.
         Assert.NotEqual(0, nodes.Nodes[4].Counters.SnapshotsFetched);
     }
 

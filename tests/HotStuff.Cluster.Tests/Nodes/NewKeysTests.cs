@@ -68,7 +68,7 @@ public sealed class NewKeysTests
         await Eventually.Holds(() => back.Configuration.Epoch == new Epoch(2));
         ReplicaKeyFile.Load(keyFile, back.Configuration).Dispose();
         ReplicaKeyFile.Load($"{keyFile}.epoch-0", nodes.Genesis).Dispose();
-        // Without it there is no quorum from now on.
+        // Without replica 0, every quorum needs the replica with the new keys.
         await nodes.Nodes[0].StopAsync();
         await using var client = await nodes.ConnectAsync();
         await client.SubmitAsync(StateMachine.KeyValueCommand.Increment("n"u8, 1));
@@ -131,7 +131,7 @@ public sealed class NewKeysTests
         Assert.Null(nodes.Nodes[1].Propose(next));
         await StopInNewEpochAsync();
 
-        // The retired key file fits the store, but the peers refuse its keys.
+        // The retired key file fits the store, but the peers reject its keys.
         await nodes.StartAsync(3, Settings, signer: _ => ReplicaKeyFile.Load(keyFile, next.Configuration));
         await StopInNewEpochAsync();
 

@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Whole nodes that come back: after long, with nothing, with an old copy.</summary>
+/// <summary>Real nodes that rejoin after a long absence, with an empty disk, or with an old copy of the disk.</summary>
 [Trait("Run", "long")]
 public sealed class RecoveryTests
 {
@@ -23,7 +23,7 @@ public sealed class RecoveryTests
         var next = await CountUntilAsync(client, 6, nodes, status => status.Oldest > new Height(40), of: [0, 1, 2]);
         await nodes.StartAsync(3, Settings, durable: durable);
         await AgreeAsync(nodes, client, next);
-        // The others go on while it restores the first one: sixteen blocks later they may have forgotten what follows it.
+        // The others continue while the node restores the first snapshot: sixteen blocks later they may have pruned the blocks after it.
         Assert.InRange(nodes.Nodes[3].Counters.SnapshotsFetched, 1, 2);
     }
 
@@ -93,7 +93,7 @@ public sealed class RecoveryTests
         await using var again = await nodes.ConnectAsync();
         await CountAsync(again, next, next + 3);
 
-        // A busy machine writes snapshots late, and skips some: it must come back to the bound while commands go on.
+        // A busy machine writes snapshots late and skips some: the node must return to the bound while commands keep coming.
         static bool IsPruned(NodeStatus status) => status.Committed.Number - status.Oldest.Number <= 3 * FewBlocks.SnapshotBlocks;
     }
 
@@ -114,7 +114,7 @@ public sealed class RecoveryTests
         }
     }
 
-    /// <summary>Counts on until replicas are as wanted; the next number.</summary>
+    /// <summary>Submits increments until the replicas meet the condition, and returns the next number.</summary>
     private static async Task<int> CountUntilAsync(HotStuffClient client, int next, TestNodes nodes, Func<NodeStatus, bool> wanted, int[] of)
     {
         for (var round = 0; round < 200; round++, next += 10)
@@ -128,7 +128,7 @@ public sealed class RecoveryTests
         throw new InvalidOperationException("it did not come to pass");
     }
 
-    /// <summary>While somebody goes on counting, all come to the same state.</summary>
+    /// <summary>Waits until all replicas have the same state, while a client keeps submitting increments.</summary>
     private static async Task AgreeAsync(TestNodes nodes, HotStuffClient client, int next)
     {
         await Eventually.Holds(async () =>

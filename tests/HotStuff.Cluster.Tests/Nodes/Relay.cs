@@ -4,12 +4,12 @@ using System.Net.Sockets;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>
-/// Somebody on the way: listens where a port is believed to be, and passes on what comes, both ways, to where the port is. He reads all of
-/// it, and may change some of it.
+/// A man in the middle: listens at a replica's advertised address, and relays traffic to and from its real address. The relay reads all of
+/// the traffic, and may modify some of it.
 /// </summary>
 internal sealed class Relay : IAsyncDisposable
 {
-    // Enough to break every connection again and again, and to let something through in between.
+    // Tamper often enough to break every connection repeatedly, but let some traffic through in between.
     private const int EveryPiece = 40;
 
     private readonly Socket _listening = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -29,10 +29,10 @@ internal sealed class Relay : IAsyncDisposable
         _accepting = AcceptAsync();
     }
 
-    /// <summary>How often he has changed something.</summary>
+    /// <summary>How often the relay has modified the traffic.</summary>
     public int Tampered { get; private set; }
 
-    /// <summary>Begins to listen at a port of 127.0.0.1 in place of the same port of another address of this machine.</summary>
+    /// <summary>Starts a relay on a port of 127.0.0.1 that forwards to the same port of another address of this machine.</summary>
     public static Relay Before(IPAddress target, int port, Func<byte[], IEnumerable<byte[]>>? tamper = null) =>
         new(new IPEndPoint(IPAddress.Loopback, port), new IPEndPoint(target, port), tamper ?? (piece => [piece]));
 
@@ -66,7 +66,7 @@ internal sealed class Relay : IAsyncDisposable
         }
         catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
         {
-            // Over.
+            // The relay has stopped.
         }
     }
 
@@ -79,7 +79,7 @@ internal sealed class Relay : IAsyncDisposable
         }
         catch (SocketException)
         {
-            // The replica is not there.
+            // The replica is not listening.
         }
 
         near.Dispose();
@@ -103,7 +103,7 @@ internal sealed class Relay : IAsyncDisposable
         }
         catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
         {
-            // One side has ended.
+            // One side has closed the connection.
         }
     }
 

@@ -5,7 +5,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Somebody sits on the way to one replica, from the others and from clients.</summary>
+/// <summary>A man in the middle between one replica and both its peers and its clients.</summary>
 public sealed class RelayTests
 {
     private const int Bystander = 1;
@@ -34,7 +34,7 @@ public sealed class RelayTests
 
         await using (var client = await HotStuffClient.ConnectAsync(ThroughBystander(nodes)))
         {
-            // Once it is connected to all, it sends where it was told to.
+            // Once the client is connected to all replicas, it submits to the configured gateway.
             await Eventually.Holds(async () =>
                 (await client.StatusAsync(includeDigest: false, TimeSpan.FromSeconds(5))).All(replica => replica is not null));
             for (var i = 0; i < 8; i++)

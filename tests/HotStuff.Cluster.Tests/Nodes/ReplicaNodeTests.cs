@@ -7,7 +7,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Whole nodes over loopback.</summary>
+/// <summary>Real nodes over loopback.</summary>
 public sealed class ReplicaNodeTests
 {
     [Fact]
@@ -26,7 +26,7 @@ public sealed class ReplicaNodeTests
     public async Task Four_nodes_answer_a_client_with_equal_digests_and_one_that_was_away_catches_up()
     {
         await using var nodes = new TestNodes(4);
-        // With one of four away every fourth view ends by timeout.
+        // With one of four replicas down, every fourth view times out.
         const string Settings = "view-timeout.base = 150 ms";
         for (var i = 0; i < 4; i++)
             await nodes.StartAsync(i, Settings, durable: true);

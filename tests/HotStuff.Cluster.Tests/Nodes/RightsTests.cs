@@ -5,7 +5,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Clients with rights, on whole nodes.</summary>
+/// <summary>Clients with rights, on real nodes.</summary>
 public sealed class RightsTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("hotstuff-rights-");
@@ -134,7 +134,7 @@ public sealed class RightsTests : IDisposable
 
         var failure = await Assert.ThrowsAsync<HotStuffClientException>(() => HotStuffClient.ConnectAsync(options));
 
-        // The last of several attempts would name its command.
+        // If the client had made several attempts, the message would name the last attempt's command.
         Assert.Equal(
             (ClientFailure.TimedOut, "the client's grant got no result from f+1 replicas in time"), (failure.Reason, failure.Message));
     }

@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>A node whose keys are in a signer process, which is in this process here.</summary>
+/// <summary>A node whose keys are held by a signer, which these tests run in their own process.</summary>
 public sealed class SignerEpochTests
 {
     private const string Settings = "view-timeout.base = 150 ms";
@@ -38,7 +38,7 @@ public sealed class SignerEpochTests
         ReplicaKeyFile.Load(keyFile, next.Configuration).Dispose();
         ReplicaKeyFile.Load($"{keyFile}.epoch-0", nodes.Genesis).Dispose();
 
-        // Without it there is no quorum from now on.
+        // Without replica 0, every quorum needs the replica with the new keys.
         await nodes.Nodes[0].StopAsync();
         await using var client = await nodes.ConnectAsync();
         await client.SubmitAsync(KeyValueCommand.Increment("n"u8, 1));

@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Whole nodes with their states in memory and on disk.</summary>
+/// <summary>Real nodes with their states in memory and on disk.</summary>
 public sealed class StatesOnDiskTests
 {
     private static readonly ProtocolLimits Whole = Samples.Limits with { SnapshotBlocks = 16 };
@@ -80,7 +80,9 @@ public sealed class StatesOnDiskTests
         await StartAsync(nodes, replica, isOnDisk);
     }
 
-    /// <summary>Sends commands until every replica has a new certified checkpoint, which it would not have with another state.</summary>
+    /// <summary>
+    /// Submits commands until every replica has a new certified checkpoint, which a replica with a different state cannot get.
+    /// </summary>
     private static async Task AllCertifyAsync(TestNodes nodes, HotStuffClient client)
     {
         var before = (await nodes.StatusAsync()).Max(status => status?.Committed);

@@ -26,10 +26,10 @@ internal sealed class TestNodes : IAsyncDisposable
 
     public string Directory { get; }
 
-    /// <summary>Whether replicas and clients encrypt what they say to each other on this machine.</summary>
+    /// <summary>Whether replicas and clients encrypt their connections on this machine.</summary>
     public TlsMode Tls { get; init; }
 
-    /// <summary>Takes the log of all nodes; null: they log nothing.</summary>
+    /// <summary>Receives the log of all nodes; null for no logging.</summary>
     public ActorLog? Log { get; init; }
 
     public ClientOptions ClientOptions => new() { Genesis = Genesis, Tls = Tls, ConnectTimeout = TimeSpan.FromSeconds(20) };
@@ -91,7 +91,7 @@ internal sealed class TestNodes : IAsyncDisposable
             .Aggregate(next, (approved, other) => approved.Approve(other.CreateSigner()));
     }
 
-    /// <summary>With the approvals of all.</summary>
+    /// <summary>Adds the approvals of all replicas.</summary>
     public NextEpoch Approve(NextEpoch next) => _keys.Aggregate(next, (approved, keys) => approved.Approve(keys.CreateSigner()));
 
     /// <summary>A next epoch with these limits and the same replicas, approved by all.</summary>
@@ -114,7 +114,7 @@ internal sealed class TestNodes : IAsyncDisposable
         return KeyFile(index);
     }
 
-    /// <summary>What the replicas say of themselves, with their digests.</summary>
+    /// <summary>The status of each replica, with its state digest.</summary>
     public async Task<IReadOnlyList<NodeStatus?>> StatusAsync() =>
         (await HotStuffClient.AskStatusAsync(ClientOptions, includeDigest: true, TimeSpan.FromSeconds(5))).Replicas;
 

@@ -5,7 +5,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Spans of what becomes of commands.</summary>
+/// <summary>Trace spans along a command's path.</summary>
 public sealed class TraceTests
 {
     [Fact]
@@ -27,7 +27,7 @@ public sealed class TraceTests
         Assert.All(Of("executed"), span => Assert.Equal(proposed.GetTagItem("block"), span.GetTagItem("block")));
         Assert.True((long)proposed.GetTagItem("view")! >= 1);
         Assert.All(spans, span => Assert.Null(span.ParentId));
-        // More than one, when the machine is so busy that the client sends again.
+        // There is more than one span if the machine is so busy that the client retries.
         var received = Of("received").MinBy(span => span.StartTimeUtc)!;
         Assert.Equal(1, received.GetTagItem("commands"));
         Assert.True(received.StartTimeUtc <= proposed.StartTimeUtc && received.Duration > TimeSpan.Zero);

@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>When a replica may say that nothing is committed: only while commands wait, and for longer than leaders take to change.</summary>
+/// <summary>A replica reports a stall only while commands are pending, and only after more time than leader changes take.</summary>
 public sealed class CommitWatchTests
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);

@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>What of much that happens is kept.</summary>
+/// <summary>Which events the recorder keeps when there are too many.</summary>
 public sealed class FeedRecorderTests
 {
     private static readonly ProtocolStatus Status = new(new View(9), new ReplicaId(1), new Height(4), new View(7), new View(8), 2, 3, 5, 6);

@@ -3,7 +3,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Whole nodes over loopback, looked at and operated.</summary>
+/// <summary>Real nodes over loopback, inspected and controlled by an operator.</summary>
 public sealed class OperatedNodeTests
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);

@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>What operators do to a replica in virtual time.</summary>
+/// <summary>Operator requests to a replica, in virtual time.</summary>
 public sealed class OperatedReplicaTests : ActorTests
 {
     private const int Leader = 1;
@@ -18,7 +18,7 @@ public sealed class OperatedReplicaTests : ActorTests
         Assert.Equal(1, replica.Counters.DroppedWhilePaused);
         Assert.Equal(new View(1), replica.View);
 
-        // The view's time is long over.
+        // The view's timeout has long expired.
         replica.Operate(new OperatorRequest.Resume());
         Assert.Equal(new View(1), replica.Expect<Complaint>(2).Statement.View);
     }

@@ -5,12 +5,12 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>What <c>/readyz</c> says is in the log, too, for those who read it later.</summary>
+/// <summary>The reasons that <c>/readyz</c> reports are also logged, for later analysis.</summary>
 public sealed class ReadinessLogTests : TestKit
 {
     private static readonly Readiness Slow = new($"its clock is {15} s behind those of the others");
 
-    // Lines of a test come within microseconds.
+    // In these tests a log line arrives within microseconds.
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(50);
 
     private readonly ReadinessLog _log;

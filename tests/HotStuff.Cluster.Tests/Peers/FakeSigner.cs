@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Signatures that are digests: enough where only who signed what matters.</summary>
+/// <summary>Uses digests as signatures, which suffices where only the signer and the message matter.</summary>
 internal sealed class FakeSigner(int replica) : IReplicaSigner
 {
     public ReplicaId Replica { get; } = new(replica);

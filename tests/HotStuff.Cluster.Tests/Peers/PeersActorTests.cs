@@ -101,7 +101,7 @@ public sealed class PeersActorTests : TestKit
         Assert.Equal([new ReplicaId(1)], ended.Peers.Lost);
         Assert.Empty((ended with { InTurn = new ReplicaId(1) }).ToCatchUp(before));
 
-        // Other messages may have made the connection anew.
+        // Other messages may have reopened the connection.
         Clock.Advance(PeersActor.HelloInterval);
         _actor.Tell(ProofOf(1, Challenge(1)));
         Assert.Equal([new ReplicaId(1)], _subscriber.ExpectMsg<PeersChanged>().ToCatchUp(ended.Peers));
@@ -133,7 +133,7 @@ public sealed class PeersActorTests : TestKit
 
         var second = Challenge(1);
 
-        // As after a restart: the peer doubts what it knew.
+        // A new instance id, as after a restart, makes the peer authenticate this replica again.
         Assert.NotEqual(first.Instance, second.Instance);
     }
 
@@ -375,7 +375,7 @@ public sealed class PeersActorTests : TestKit
         return new Hello(new ReplicaId(from), new ReplicaId(to), instance, nonce, Hello.CurrentVersion, new FakeSigner(from).Sign(statement));
     }
 
-    /// <summary>The peer comes back as another instance and asks for a proof: what it gets besides is a challenge.</summary>
+    /// <summary>The peer restarts as a new instance and asks for a proof. It also receives a challenge.</summary>
     private Hello Restart(int peer)
     {
         Clock.Advance(PeersActor.HelloInterval);

@@ -6,7 +6,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Two replicas that prove themselves to each other over loopback.</summary>
+/// <summary>Two replicas that authenticate each other over loopback.</summary>
 public sealed class PeersOverTheNetworkTests : IAsyncLifetime
 {
     private readonly List<ActorSystem> _systems = [];
@@ -70,7 +70,7 @@ public sealed class PeersOverTheNetworkTests : IAsyncLifetime
             }
             catch (SocketException)
             {
-                // Disconnected: the next one.
+                // Disconnected: continue with a new connection.
             }
         }
     }

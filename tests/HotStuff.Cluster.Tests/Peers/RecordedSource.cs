@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>A connection that notes what is said of it.</summary>
+/// <summary>A connection that records what is reported about it.</summary>
 internal sealed class RecordedSource : IFrameSource
 {
     public List<TransportRefusal> Refusals { get; } = [];

@@ -13,7 +13,7 @@ public sealed class ConsensusSystemOnSocketsTests() : ConsensusSystemTests("sock
 /// <summary>Real systems on loopback, with Akka.Remote's transport.</summary>
 public sealed class ConsensusSystemOnDotNettyTests() : ConsensusSystemTests("dotnetty");
 
-/// <summary>What holds whatever the transport is.</summary>
+/// <summary>Tests that apply to every transport.</summary>
 public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
 {
     private readonly List<ActorSystem> _systems = [];
@@ -65,7 +65,7 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
             await Task.Delay(TimeSpan.FromMilliseconds(20));
         }
 
-        // The gate is closed for 100 ms; the rest is room for a busy machine.
+        // The gate is closed for 100 ms; the rest is a margin for a busy machine.
         Assert.InRange(TimeProvider.System.GetElapsedTime(started), TimeSpan.Zero, TimeSpan.FromSeconds(2));
     }
 
@@ -265,7 +265,7 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
     {
         protected override void OnReceive(object message)
         {
-            // As a logger does it.
+            // Apply the log filter, as a logger does.
             if (message is LogEvent entry && entry.LogLevel() > LogLevel.DebugLevel && Context.System.Settings.LogFilter.ShouldTryKeepMessage(entry, out var text))
                 lines.Enqueue(text);
         }

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>A member of the management cluster, and somebody who can connect to its port.</summary>
+/// <summary>A member of the management cluster, and an attacker who can connect to its port.</summary>
 public sealed class OpsGateTests : IAsyncLifetime
 {
     // Serializers of Akka: 5 membership, 6 selections, 9 publish-subscribe, 16 its small messages, 22 system messages.

@@ -216,7 +216,7 @@ public sealed class HoconFileTests : IDisposable
         Assert.Equal($"{file} cannot be read: the file is not text in UTF-8 (byte 28); save it as UTF-8", RefusalOf(file));
     }
 
-    /// <summary>A node's section akka must mean what it means to Akka, whose own files are the largest samples that there are.</summary>
+    /// <summary>A node's akka section must be parsed as Akka parses it. Akka's own files are the largest samples available.</summary>
     [Fact]
     public void Files_without_mistakes_mean_what_they_mean_to_Akka()
     {
@@ -229,7 +229,7 @@ public sealed class HoconFileTests : IDisposable
             var ours = Leaves("", HoconFile.Read(file, Config.Empty, _ => null).Root);
             var theirs = Leaves("", ConfigurationFactory.ParseString(text).Root);
             Assert.Empty(theirs.Except(ours));
-            // Akka forgets the rest of an object that a substitution stands for when fields are added to it.
+            // Akka drops the rest of a substituted object when fields are added to it.
             if (!text.Contains("${", StringComparison.Ordinal))
                 Assert.Equal(theirs, ours);
         });

@@ -32,7 +32,7 @@ public sealed class NodeSettingsTests : IDisposable
     public void The_defaults_are_those_that_the_reference_states()
     {
         var settings = Read();
-        // In a simulation no code is slow at first.
+        // A simulation has no slow warm-up, so only a node has a start timeout.
         var pacemaker = new PacemakerSettings { StartTimeout = TimeSpan.FromSeconds(2) };
         Assert.Equal(pacemaker, settings.Pacemaker);
         Assert.Equal(Durability.Fsync, settings.Durability);

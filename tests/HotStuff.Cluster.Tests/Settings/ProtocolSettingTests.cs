@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>The genesis file chooses the variant; a node's own file may insist on one.</summary>
+/// <summary>The genesis file chooses the variant; a node's own file may require a specific one.</summary>
 public sealed class ProtocolSettingTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Values as people write them, here in variables of the environment: files and options are read by the same code.</summary>
+/// <summary>Values as people write them, tested through environment variables: files and options are parsed by the same code.</summary>
 public sealed class WrittenValueTests
 {
     [Theory]

@@ -85,7 +85,9 @@ internal sealed class CatchUpRun : IFetchStore
 
     public void After(TimeSpan delay, Action action) => _agenda.Enqueue(action, (Now + delay, _order++));
 
-    /// <summary>Asks for the blocks up to a height every 20 ms, like the protocol. Returns the time until blocks or a snapshot came.</summary>
+    /// <summary>
+    /// Requests the blocks up to a height every 20 ms, like the protocol. Returns the time until blocks or a snapshot arrive.
+    /// </summary>
     public TimeSpan Fetch(int head = 400, params long[] stored) => Fetch(Chain[head - 1], stored);
 
     public TimeSpan Fetch(Block head, params long[] stored)
@@ -166,7 +168,7 @@ internal sealed class CatchUpRun : IFetchStore
     {
         private static readonly Dictionary<BlockId, Block> Blocks = Chain.ToDictionary(block => block.Id);
 
-        /// <summary>The last one is offered.</summary>
+        /// <summary>The peer offers the last snapshot.</summary>
         public List<Snapshot> Snapshots { get; set; } = [];
 
         public Func<TimeSpan> Delay { get; set; } = () => RoundTrip;

@@ -9,7 +9,10 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Replica 0 was away for long: it fetches many blocks from 1, 2 and 3 at once, or a snapshot when they have the blocks no more, whatever one of them answers.</summary>
+/// <summary>
+/// Replica 0 was down for a long time. It fetches many blocks from peers 1, 2 and 3 in parallel, or a snapshot if they have pruned the
+/// blocks, regardless of what one faulty peer responds.
+/// </summary>
 public sealed class CatchUpTests : ActorTests
 {
     private static readonly TestValidators Validators = TestValidators.Four;
@@ -51,7 +54,7 @@ public sealed class CatchUpTests : ActorTests
     {
         var lies = new Func<RangeRequest, RangeResponse>[]
         {
-            // Other blocks than those asked for, blocks that do not hang together, more than were asked for, and a certificate of another block.
+            // The wrong blocks, blocks that do not form a chain, more blocks than requested, and a certificate of another block.
             request => Response(1, request, [.. Chain.Take(request.Count)]),
             request => Response(1, request, [Chain[(int)request.First.Number - 1], Chain[(int)request.First.Number + 1]]),
             request => Response(1, request, [.. Chain.Skip((int)request.First.Number - 1).Take(request.Count + 1)]),
@@ -285,7 +288,7 @@ public sealed class CatchUpTests : ActorTests
         return chain.ToImmutable();
     }
 
-    /// <summary>The protocol misses the last block; the first peer hands out that one.</summary>
+    /// <summary>The protocol lacks the last block, and the first peer serves it.</summary>
     private void Start()
     {
         _actor.Tell(new Effect.FetchBlocks(Chain[399].Id, Height.Genesis), TestActor);
@@ -293,7 +296,7 @@ public sealed class CatchUpTests : ActorTests
         _actor.Tell(new BlockResponse(TokenOf(peer), new ReplicaId(peer), request.Request, [new Unverified<Block>(Chain[399])], More: true));
     }
 
-    /// <summary>The protocol misses the last block; each peer has pruned the first ones, and offers a checkpoint.</summary>
+    /// <summary>The protocol lacks the last block. Each peer has pruned the first blocks, and offers a checkpoint.</summary>
     private void Offer(IActorRef actor, CheckpointCertificate certificate)
     {
         actor.Tell(new Effect.FetchBlocks(Chain[399].Id, Height.Genesis), TestActor);
@@ -309,7 +312,7 @@ public sealed class CatchUpTests : ActorTests
 
     private void AllAreFed()
     {
-        // What is left goes downwards.
+        // The remaining blocks are fetched from the top down.
         for (var asked = Requests<BlockRequest>(); asked.Count > 0; asked = Requests<BlockRequest>())
         {
             foreach (var (peer, request) in asked)
@@ -344,7 +347,7 @@ public sealed class CatchUpTests : ActorTests
         return Assert.IsType<T>(message);
     }
 
-    /// <summary>What the peers are asked, of one kind.</summary>
+    /// <summary>The requests of one type that the peers have received.</summary>
     private List<(int Peer, T Request)> Requests<T>()
         where T : PeerMessage
     {

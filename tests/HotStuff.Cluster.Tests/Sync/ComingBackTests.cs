@@ -4,23 +4,24 @@ using HotStuff.StateMachine;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>
-/// Whole replicas, actor by actor, with real signatures and in virtual time: snapshots every 16 blocks, old blocks forgotten, and somebody who was away in the meantime.
+/// All actors of several replicas, with real signatures and in virtual time. They take a snapshot every 16 blocks and prune old blocks
+/// while one replica is down.
 /// </summary>
 public sealed class ComingBackTests : ActorTests
 {
     private const int Away = 3;
 
-    // At this height the others have forgotten the first blocks.
+    // At this height the others have pruned the first blocks.
     private const long Forgetting = 64;
 
     private int _commands;
 
     public enum Lie
     {
-        /// <summary>A piece of the snapshot's contents with a bit turned.</summary>
+        /// <summary>A piece of the snapshot's contents with a bit flipped.</summary>
         Chunk,
 
-        /// <summary>A piece of the manifest with a bit turned.</summary>
+        /// <summary>A piece of the manifest with a bit flipped.</summary>
         Manifest,
 
         /// <summary>A manifest that never ends.</summary>
@@ -29,7 +30,7 @@ public sealed class ComingBackTests : ActorTests
         /// <summary>A checkpoint of another state.</summary>
         Checkpoint,
 
-        /// <summary>"I have not got it."</summary>
+        /// <summary>A response that the peer does not have the data.</summary>
         Nothing,
     }
 
@@ -71,7 +72,7 @@ public sealed class ComingBackTests : ActorTests
         RunTo(cluster, Forgetting);
         cluster.Start(Away);
         ComesBack(cluster);
-        // Without replica 0 it is needed for every quorum, also for those of checkpoints.
+        // Without replica 0, every quorum needs the returning replica, including those for checkpoints.
         cluster.CutOff(0);
         var before = CertifiedHeight(cluster[Away]);
         RunTo(cluster, cluster[1].Store.CommittedHeight.Number + 40);
@@ -98,7 +99,7 @@ public sealed class ComingBackTests : ActorTests
     {
         var cluster = Started(0, 1, 2);
         RunTo(cluster, Forgetting);
-        // Those who are the first that are asked for what they can lie about.
+        // The liars are the first peers that get a request to which the lie applies.
         var lying = new HashSet<int>();
         cluster.Forges = (from, to, message) =>
             to == Away && Forged(lie, message) is { } forged && (lying.Contains(from) || (lying.Count < liars && lying.Add(from))) ? forged : null;
@@ -122,7 +123,7 @@ public sealed class ComingBackTests : ActorTests
         ComesBack(cluster);
     }
 
-    /// <summary>What a liar says instead; null when it has nothing to lie about.</summary>
+    /// <summary>The forged replacement of a message; null if the lie does not apply to it.</summary>
     private static OutboundFrame? Forged(Lie lie, PeerMessage message) => (lie, message) switch
     {
         (Lie.Chunk, SnapshotResponse { Total: 0, Piece.IsEmpty: false } piece) => WireEncoder.Encode(piece with { Piece = Turned(piece.Piece) }),
@@ -157,10 +158,10 @@ public sealed class ComingBackTests : ActorTests
         }
     }
 
-    /// <summary>The one that was away takes part again, with one more command of which everybody tells its clients.</summary>
+    /// <summary>Checks that the returning replica takes part again: every replica reports the result of one more command.</summary>
     private void ComesBack(ReplicaActors cluster)
     {
-        // It learns from the next proposal that it is behind.
+        // The replica learns from the next proposal that it is behind.
         cluster.Submit(1, TestValidators.Segment(7, ++_commands, KeyValueCommand.Put("last"u8, [1])));
         cluster.RunUntil(() => cluster[1].Executed[^1].FirstSequence == _commands);
         cluster.RunUntil(() => cluster[Away].Store.CommittedHeight.Number + 3 >= cluster[1].Store.CommittedHeight.Number);
@@ -177,7 +178,7 @@ public sealed class ComingBackTests : ActorTests
     private static Height CertifiedHeight(ReplicaActors.One replica) =>
         replica.Store.Snapshots.All.Where(snapshot => snapshot.Certificate is not null).Max(snapshot => snapshot.Height);
 
-    /// <summary>Each lie, of one replica and of all but one.</summary>
+    /// <summary>Each lie, told by one replica and by all but one.</summary>
     private sealed class CombinatorialLiesAttribute : Xunit.Sdk.DataAttribute
     {
         public override IEnumerable<object[]> GetData(System.Reflection.MethodInfo testMethod) =>

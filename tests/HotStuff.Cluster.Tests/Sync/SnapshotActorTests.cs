@@ -204,7 +204,7 @@ public sealed class SnapshotActorTests : ActorTests
         _actor.Tell(ShareOf(2, 10));
         for (var height = 20; height <= 90; height += 10)
             Take(height);
-        // Beside the latest one that which every replica prefers.
+        // Besides the latest uncertified snapshot, the one with the highest rank is kept, which is the same on every replica.
         var preferred = Enumerable.Range(2, 7).Select(i => 10 * i).OrderBy(height => SnapshotRank.Of(_blocks[height - 1].Id)).Last();
         Assert.Equal([new Height(10), new Height(preferred), new Height(90)], _store.Snapshots.All.Select(snapshot => snapshot.Height));
         _actor.Tell(ShareOf(1, preferred));

@@ -6,7 +6,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Replica 0 fetches blocks from its peers 1, 2 and 3, and hands out its own, in virtual time.</summary>
+/// <summary>Replica 0 fetches blocks from its peers 1, 2 and 3, and serves its own, in virtual time.</summary>
 public sealed class SyncActorTests : ActorTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(500);

@@ -3,7 +3,7 @@ using Google.Protobuf;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Frames of Akka.Remote's protocol as an attacker makes them: anything goes.</summary>
+/// <summary>Builds arbitrary frames of Akka.Remote's protocol, as an attacker would.</summary>
 internal static class AkkaBytes
 {
     public static byte[] Associate(PeerAddress origin, string system = ConsensusSystem.Name, string protocol = "tcp") =>
@@ -11,7 +11,7 @@ internal static class AkkaBytes
 
     public static byte[] Control(int command) => Bytes(2, Number(1, command));
 
-    /// <summary>A message as our replicas send it, but for what is given.</summary>
+    /// <summary>A message as our replicas send it, except for the given arguments.</summary>
     public static byte[] Message(
         PeerAddress to,
         string path = "/user/replica",
@@ -46,7 +46,7 @@ internal static class AkkaBytes
 
     public static byte[] Text(int field, string text) => Bytes(field, Encoding.UTF8.GetBytes(text));
 
-    /// <summary>A field of all these bytes, one after the other.</summary>
+    /// <summary>A field that contains the concatenated parts.</summary>
     public static byte[] Bytes(int field, params byte[][] parts) => Write(output =>
     {
         output.WriteTag(field, WireFormat.WireType.LengthDelimited);

@@ -70,7 +70,7 @@ public sealed class AkkaFrameTests
         Assert.Equal(100_000, AkkaFrame.TryParse(bytes)?.Payload.Length);
     }
 
-    // The least of a few: a collection at the same time is counted as some kilobytes.
+    // Take the minimum of several runs: a concurrent garbage collection is counted as a few kilobytes.
     private static long Allocated(ReadOnlyMemory<byte> bytes)
     {
         var least = long.MaxValue;

@@ -6,7 +6,7 @@ namespace HotStuff.Cluster.Tests;
 
 public sealed class FrameReaderTests
 {
-    // More than what is allocated ahead.
+    // More than the reader preallocates.
     private const int MaxFrame = 3 * FrameReader.Ahead;
 
     [Fact]

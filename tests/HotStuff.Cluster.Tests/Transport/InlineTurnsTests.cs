@@ -82,7 +82,7 @@ public sealed class InlineTurnsTests
         });
     }
 
-    /// <summary>A turn from which others follow.</summary>
+    /// <summary>An actor run that schedules further runs.</summary>
     private ActionRunnable Turn(int turns) => new(() =>
     {
         _threads.Enqueue(Environment.CurrentManagedThreadId);

@@ -58,7 +58,7 @@ internal sealed class LoopbackTransports : IAsyncDisposable
         }
         catch (SocketException)
         {
-            // Reset is an end, too.
+            // A reset also ends the connection.
         }
 
         return total;

@@ -124,7 +124,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
         const int Surplus = 50;
         using var unproven = await MeetAsync();
         await unproven.SendAsync([.. Enumerable.Repeat(AkkaBytes.Message(Victim), InboundConnection.MaxUnproven + Surplus)]);
-        // Two connections have no common order, so the second opens only now.
+        // Two connections are not ordered relative to each other, so the second opens only now.
         await ReceiveAsync();
         using var next = await MeetAsync();
         await next.SendAsync(AkkaBytes.Message(Victim, payload: [5]));

@@ -99,7 +99,7 @@ public sealed class PeerRefTests : TestKit
             return true;
         }
 
-#pragma warning disable CS0672 // Akka wants callers to give a reason, not implementations.
+#pragma warning disable CS0672 // Akka's obsolete marker is meant to make callers give a reason, and does not concern implementations.
         public override void Disassociate()
 #pragma warning restore CS0672
         {

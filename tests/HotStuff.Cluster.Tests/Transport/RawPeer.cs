@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Somebody with a socket, who can send anything.</summary>
+/// <summary>A raw socket that can send anything.</summary>
 internal sealed class RawPeer(Socket socket) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
@@ -17,7 +17,7 @@ internal sealed class RawPeer(Socket socket) : IDisposable
 
     public async Task SendAsync(params byte[][] frames)
     {
-        // At once: after some of them the other side may close, and then no more could be sent.
+        // Send all frames in one call: the other side may close the connection after some of them.
         await socket.SendAsync(frames.SelectMany(AkkaBytes.Framed).ToArray());
     }
 

@@ -126,7 +126,7 @@ public sealed class ReplicaSecurityTests : IDisposable
         return (secured, await accepting);
     }
 
-    /// <summary>With somebody who takes the handshake for a frame that is too long.</summary>
+    /// <summary>Connects to a peer without TLS, which mistakes the handshake for an oversized frame.</summary>
     private async Task<SecuredConnection> MeetOldAsync(ReplicaSecurity near)
     {
         var (calling, called) = await _sockets.ConnectAsync();

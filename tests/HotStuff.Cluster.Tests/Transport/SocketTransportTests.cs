@@ -107,7 +107,7 @@ public sealed class SocketTransportTests : IAsyncDisposable
         const int Count = 5_000;
         for (var i = 0; i < Count; i++)
         {
-            // Not false: Akka would keep the frame in a list without a bound.
+            // Write must not return false: Akka would then keep the frame in an unbounded list.
             Assert.True(side.Write(frame));
             Assert.InRange(((SocketConnection)side.Handle).WaitingBytes, 0, LoopbackTransports.MaxQueued);
         }
@@ -115,7 +115,7 @@ public sealed class SocketTransportTests : IAsyncDisposable
         var unsent = listening.Counters.Unsent;
         Assert.InRange(unsent, 1_000, Count - (LoopbackTransports.MaxQueued / 10_004));
 
-        // It reads at last: whole frames, all those that were not dropped, and new ones go out again.
+        // The peer finally reads: it gets all frames that were not dropped, intact, and new frames are sent again.
         var (total, buffer) = (0L, new byte[1 << 20]);
         while (total < (Count - unsent) * 10_004)
             total += await peer.ReceiveAsync(buffer);
@@ -190,7 +190,7 @@ public sealed class SocketTransportTests : IAsyncDisposable
         var (one, other) = (await _transports.StartAsync(), await _transports.StartAsync());
         var (mine, theirs) = await one.MeetAsync(other);
         using var silent = await LoopbackTransports.ConnectAsync(one.Address);
-        // Nobody has registered for this one.
+        // No listener is registered for this connection.
         var unheard = await one.Transport.Associate(other.Address);
         Assert.True(await one.Transport.Shutdown());
         Assert.Equal(0, one.Transport.Connections);

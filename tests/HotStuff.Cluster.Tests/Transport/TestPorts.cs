@@ -4,7 +4,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Ports on loopback that are free, below those that the system gives to outgoing connections, and others for each call.</summary>
+/// <summary>Free loopback ports below the ephemeral range, different for each call.</summary>
 internal static class TestPorts
 {
     private const int First = 10_000;
@@ -25,12 +25,12 @@ internal static class TestPorts
             }
             catch (SocketException)
             {
-                // Taken.
+                // The port is in use.
             }
         }
     }
 
-    /// <summary>So many replicas.</summary>
+    /// <summary>Addresses for the given number of replicas.</summary>
     public static PeerAddress[] Replicas(int count) =>
         [.. Enumerable.Range(0, count).Select(i => new PeerAddress(new ReplicaId(i), "127.0.0.1", Next()))];
 }

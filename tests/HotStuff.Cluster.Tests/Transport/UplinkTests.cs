@@ -127,7 +127,8 @@ public sealed class UplinkTests : IDisposable
 
     private PeerSendQueue Connect(Stream below, int delayMs = 0)
     {
-        // Without the test's context the queue goes on within each step of the uplink, as on its thread.
+        // Without the test's synchronization context, the queue continues inline in each step of the uplink, as it does on the uplink's
+        // thread.
         SynchronizationContext.SetSynchronizationContext(null);
         var queue = new PeerSendQueue(2 * Megabyte, Megabyte, _counters, _catchUp, _time);
         _ = queue.RunAsync(_uplink.Connect(below, TimeSpan.FromMilliseconds(delayMs)), CancellationToken.None);

@@ -7,8 +7,8 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>
-/// The actors of one replica that make a view change (consensus, crypto and pacemaker), in virtual time. Its peers are probes: what it sends them is expected
-/// there, and what they say comes in as the frames that the network would bring.
+/// The actors of one replica that take part in a view change (consensus, crypto and pacemaker), in virtual time. Its peers are probes:
+/// tests expect outgoing messages there, and incoming messages arrive as the frames that the network would deliver.
 /// </summary>
 internal sealed class OneReplica
 {
@@ -17,7 +17,7 @@ internal sealed class OneReplica
     private readonly IActorRef _entry;
     private readonly IActorRef _consensus;
 
-    /// <summary>Those of a replica to which nobody says anything else.</summary>
+    /// <summary>The default pacemaker settings in these tests.</summary>
     public static PacemakerSettings Settings { get; } = new() { BaseTimeout = TimeSpan.FromMilliseconds(500) };
 
     public OneReplica(
@@ -48,10 +48,10 @@ internal sealed class OneReplica
         var proven = ActorTests.Changed([.. _peers.Select(peer => ActorTests.Proven(peer.Key, peer.Value))]);
         _entry.Tell(proven);
         _consensus.Tell(proven);
-        // These tests are about what the protocol says, not about commands on their way.
+        // These tests check protocol messages, so forwarded commands are ignored.
         foreach (var peer in _peers.Values)
             peer.IgnoreMessages<OutboundFrame>(frame => frame.Manifest == Manifests.PassOn);
-        // Whoever proves himself is told how far the protocol is.
+        // A newly authenticated peer is sent the replica's current certificates.
         foreach (var peer in _peers.Keys)
             Expect<NextView>(peer);
     }
@@ -60,12 +60,12 @@ internal sealed class OneReplica
 
     public NodeCounters Counters { get; } = new();
 
-    /// <summary>What the validators say.</summary>
+    /// <summary>Builds the validators' messages.</summary>
     public Statements Says { get; }
 
     public View View => Replica.Status.View;
 
-    /// <summary>One of four in view 1, whose leader is replica 1, that knows a command.</summary>
+    /// <summary>One of four replicas, with a pending command, in view 1, whose leader is replica 1.</summary>
     public static OneReplica Busy(TestKitBase kit, string protocol, int self)
     {
         var replica = new OneReplica(kit, TestValidators.ThatBear(1, protocol), protocol, self);
@@ -74,16 +74,16 @@ internal sealed class OneReplica
         return replica;
     }
 
-    /// <summary>A peer says something.</summary>
+    /// <summary>Delivers a peer's message.</summary>
     public void Receive(ConsensusMessage message) => _entry.Tell(WireEncoder.Encode(message, ActorTests.TokenOf(message.From.Index)).Received());
 
-    /// <summary>A client sends a command: from now on there is something to wait for.</summary>
+    /// <summary>Submits a client's command, so that the replica has pending work.</summary>
     public void Submit(CommandSegment segment) => _consensus.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([segment], PassedOn: false)));
 
-    /// <summary>An operator asks something of it.</summary>
+    /// <summary>Delivers an operator's request.</summary>
     internal void Operate(OperatorRequest request) => _consensus.Tell(request);
 
-    /// <summary>What is seen since the last time.</summary>
+    /// <summary>The feed frame with the events since the last call.</summary>
     public FeedFrame TakeFrame(TestKitBase kit)
     {
         var watcher = kit.CreateTestProbe();
@@ -91,7 +91,7 @@ internal sealed class OneReplica
         return watcher.ExpectMsg<FeedFrame>();
     }
 
-    /// <summary>The next thing that a peer was sent.</summary>
+    /// <summary>Expects the next message to a peer.</summary>
     public T Expect<T>(int peer)
         where T : ConsensusMessage
     {
@@ -109,7 +109,7 @@ internal sealed class OneReplica
         });
     }
 
-    /// <summary>Nothing that was not expected was sent to these peers, or to any when none is named.</summary>
+    /// <summary>Asserts that no further message was sent to these peers, or to any peer if none is named.</summary>
     public void ExpectNothing(params int[] peers)
     {
         foreach (var peer in peers.Length > 0 ? peers : [.. _peers.Keys])

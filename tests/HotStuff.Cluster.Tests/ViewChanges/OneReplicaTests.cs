@@ -2,7 +2,9 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>View changes as one of four replicas sees and makes them: what it sends whom, and when, to the millisecond.</summary>
+/// <summary>
+/// View changes from the perspective of one of four replicas: its messages, their recipients, and their timing to the millisecond.
+/// </summary>
 public sealed class OneReplicaTests : ActorTests
 {
     private static readonly PacemakerSettings Settings = OneReplica.Settings;
@@ -10,7 +12,7 @@ public sealed class OneReplicaTests : ActorTests
     public static TheoryData<string> Protocols => [.. ProtocolRules.Names];
 
     /// <summary>
-    /// The variants whose votes go to one replica, and that say nothing more at the start of a view: see <see cref="OneRoundTests"/>.
+    /// The variants whose votes go to one replica, and that send no extra message at the start of a view: see <see cref="OneRoundTests"/>.
     /// </summary>
     public static TheoryData<string> Locking =>
         [.. ProtocolRules.Names.Where(protocol => ProtocolRules.Create(protocol)!.CommitsInOneRound is false)];
@@ -88,7 +90,7 @@ public sealed class OneReplicaTests : ActorTests
     [MemberData(nameof(Protocols))]
     public void One_complaint_of_another_is_not_enough_to_complain_too_and_two_are(string protocol)
     {
-        // With nothing to do its own timer does not run.
+        // The replica is idle, so its own timer does not run.
         var replica = new OneReplica(this, TestValidators.ThatBear(1, protocol), protocol, self: 3);
         replica.Receive(replica.Says.Complain(0, view: 1));
         replica.ExpectNothing();
@@ -109,7 +111,7 @@ public sealed class OneReplicaTests : ActorTests
 
         foreach (var peer in new[] { 0, 1 })
             Assert.Equal(new View(1), replica.Expect<NextView>(peer).TimeoutCertificate!.View);
-        // The leader of view 2 may be alive after all: it is shown the way like the others.
+        // The leader of view 2 may be alive after all: it gets the timeout certificate like the others.
         if (replica.Says.Rules.WaitsAfterTimeout)
             replica.Expect<NextView>(2);
         Assert.Equal(new View(1), replica.Expect<NextView>(2).TimeoutCertificate!.View);
@@ -198,7 +200,7 @@ public sealed class OneReplicaTests : ActorTests
         var (gaveUp, certified) = (replica.Says.GiveUp(8), replica.Says.Certify(replica.Says.Child(view: 8)));
         NextView[] forged =
         [
-            // Another view's signatures, a certificate of the other kind, a signer too few, a byte changed.
+            // Another view's signatures, a certificate of the other kind, one signer too few, and a changed byte.
             replica.Says.ShowWay(1, gaveUp with { Statement = gaveUp.Statement with { View = new View(9) } }),
             replica.Says.ShowWay(1, gaveUp with { Signature = certified.Signature }),
             replica.Says.ShowWay(1, gaveUp with { Signature = Changed(gaveUp.Signature, 0, 0b0100) }),
@@ -215,7 +217,7 @@ public sealed class OneReplicaTests : ActorTests
 
         replica.ExpectNothing();
         Assert.Equal((new View(1), new View(0)), (replica.View, replica.Replica.Status.HighQcView));
-        // The timer of the view went on undisturbed.
+        // The view's timer kept running.
         LastsFor(replica, view: 1, milliseconds: 500, complainsTo: 2);
         replica.Receive(replica.Says.ShowWay(1, gaveUp, certified));
         Assert.Equal(new View(9), replica.View);
@@ -228,7 +230,7 @@ public sealed class OneReplicaTests : ActorTests
         return new Signature(bytes);
     }
 
-    /// <summary>Everybody gives up a view; in hotstuff2 the next leader is told what is known here.</summary>
+    /// <summary>All replicas give up a view. In hotstuff2 this replica sends its certificates to the next leader.</summary>
     private static void GiveUp(OneReplica replica, long view)
     {
         replica.Receive(replica.Says.ShowWay(1, replica.Says.GiveUp(view)));
@@ -237,7 +239,7 @@ public sealed class OneReplicaTests : ActorTests
         replica.ExpectNothing();
     }
 
-    /// <summary>The view times out after so many milliseconds and not before.</summary>
+    /// <summary>Asserts that the view times out after exactly the given number of milliseconds.</summary>
     private void LastsFor(OneReplica replica, long view, double milliseconds, int complainsTo)
     {
         Assert.Equal(new View(view), replica.View);

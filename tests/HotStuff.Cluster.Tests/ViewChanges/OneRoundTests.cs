@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>What is special in the one-round protocol: votes for all, and statuses at the start of a view after a timeout.</summary>
+/// <summary>Specifics of the one-round protocol: votes go to all replicas, and a view after a timeout starts with statuses.</summary>
 public sealed class OneRoundTests : ActorTests
 {
     private const string Fast = "fast";
@@ -46,7 +46,7 @@ public sealed class OneRoundTests : ActorTests
         replica.Receive(replica.Says.ShowWay(3, replica.Says.GiveUp(1)));
         replica.Receive(replica.Says.Status(3, view: 2));
         replica.Receive(replica.Says.Status(0, view: 2, voted: proposal));
-        // Replica 0 has voted for a block that is not here.
+        // Replica 0 has voted for a block that this replica does not have.
         replica.ExpectNothing();
 
         replica.Receive(new ForwardedProposal(new ReplicaId(0), proposal));

@@ -3,7 +3,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>What validators say in a variant of the protocol when everybody leads in turn, with real signatures.</summary>
+/// <summary>Builds validators' messages for a variant of the protocol, with round-robin leaders and real signatures.</summary>
 internal sealed class Statements(TestValidators validators, string protocol)
 {
     private readonly MessageVerifier _verifier = new(validators.Genesis);
@@ -34,7 +34,7 @@ internal sealed class Statements(TestValidators validators, string protocol)
     public QuorumCertificate Certify(Block block) =>
         _verifier.Combine(LastVote(0, block).Statement, [.. Quorum.Select(signer => LastVote(signer, block).Share)]).Certificate!.Value;
 
-    /// <summary>A complaint about a view that began with a timeout certificate, or, with none, was the first.</summary>
+    /// <summary>A complaint about a view that began with the given timeout certificate, or about the first view if there is none.</summary>
     public Complaint Complain(int signer, long view, TimeoutCertificate? entry = null, Vote? lastVote = null, QuorumCertificate? highQc = null)
     {
         var statement = new ComplaintStatement(Epoch.Genesis, new View(view));
@@ -48,7 +48,7 @@ internal sealed class Statements(TestValidators validators, string protocol)
 
     public NextView ShowWay(int sender, TimeoutCertificate? gaveUp, QuorumCertificate? highQc = null) => new(new ReplicaId(sender), highQc ?? GenesisQc, gaveUp);
 
-    /// <summary>What a validator voted for last, at the start of a view after a timeout.</summary>
+    /// <summary>A validator's status at the start of a view after a timeout, which names its last vote.</summary>
     public ViewStatus Status(int signer, long view, Proposal? voted = null)
     {
         var last = voted is null ? null : new VotedBlock(voted.Block.View, voted.Block.Id, voted.From, voted.Signature);

@@ -3,7 +3,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>View changes among whole replicas, in every variant. Replica 1 leads view 1; a client has told all gateways, so that all timers run from the start.</summary>
+/// <summary>
+/// View changes among complete replicas, in every variant. Replica 1 leads view 1. A client has submitted to all gateways, so all timers
+/// run from the start.
+/// </summary>
 public sealed class WholeClusterTests : ActorTests
 {
     private static readonly PacemakerSettings Settings = new();
@@ -185,7 +188,7 @@ public sealed class WholeClusterTests : ActorTests
             cluster.Submit(replica.Index, Counting.Segment(7, command));
     }
 
-    /// <summary>It took one timeout certificate, after which nothing needs time.</summary>
+    /// <summary>Asserts that one timeout certificate was enough, and that no further timer was needed.</summary>
     private static void AllLeftFirstView(ReplicaActors cluster) => Assert.All(
         cluster.Live,
         replica =>
@@ -194,7 +197,7 @@ public sealed class WholeClusterTests : ActorTests
             Assert.Equal(1, replica.Replica.Status.Timeouts);
         });
 
-    /// <summary>From now on such frames are held back.</summary>
+    /// <summary>Withholds all further frames that match, and collects them.</summary>
     private static List<(int To, OutboundFrame Frame)> Hold(ReplicaActors cluster, Func<int, int, OutboundFrame, bool> such)
     {
         var held = new List<(int, OutboundFrame)>();
@@ -214,7 +217,7 @@ public sealed class WholeClusterTests : ActorTests
             cluster[to].Entry.Tell(frame.Received(), ActorRefs.NoSender);
     }
 
-    /// <summary>In the end all commands are executed, once, and the chains agree.</summary>
+    /// <summary>Asserts that all commands are eventually executed exactly once, and that the chains agree.</summary>
     private static void Executed(ReplicaActors cluster, IEnumerable<ReplicaActors.One> replicas, int commands)
     {
         var sums = Enumerable.Range(1, commands).Select(sum => (long)sum);

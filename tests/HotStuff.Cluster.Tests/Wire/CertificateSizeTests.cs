@@ -4,7 +4,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>What certificates take on the wire and on disk, as the committee grows.</summary>
+/// <summary>The size of certificates on the wire and on disk, as the committee grows.</summary>
 public sealed class CertificateSizeTests
 {
     [Fact]
@@ -42,11 +42,15 @@ public sealed class CertificateSizeTests
         Assert.Equal(small.Block + growth, large.Block);
         Assert.Equal(small.Record + (3 * growth), large.Record);
 
-        // Protobuf says a length below 128 in one byte, a larger one in two: of the block, of the timeout certificate and of its signature.
+        // Protobuf encodes a length below 128 in one byte, and a larger one in two. This affects three lengths: those of the block, the
+        // timeout certificate and its signature.
         Assert.InRange(large.Proposal - small.Proposal, 2 * growth, (2 * growth) + 3);
     }
 
-    /// <summary>Bytes of a certificate, and of what contains one: a block its justify, a proposal that and the certificate of a timeout, a safety record three.</summary>
+    /// <summary>
+    /// Sizes in bytes. A block contains one certificate (its justify), a proposal also contains a timeout certificate, and a safety record
+    /// contains three certificates.
+    /// </summary>
     private sealed record Sizes(int Certificate, int Block, int Proposal, int Record)
     {
         public static Sizes Of(string signatures, int replicas)

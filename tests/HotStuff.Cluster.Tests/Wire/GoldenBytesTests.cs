@@ -1,6 +1,6 @@
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Bytes that replicas of any version must go on reading. They change only together with a manifest.</summary>
+/// <summary>Bytes that replicas of any version must be able to read. They change only together with a manifest.</summary>
 public sealed class GoldenBytesTests
 {
     public static TheoryData<string, string> Golden => new()

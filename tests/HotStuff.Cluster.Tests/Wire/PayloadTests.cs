@@ -5,7 +5,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Assembled blocks, payload digests and spread batches.</summary>
+/// <summary>Assembled blocks, payload digests and disseminated batches.</summary>
 public sealed class PayloadTests
 {
     private static readonly ProtocolLimits Released = Samples.Limits with { SignedCommands = true };

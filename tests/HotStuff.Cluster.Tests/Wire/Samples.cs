@@ -108,7 +108,7 @@ internal static class Samples
     public static Refusal? RefusalOf(string manifest, ReadOnlyMemory<byte> bytes) =>
         Decoder.TryDecode(new InboundFrame(manifest, bytes), out _, out var refusal) ? null : refusal;
 
-    /// <summary>Encodes again what was decoded.</summary>
+    /// <summary>Re-encodes a decoded message.</summary>
     public static OutboundFrame Encode(PeerMessage message) => message switch
     {
         InboundProposal proposal => WireEncoder.Encode(proposal.Message.Value),

@@ -138,7 +138,7 @@ public sealed class WireTests
     public void A_block_that_is_not_where_it_belongs_in_a_proposal_is_refused()
     {
         var frame = Samples.Frames[0];
-        // Twice the block: the parser takes the last for the only one.
+        // The block appears twice, and the parser sees only the last occurrence.
         byte[] twice = [.. frame.Bytes, .. frame.Bytes];
 
         Assert.Equal(Refusal.Malformed, Samples.RefusalOf(frame.Manifest, twice));
