@@ -91,7 +91,7 @@ public class BlockTests
         Assert.NotEqual(Block.Genesis(Chain).Id, Block.Genesis(other).Id);
     }
 
-    /// <summary>The digests were computed apart from this code, from the encoding that <see cref="Block"/> documents.</summary>
+    /// <summary>The digests were computed independently of this code, from the encoding that <see cref="Block"/> documents.</summary>
     [Fact]
     public void The_id_of_a_block_is_this_for_ever()
     {

@@ -2,7 +2,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Consensus.Tests;
 
-/// <summary>The time that blocks say, and that all replicas agree on.</summary>
+/// <summary>The timestamp of a block, on which all replicas agree.</summary>
 public class BlockTimeTests
 {
     private static readonly ReplicaOptions Options = new() { Limits = new ProtocolLimits { SignedCommands = true } };
@@ -94,7 +94,7 @@ public class BlockTimeTests
         [],
         []);
 
-    /// <summary>What replica 0 does with the last of some proposals at noon.</summary>
+    /// <summary>The effects of the last of some proposals that replica 0 receives at noon.</summary>
     private System.Collections.Immutable.ImmutableArray<Effect> Receive(params Block[] blocks)
     {
         var replica = _inputs.Started(0, Options);
@@ -104,7 +104,7 @@ public class BlockTimeTests
         return effects;
     }
 
-    /// <summary>What replica 2, which leads view 2, says in its block after this one.</summary>
+    /// <summary>The timestamp of the block that replica 2, the leader of view 2, proposes on this parent.</summary>
     private DateTimeOffset? ProposedAfter(Block parent, DateTimeOffset clock)
     {
         var leader = _inputs.Started(2, Options);

@@ -2,7 +2,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Consensus.Tests;
 
-/// <summary>A replica that goes on from a checkpoint, and evidence that it reports.</summary>
+/// <summary>A replica that continues from a checkpoint, and evidence that it reports.</summary>
 public sealed class CheckpointTests
 {
     private readonly Inputs _inputs = new();

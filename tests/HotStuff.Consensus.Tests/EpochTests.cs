@@ -113,7 +113,8 @@ public sealed class EpochTests
     }
 
     /// <summary>
-    /// The others have the first release's program, to which a change is a client's command: they order more above it, and no epoch begins.
+    /// The other replicas run a binary of data format 1, which treats an epoch change as a client's command: they order more commands above
+    /// it, and no epoch begins.
     /// </summary>
     [Fact]
     public void Who_has_committed_a_change_follows_a_quorum_that_goes_on_above_it()

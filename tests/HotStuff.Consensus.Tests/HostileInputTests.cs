@@ -2,7 +2,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Consensus.Tests;
 
-/// <summary>What a Byzantine replica may say to replica 3 of four, its signatures and certificates being good.</summary>
+/// <summary>Hostile messages with valid signatures and certificates, from a Byzantine replica to replica 3 of four.</summary>
 public class HostileInputTests
 {
     private readonly Inputs _inputs = new();

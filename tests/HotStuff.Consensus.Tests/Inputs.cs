@@ -5,7 +5,8 @@ using HotStuff.Simulation;
 namespace HotStuff.Consensus.Tests;
 
 /// <summary>
-/// Makes what one replica may receive, signed with the keys of all: blocks, certificates, and messages that went through the verifier as on a node.
+/// Builds the inputs of one replica, signed with the keys of all replicas: blocks, certificates, and messages that have passed the verifier
+/// as on a node.
 /// </summary>
 internal sealed class Inputs
 {
@@ -39,7 +40,7 @@ internal sealed class Inputs
             options ?? new ReplicaOptions(),
             recovered ?? RecoveredState.Fresh(Committee.Chain));
 
-    /// <summary>A replica that runs, in view 1.</summary>
+    /// <summary>A started replica in view 1.</summary>
     public Replica Started(int index, ReplicaOptions? options = null, RecoveredState? recovered = null)
     {
         var replica = Replica(index, options, recovered);
@@ -138,13 +139,13 @@ internal sealed class Inputs
         new ReplicaEvent.BlocksFetched(MessageVerifier.VerifyChain(oldestFirst[^1].Id, [.. oldestFirst.Reverse()])!.Value);
 }
 
-/// <summary>What tests ask of the effects of one step.</summary>
+/// <summary>Helpers to inspect the effects of one step.</summary>
 internal static class EffectsOf
 {
     public static ImmutableArray<Effect> Take(this Replica replica, Inputs inputs, ConsensusMessage message) =>
         replica.Happens(inputs.Received(message));
 
-    /// <summary>Lets something happen, and gives the replica back of its own messages what it wants back, as a node does.</summary>
+    /// <summary>Applies an event, and feeds the replica's messages to itself back into it, as a node does.</summary>
     public static ImmutableArray<Effect> Happens(this Replica replica, ReplicaEvent happened, DateTimeOffset clock = default)
     {
         var effects = replica.Advance(happened, clock);
@@ -160,7 +161,7 @@ internal static class EffectsOf
     public static IEnumerable<Refusal> Refusals(this ImmutableArray<Effect> effects) =>
         effects.OfType<Effect.Refused>().Select(refused => refused.Reason);
 
-    /// <summary>The messages that leave with these effects.</summary>
+    /// <summary>The messages that these effects send.</summary>
     public static IEnumerable<ConsensusMessage> Messages(this ImmutableArray<Effect> effects) =>
         effects.Select(effect => effect switch
         {
@@ -169,7 +170,7 @@ internal static class EffectsOf
             _ => null,
         }).OfType<ConsensusMessage>();
 
-    /// <summary>The messages of one kind that leave with these effects.</summary>
+    /// <summary>The messages of one type that these effects send.</summary>
     public static IEnumerable<T> Sent<T>(this ImmutableArray<Effect> effects)
         where T : ConsensusMessage => effects.Messages().OfType<T>();
 

@@ -53,7 +53,7 @@ public class LateBlockTests
         foreach (var block in chain.Skip(4))
             replica.Take(_inputs, _inputs.Propose(block, _inputs.GiveUp(block.View.Number - 1)));
 
-        // Of replica 2 the latest four of five, and the one of replica 3.
+        // The latest four of replica 2's five blocks are kept, and the one block of replica 3.
         Assert.Equal(5, replica.Holdings.Orphans);
     }
 

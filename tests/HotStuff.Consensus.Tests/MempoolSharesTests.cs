@@ -2,7 +2,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Consensus.Tests;
 
-/// <summary>What one origin brings takes neither the room nor the turns of another.</summary>
+/// <summary>One origin's commands cannot take another origin's capacity in the mempool or its share of blocks.</summary>
 public class MempoolSharesTests
 {
     private static readonly HashSet<SegmentKey> Nothing = [];

@@ -35,7 +35,7 @@ public class PacemakerTests
         Assert.Equal([0, 8, 16, 64, 72], WholeTurns(0, 8, 16, 63, 64, 65, 72));
         Assert.Equal(Base, leaders.TimeoutOf(new ReplicaId(1), 1, Base));
 
-        // Others began to count at another time, and wait at the same time all the same.
+        // Other replicas started counting failures at different times, but must still grant the full timeout in the same rounds.
         for (var failures = 1; failures < 100; failures++)
             leaders.Add(dead);
         Assert.Equal([0, 64], WholeTurns(0, 8, 16, 63, 64, 65, 72));
@@ -143,7 +143,7 @@ public class PacemakerTests
 
         Assert.False(pacemaker.Complaining);
         Assert.Equal(1, pacemaker.Timeouts);
-        // Who leads the next view itself turns to the one after it.
+        // A replica that leads the next view itself complains to the leader after that.
         Assert.Equal([0], CollectorsOf(3));
 
         IEnumerable<int> CollectorsOf(int self) => pacemaker.NextCollectors(new ReplicaId(self)).Select(collector => collector.Index);

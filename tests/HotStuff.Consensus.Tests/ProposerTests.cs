@@ -1,6 +1,6 @@
 namespace HotStuff.Consensus.Tests;
 
-/// <summary>What becomes of votes whose certificate the next leader does not show.</summary>
+/// <summary>Votes whose certificate the next leader does not publish.</summary>
 public class ProposerTests
 {
     private readonly Inputs _inputs = new();

@@ -107,7 +107,8 @@ public class ProtocolTests
         cluster.Start();
         for (var i = 1; i <= 100; i++)
         {
-            // As soon as f+1 replicas have executed one, the next goes to a gateway that may not have seen that the views are about to rest.
+            // As soon as f+1 replicas have executed a command, the next one goes to a gateway that may not have seen that the cluster is
+            // about to go idle.
             cluster.Submit(new ReplicaId((i * 7) % 4), Commands(client: 1, first: i));
 
             Assert.True(

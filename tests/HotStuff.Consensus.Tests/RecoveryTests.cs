@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus.Tests;
 
-/// <summary>What a replica does after a start before it votes, and what it signs when its record turns out to be an old one.</summary>
+/// <summary>How a replica recovers at startup before it votes, and what it may sign if its safety record turns out to be stale.</summary>
 public sealed class RecoveryTests
 {
     private const int Number = 40;
@@ -221,7 +221,7 @@ public sealed class RecoveryTests
         var proposal = _inputs.Propose(blocks[2], entry: _inputs.GiveUp(5));
         Assert.Equal([Refusal.BelowFloor], replica.Take(_inputs, proposal).Refusals());
 
-        // From a view up to the floor somebody may still vote.
+        // A replica in a view at or below the floor may still vote.
         replica.Take(_inputs, Answer(0, highQc: _inputs.Certify(blocks[1]), knows: true));
         replica.Take(_inputs, Answer(1, tc: _inputs.GiveUp(5), knows: forgetful < 2));
         replica.Take(_inputs, Answer(2, tc: _inputs.GiveUp(5), knows: forgetful < 1));
@@ -311,7 +311,7 @@ public sealed class RecoveryTests
         return (replica, replica.Advance(new ReplicaEvent.Started()));
     }
 
-    /// <summary>What comes of the last of three answers that show nothing.</summary>
+    /// <summary>Delivers three empty recovery responses, and returns the effects of the last.</summary>
     private ImmutableArray<Effect> AnswerOfAll(Replica replica, int number = Number)
     {
         replica.Take(_inputs, Answer(0, number: number));
@@ -327,7 +327,7 @@ public sealed class RecoveryTests
             KnowsItsVotes = knows,
         };
 
-    /// <summary>Replica 3 after it heard that it voted for a block of which its record does not know.</summary>
+    /// <summary>Replica 3 after it has learned that it voted for a block that its safety record lacks.</summary>
     private (Replica Replica, View Floor) Forgetful(Block votedFor)
     {
         var (replica, _) = Start(3);

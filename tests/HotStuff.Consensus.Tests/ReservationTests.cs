@@ -2,7 +2,9 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus.Tests;
 
-/// <summary>A leader reserves its view in the record of its vote before, so that its proposal need not wait for the disk.</summary>
+/// <summary>
+/// A leader reserves its view in the safety record of its preceding vote, so that its proposal need not wait for the disk.
+/// </summary>
 public class ReservationTests
 {
     private readonly Inputs _inputs = new();

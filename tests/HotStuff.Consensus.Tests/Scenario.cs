@@ -2,7 +2,7 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Consensus.Tests;
 
-/// <summary>What the scenarios of this project share: clients with numbered commands, and what must hold of every run.</summary>
+/// <summary>Shared by this project's scenarios: clients with numbered commands, and the invariants of every run.</summary>
 internal static class Scenario
 {
     public static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
@@ -37,7 +37,7 @@ internal static class Scenario
             first,
             [.. Enumerable.Range(0, count).Select(i => (ReadOnlyMemory<byte>)StateMachine.KeyValueCommand.Increment("count"u8.ToArray(), 1))]);
 
-    /// <summary>Blocks of a replica that order commands.</summary>
+    /// <summary>The command segments in a replica's committed blocks.</summary>
     public static IEnumerable<CommandSegment> CommittedSegments(this SimulatedReplica replica) =>
         replica.Committed.SelectMany(block => block.Segments);
 

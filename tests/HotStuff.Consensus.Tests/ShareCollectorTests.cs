@@ -55,7 +55,7 @@ public class ShareCollectorTests
                 collector.Add(Statement(view, block), Share(signer));
 
             Assert.True(collector.Count <= 4 * StepsPerSigner);
-            // One thing at most is kept of each signer about each view, and nothing that he did not say.
+            // At most one share is kept per signer and view, and only shares that the signer really sent.
             var kept = said.Distinct().Where(one => collector.SharesOf(Statement(one.Item2, one.Item3)).Contains(Share(one.Item1))).ToList();
             Assert.Equal(collector.Count, kept.Count);
             Assert.Equal(kept.Count, kept.DistinctBy(one => (one.Item1, one.Item2)).Count());

@@ -9,7 +9,9 @@ public class SignedBytesTests
     private static readonly BlockId A = new(Digest.Of("a"u8));
     private static readonly BlockId B = new(Digest.Of("b"u8));
 
-    /// <summary>Everything that is signed is a tag behind its length, the chain, and the fields: laid out here by hand.</summary>
+    /// <summary>
+    /// Every signed message is a length-prefixed tag, the chain id and the fields. The expected bytes are spelled out here.
+    /// </summary>
     [Fact]
     public void What_is_signed_are_these_bytes_for_ever()
     {
@@ -78,7 +80,7 @@ public class SignedBytesTests
         }
 
         Assert.Equal(all.Count, all.Distinct().Count());
-        // Not even the beginning of one is another, so that no kind can be read as a longer one.
+        // No message is a prefix of another, so one kind cannot be parsed as a longer one.
         var sorted = all.Order(StringComparer.Ordinal).ToList();
         Assert.All(sorted.Zip(sorted.Skip(1)), pair => Assert.False(pair.Second.StartsWith(pair.First, StringComparison.Ordinal)));
     }

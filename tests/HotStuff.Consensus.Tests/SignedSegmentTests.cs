@@ -78,7 +78,7 @@ public class SignedSegmentTests
         Assert.Throws<ArgumentOutOfRangeException>(() => ClientId.Of(Chain, new Height(ClientId.MaxBirth + 1), key));
     }
 
-    /// <summary>A signature here is a digest: whether it is good is not asked.</summary>
+    /// <summary>Uses a digest as the signature: these tests do not verify it.</summary>
     private sealed class Session : IClientSigner
     {
         public ClientId Client => ClientId.Of(Chain, new Height(77), PublicKey.Span);

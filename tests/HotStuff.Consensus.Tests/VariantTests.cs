@@ -3,7 +3,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Consensus.Tests;
 
-/// <summary>What the variants do differently: phases, locks, commits.</summary>
+/// <summary>How the variants differ: phases, locks and commits.</summary>
 public class VariantTests
 {
     private readonly Inputs _inputs = new();
@@ -159,7 +159,7 @@ public class VariantTests
 
 file static class BlockIds
 {
-    /// <summary>Whoever proposed the block, to whom nobody has to announce its certificate.</summary>
+    /// <summary>The block's proposer, to which the block's certificate need not be announced.</summary>
     public static ReplicaId? ProposerIn(this BlockId id, SimulatedCluster cluster) =>
         cluster.Replicas.SelectMany(replica => replica.Committed).FirstOrDefault(block => block.Id == id)?.Proposer;
 }

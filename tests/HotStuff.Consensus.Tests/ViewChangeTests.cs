@@ -26,7 +26,7 @@ public class ViewChangeTests
         cluster.Start();
         cluster.Submit(new ReplicaId(0), Commands(client: 1, first: 1));
         cluster.Run(Second);
-        // The next to propose, and then those who lead after the timeouts.
+        // The next proposer, followed by the leaders after each timeout.
         var view = cluster.Replicas[0].Status.View;
         var leaders = Enumerable.Range(1, size).Select(i => cluster.Leaders.LeaderAfterTimeout(view.Plus(i))).Prepend(cluster.Replicas[0].Replica.NextProposer);
         foreach (var leader in leaders.Distinct().Take(faulty).ToList())
@@ -108,7 +108,7 @@ public class ViewChangeTests
             victim.Start();
         }
 
-        // A gateway that crashes forgets what it had not got around: the client sends again.
+        // A gateway that crashes loses the commands that it has not forwarded, so the client retries.
         for (var i = 1; i <= 40; i++)
             cluster.Submit(new ReplicaId(0), Commands(client: 1, first: i));
 

@@ -1,6 +1,6 @@
 namespace HotStuff.Consensus.Tests.OneRound;
 
-/// <summary>A way to read the rules of the one-round protocol. All but the first leave out a condition.</summary>
+/// <summary>An interpretation of the rules of the one-round protocol. All but the first leave out a condition.</summary>
 public enum Reading
 {
     Exact,

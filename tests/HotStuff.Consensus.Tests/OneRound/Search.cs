@@ -21,7 +21,7 @@ namespace HotStuff.Consensus.Tests.OneRound;
 /// </remarks>
 internal sealed class Search(Proposals proposals, Selection selection, Reading reading)
 {
-    // By view, in the present state: the blocks that a valid block of the view may extend, and those that statuses for the view may name.
+    // By view, in the current state: the blocks that a valid block of the view may extend, and those that statuses for the view may name.
     private readonly int[] _extendable = new int[proposals.Views + 2];
     private readonly Named[] _named = new Named[proposals.Views + 2];
 

@@ -16,7 +16,7 @@ internal sealed class Selection
     private readonly Dictionary<(int View, Named Statuses), int> _allowed = [];
 
     /// <param name="byzantine">Whether the leader of a view is Byzantine, from view 1 on.</param>
-    /// <param name="reading">How to read the rule.</param>
+    /// <param name="reading">The interpretation of the rule.</param>
     public Selection(IReadOnlyCollection<bool> byzantine, Reading reading)
     {
         _reading = reading;
