@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto.Tests;
 
-/// <summary>Replicas say where they are.</summary>
+/// <summary>Notices in which replicas announce their addresses.</summary>
 public sealed class AddressNoticeTests
 {
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Generate("test", 4);

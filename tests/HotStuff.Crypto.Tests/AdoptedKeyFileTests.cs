@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace HotStuff.Crypto.Tests;
 
-/// <summary>New keys take the place of the present ones in a replica's key file when their epoch has begun.</summary>
+/// <summary>New keys replace the current ones in a replica's key file once their epoch has begun.</summary>
 public sealed class AdoptedKeyFileTests : IDisposable
 {
     private static readonly TestChain Chain = TestChain.Of(4);

@@ -71,7 +71,8 @@ public sealed class BlsMultiSchemeTests
     [Fact]
     public void A_rogue_key_would_sign_for_others_and_a_genesis_with_one_is_refused()
     {
-        // Validator 3 publishes a key that it knows, less those of validators 0 and 1, and the proof that it can make: of the key that it knows.
+        // Validator 3 publishes a known key minus the keys of validators 0 and 1, with the only proof of possession that it can make: that
+        // of the known key.
         using var known = BlsSecretKey.Generate();
         var rogue = BlsPublicKey.Aggregate([known.ToPublicKey(), NegativeKeyOf(0), NegativeKeyOf(1)]);
         var proof = new byte[48];

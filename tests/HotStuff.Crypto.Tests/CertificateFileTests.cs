@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace HotStuff.Crypto.Tests;
 
-/// <summary>Files of public authorities, as programs that renew certificates leave them.</summary>
+/// <summary>Certificate files from public authorities, as renewal tools write them.</summary>
 public sealed class CertificateFileTests : IDisposable
 {
     private static readonly DateTimeOffset Now = DateTimeOffset.UtcNow;

@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto.Tests;
 
-/// <summary>Commands that their client signed, and everything that somebody else may make of them.</summary>
+/// <summary>Commands signed by their client, and the ways in which others may tamper with them.</summary>
 public sealed class ClientCommandTests : IDisposable
 {
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Generate("clients", 4);
@@ -25,7 +25,7 @@ public sealed class ClientCommandTests : IDisposable
         var segment = Give("pay alice");
         Assert.Null(Refusal(segment));
 
-        // The verifier has seen the good one and remembers it: that must not help a changed one.
+        // The verifier has cached the valid segment, which must not make it accept a modified one.
         for (var at = 0; at < segment.Encoded.Length; at++)
         {
             var bytes = segment.Encoded.ToArray();

@@ -172,7 +172,7 @@ public sealed class Ed25519QuorumSchemeTests
         for (var bad = 0; bad < 3; bad++)
             Assert.False(scheme.VerifyCombined(Statement, Certificate.Flip(8 * (1 + (64 * bad) + 7))));
 
-        // Three at first; then the one that was bad and the one that is; then the one that is.
+        // The first certificate needs three verifications, the second two (the previous and the current bad share), and the third one.
         Assert.Equal(3 + 2 + 1, scheme.Verifications);
         Assert.All(chain.Votes(TestChain.Statement(3)), share => Assert.True(known.Contains(known.KeyOf(Statement, share))));
         Assert.True(scheme.VerifyCombined(Statement, Certificate));

@@ -95,8 +95,8 @@ public sealed class GenesisTests : IDisposable
     }
 
     /// <summary>
-    /// The digest was computed by another program from the documented bytes. If it changes, every running chain gets a new identity: only with
-    /// a new version of the format.
+    /// The digest was computed by another program from the documented bytes. A change would give every running chain a new identity, so it
+    /// needs a new format version.
     /// </summary>
     [Fact]
     public void The_chain_id_of_a_fixed_genesis_stays_as_it_is() => Assert.Equal(
@@ -125,7 +125,7 @@ public sealed class GenesisTests : IDisposable
     {
         KeyGenerator.Generate("new", 4, limits: new ProtocolLimits { BatchDigests = true }).Genesis.Save(FilePath);
         Assert.True(Genesis.Load(FilePath).Limits.BatchDigests);
-        // A released program may derive its chain from a secret at each start.
+        // The default must not change: an existing application may derive its chain from a secret at each start.
         Assert.False(KeyGenerator.Generate("new", 4).Genesis.Limits.BatchDigests);
 
         With(limits: _genesis.Limits with { SignedCommands = true }).Save(FilePath + ".released");

@@ -3,7 +3,9 @@ using Xunit.Abstractions;
 
 namespace HotStuff.Crypto.Tests;
 
-/// <summary>A key is used by one process on a machine. Its second user here is a second process: this assembly, started as a program.</summary>
+/// <summary>
+/// Only one process on a machine may use a key. The second process in these tests is this assembly, started as a program.
+/// </summary>
 public sealed class KeyLockTests(ITestOutputHelper output) : IDisposable
 {
     private readonly TestDirectory _directory = new();

@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto.Tests;
 
-/// <summary>How validators approve the next epoch, and how others follow them there.</summary>
+/// <summary>How validators approve the next epoch, and how others follow the change.</summary>
 public sealed class NextEpochTests
 {
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) First =
@@ -34,7 +34,7 @@ public sealed class NextEpochTests
         var draft = NextEpoch.Draft(Current, Current.Validators.Select(
             validator => validator.Replica.Index == 2 ? validator with { IdentityKey = identity, ShareKey = share } : validator));
 
-        // r3 is down. The order does not matter, nor who puts the files together.
+        // r3 is down. It does not matter in which order the files are merged, or by whom.
         var next = Approve(draft, 0, 1, 2).Approve(renewed.CreateSigner());
         Assert.Null(next.Problem(Current));
         Assert.Null(draft.Approve(renewed.CreateSigner()).Merge(Approve(draft, 0, 1, 2)).Problem(Current));
@@ -45,7 +45,7 @@ public sealed class NextEpochTests
         Assert.Equal(Missing, Approve(draft, 0, 1, 2).MissingOfItsOwn);
         Assert.Null(next.MissingOfItsOwn);
         Assert.NotNull(Approve(draft, 0, 1).Approve(renewed.CreateSigner()).Problem(Current));
-        // Who approves again replaces what the same key approved.
+        // A second approval with the same key replaces the first.
         Assert.Equal(next.Approvals.Length, Approve(next, 2).Approve(renewed.CreateSigner()).Approvals.Length);
     }
 
@@ -171,7 +171,7 @@ public sealed class NextEpochTests
     {
         var seven = EpochConfiguration.Of(KeyGenerator.Generate("test", 7, signatures: "bls").Genesis);
 
-        // Five make a quorum of seven and of six.
+        // Five replicas are a quorum of both seven and six.
         var message = Assert.Throws<ConfigurationProblemException>(() => NextEpoch.Draft(seven, seven.Validators[..6])).Message;
         Assert.StartsWith("the next epoch: its replicas are others and its group key is not", message, StringComparison.Ordinal);
         var members = MemberKeys.Make(seven, seven.Validators[..6], []);

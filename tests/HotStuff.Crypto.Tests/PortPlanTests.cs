@@ -32,7 +32,7 @@ public sealed class PortPlanTests
         Assert.Equal(20_004, PlanOf(4, PortPlan.From(20_000).Local).Of(4).Ops);
         Assert.Equal(20_000, PlanOf(4, i => new ReplicaAddress($"h{i}", PortPlan.From(20_000).Of(0))).Of(0).Ops);
         Assert.Equal(4057, PlanOf(4, PortPlan.Default.Local).Of(4).Ops);
-        // One that was added with other ports changes nothing for the next.
+        // A replica that was added with other ports does not affect the ports of the next one.
         Assert.Equal(20_000, PlanOf(4, i => (i < 3 ? PortPlan.From(20_000) : PortPlan.Default).Local(i)).Of(0).Ops);
     }
 

@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto.Tests;
 
-/// <summary>How a replica that stays gets the share key that a dealer made for the next epoch.</summary>
+/// <summary>How a remaining replica gets the share key that a dealer made for the next epoch.</summary>
 public sealed class RenewedKeyFileTests : IDisposable
 {
     private readonly TestDirectory _directory = new();

@@ -7,7 +7,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto.Tests;
 
-/// <summary>Whole handshakes between a caller and a replica.</summary>
+/// <summary>Complete handshakes between a caller and a replica.</summary>
 public sealed class ReplicaTlsTests
 {
     private static readonly TestChain Chain = TestChain.Of(4);
@@ -28,7 +28,7 @@ public sealed class ReplicaTlsTests
         Assert.Equal([1, 2, 3], read);
     }
 
-    /// <summary>As .NET on macOS and on older Windows does.</summary>
+    /// <summary>.NET on macOS and on older Windows supports only TLS 1.2.</summary>
     [Fact]
     public async Task Who_knows_only_TLS_1_2_is_served_as_a_client_and_not_as_a_replica()
     {

@@ -4,7 +4,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto.Tests;
 
-/// <summary>What holds for every quorum signature scheme.</summary>
+/// <summary>Tests that apply to every quorum signature scheme.</summary>
 public sealed class SchemeContractTests
 {
     public static TheoryData<string> Names => [.. SignatureSuites.Names];

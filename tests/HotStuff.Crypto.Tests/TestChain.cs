@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto.Tests;
 
-/// <summary>A committee with the same keys in every run, and what its replicas sign.</summary>
+/// <summary>A committee with the same keys in every run, and builders for its replicas' signed messages.</summary>
 internal sealed class TestChain
 {
     private static readonly ConcurrentDictionary<int, TestChain> BySize = new();
@@ -37,7 +37,7 @@ internal sealed class TestChain
         var next = 0;
         return KeyGenerator.Generate(name, replicas, signedCommands: false, leaders: "round-robin", secret: length =>
         {
-            // Identity keys come first; even numbers are theirs, odd ones those of shares.
+            // Identity keys are generated first and get the even numbers; share keys get the odd ones.
             var number = next < replicas ? 2 * next : (2 * (next - replicas)) + 1;
             next++;
             return [.. Enumerable.Repeat((byte)0, length - 2), (byte)(number >> 8), (byte)number];
@@ -80,7 +80,7 @@ internal sealed class TestChain
         Assert.IsType<CombineResult.Combined>(Genesis.CreateScheme().Combine(statement, shares)).Signature;
 }
 
-/// <summary>A directory of its own for a test, gone afterwards.</summary>
+/// <summary>A temporary directory that is deleted after the test.</summary>
 internal sealed class TestDirectory : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("hotstuff-crypto-");

@@ -281,7 +281,7 @@ public sealed class CeremonyTests
 
     private static Signature Combine(IQuorumScheme scheme, SignatureShare[] shares) => Assert.IsType<CombineResult.Combined>(scheme.Combine(Statement, shares)).Signature;
 
-    /// <summary>These of the operators that finished sign together.</summary>
+    /// <summary>Asserts that the given operators, who have finished the ceremony, can sign together.</summary>
     private static void Signs(CeremonyStep.Finish[] finished, params int[] signers)
     {
         var scheme = finished[0].Genesis.CreateScheme();

@@ -11,7 +11,7 @@ public sealed class EpochCeremonyTests : IDisposable
     private static readonly EpochPlan Refresh = EpochPlan.Of(NextEpoch.Draft(Present).Configuration, [], refresh: true);
     private static readonly byte[] Statement = [1, 2, 3];
 
-    /// <summary>What the operators of a replacement end with.</summary>
+    /// <summary>The operators' results of a ceremony that replaces a replica.</summary>
     private static readonly Lazy<CeremonyStep.FinishEpoch[]> Replaced = new(() => Finish(Replacement));
 
     private readonly TestDirectory _directory = new();
@@ -93,7 +93,7 @@ public sealed class EpochCeremonyTests : IDisposable
             "r3 is no validator of epoch 1; allowed: r0, r1, r2, r4",
             Refused(() => CeremonyState.New(Replacement, new ReplicaId(3), First.Keys[3])));
 
-        // Whoever writes the message without the program can sign it with the key that is in it.
+        // An impostor who bypasses the program can sign the message with the key that the message contains.
         var ceremony = new TestCeremony(Begin(Replacement));
         var own = ceremony.States[1].Published[CeremonyRound.Roster];
         var key = Ed25519Keys.PublicKeyOf(impostor.IdentitySecret);

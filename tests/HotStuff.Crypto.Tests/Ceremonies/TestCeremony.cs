@@ -3,7 +3,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto.Tests;
 
-/// <summary>All operators of a ceremony in memory, faulty ones among them. Whatever is published is there for all at once, unless it is shown to some only.</summary>
+/// <summary>
+/// All operators of a ceremony in memory, faulty ones among them. A published message is visible to all immediately, unless a test shows it
+/// only to some.
+/// </summary>
 internal sealed class TestCeremony
 {
     private readonly Dictionary<(CeremonyRound Round, ReplicaId From), CeremonyMessage> _published = [];
@@ -15,7 +18,9 @@ internal sealed class TestCeremony
     {
     }
 
-    /// <summary>Operators that have begun. Elsewhere they are named by their position here.</summary>
+    /// <summary>
+    /// Takes the states of operators that have started. The other methods identify an operator by its position in this list.
+    /// </summary>
     public TestCeremony(IEnumerable<CeremonyState> states) => States = [.. states];
 
     public CeremonyState[] States { get; }
@@ -24,7 +29,7 @@ internal sealed class TestCeremony
 
     public static CeremonyTerms Terms(int replicas, string protocol = "chained") => new("ceremony", replicas, protocol, "round-robin", new ProtocolLimits());
 
-    /// <summary>From now on a replica says something else in that round; null: it says nothing.</summary>
+    /// <summary>Makes a replica publish a different message in that round, or none if the function returns null.</summary>
     public TestCeremony Corrupt<T>(int replica, Func<T, CeremonyBody?> change)
         where T : CeremonyBody
     {
@@ -33,7 +38,7 @@ internal sealed class TestCeremony
         return this;
     }
 
-    /// <summary>The replica says nothing from that round on.</summary>
+    /// <summary>The replica publishes nothing from that round on.</summary>
     public TestCeremony Silence(int replica, CeremonyRound from)
     {
         foreach (var round in Enum.GetValues<CeremonyRound>().Where(round => round >= from))
@@ -60,7 +65,7 @@ internal sealed class TestCeremony
 
     public CeremonyStep Advance(int replica) => new Ceremony(States[replica], new Board(this, replica)).Advance();
 
-    /// <summary>Lets all operators go on until none can, or <paramref name="before"/> a round.</summary>
+    /// <summary>Advances all operators until none can continue, or until the round <paramref name="before"/>.</summary>
     public CeremonyStep[] Run(CeremonyRound? before = null)
     {
         for (var i = 0; i < States.Length; i++)

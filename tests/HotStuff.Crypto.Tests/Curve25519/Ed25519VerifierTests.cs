@@ -7,7 +7,7 @@ using static HotStuff.Crypto.Tests.Curve25519.Numbers;
 
 namespace HotStuff.Crypto.Tests.Curve25519;
 
-/// <summary>What is accepted is what libsodium accepts, by either kind of sum.</summary>
+/// <summary>The verifier accepts exactly what libsodium accepts, with either implementation of the point sum.</summary>
 public sealed class Ed25519VerifierTests
 {
     private static readonly EdwardsPoint[] Small = Torsion();
@@ -180,7 +180,7 @@ public sealed class Ed25519VerifierTests
         Assert.All(Small, point => Assert.True(EdwardsPoint.HasSmallOrder(Add(Add(point, EdwardsPoint.Base), Multiply(L - 1, EdwardsPoint.Base)))));
     }
 
-    // y = 0 and y = 1 written with p more, and x = 0 with a sign.
+    // y = 0 and y = 1 encoded with p added, and x = 0 with the sign bit set.
     private static IEnumerable<byte[]> UnusualEncodings() =>
         from y in new[] { 0, 1, P - 1, P, P + 1 }
         from sign in new[] { BigInteger.Zero, BigInteger.Pow(2, 255) }
@@ -199,7 +199,7 @@ public sealed class Ed25519VerifierTests
         return (key, Complete(a, key, 0, commitment));
     }
 
-    /// <summary>A signature with s B - h A exactly R, of the first r from the given one on with which that is so.</summary>
+    /// <summary>A signature for which s B - h A is exactly R, using the first suitable r from the given one upwards.</summary>
     private static byte[] Exact(BigInteger a, EdwardsPoint inKey, BigInteger r)
     {
         var key = Encode(Add(Multiply(a, EdwardsPoint.Base), inKey));
@@ -222,7 +222,7 @@ public sealed class Ed25519VerifierTests
 
     private static byte[] PublicKeyOf(Key key) => key.PublicKey.Export(KeyBlobFormat.RawPublicKey);
 
-    /// <summary>The answer of libsodium and of both kinds of sum, which are the same.</summary>
+    /// <summary>Asserts that libsodium and both implementations of the point sum agree, and returns their verdict.</summary>
     private static bool Agreed(byte[] key, byte[] message, byte[] signature)
     {
         var verifier = new Ed25519Verifier(key);

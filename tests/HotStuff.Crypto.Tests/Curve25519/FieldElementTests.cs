@@ -7,7 +7,7 @@ namespace HotStuff.Crypto.Tests.Curve25519;
 
 public sealed class FieldElementTests
 {
-    // What products take, what subtrahends may be, and what products give.
+    // Limb bounds for the inputs of a product, for subtrahends, and for the output of a product.
     private const ulong Largest = 1UL << 54;
     private const ulong Subtrahend = (1UL << 53) - 75;
     private const ulong Reduced = (1UL << 51) + (1UL << 18);

@@ -62,7 +62,7 @@ public sealed class FieldLanesTests
         },
         iter: 2000);
 
-    /// <summary>Multiplies with AVX2, and requires the same limbs of AVX-512 where there is one.</summary>
+    /// <summary>Multiplies with AVX2, and asserts that AVX-512, if available, gives the same limbs.</summary>
     private static FieldLanes Mul(FieldLanes a, FieldLanes b)
     {
         FieldQuad.Mul(Half(a, 0), Half(b, 0), out var lower);

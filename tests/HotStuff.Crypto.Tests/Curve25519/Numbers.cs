@@ -4,7 +4,7 @@ using HotStuff.Curves;
 
 namespace HotStuff.Crypto.Tests.Curve25519;
 
-/// <summary>Field elements, scalars and points to and from whole numbers, slowly and by definition.</summary>
+/// <summary>Slow reference conversions between integers and field elements, scalars and points.</summary>
 internal static class Numbers
 {
     public static readonly BigInteger P = BigInteger.Pow(2, 255) - 19;
@@ -88,7 +88,7 @@ internal static class Numbers
     /// <summary>The eight points of small order, the neutral one first.</summary>
     public static EdwardsPoint[] Torsion()
     {
-        // L times a point is one of them; the first of order 8 makes all.
+        // L times any point has small order. The first such point of order 8 generates all of them.
         for (var y = 2; ; y++)
         {
             if (!EdwardsPoint.TryRead(Bytes(y), out var point))

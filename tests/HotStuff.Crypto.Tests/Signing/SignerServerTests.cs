@@ -137,7 +137,7 @@ public sealed class SignerServerTests : IDisposable
         Assert.Equal(expected.SignShare(complaint), found.SignShare(complaint));
         Assert.Equal(_chain.Signers[2].SignShare(complaint), _signer.SignShare(complaint));
 
-        // Now the node says that the epoch has begun, and which one was the last of the old keys.
+        // Now the node reports that the epoch has begun, and names the last epoch of the old keys.
         Assert.NotNull(_signer.Find(epoch, validator, last: Epoch.Genesis));
         Assert.Contains($"{KeyFile} has the new keys now, and {KeyFile}.epoch-0 the old ones", _log);
         _server!.Dispose();
@@ -149,7 +149,7 @@ public sealed class SignerServerTests : IDisposable
     [Fact]
     public async Task New_keys_count_only_while_their_file_exists_and_greet_a_restarted_node_once_adopted()
     {
-        // Over TCP the signer's certificate must have them, too.
+        // Over TCP the signer's certificate must use the new keys, too.
         var access = new SignerAccess(FreePort(), _chain.Id, Token: "") { Files = [KeyFile] };
         _server = Serve(access.Address);
         _signer = await OpenAsync(access);
@@ -194,7 +194,7 @@ public sealed class SignerServerTests : IDisposable
             socket.ReceiveTimeout = (int)Bound.TotalMilliseconds;
             await socket.ConnectAsync(new UnixDomainSocketEndPoint(((SignerAddress.Local)Local).Path));
             socket.Send(bytes);
-            // The greeting, and then the end.
+            // Read the greeting, and then the end of the stream.
             while (Received(socket) > 0)
             {
             }
@@ -301,7 +301,7 @@ public sealed class SignerServerTests : IDisposable
         Assert.Equal(_chain.Signers[2].SignShare(complaint), _signer.SignShare(complaint));
     }
 
-    /// <summary>A key in a read-only directory is usual in containers, and released command lines go on.</summary>
+    /// <summary>A key in a read-only directory is common in containers, and existing command lines must keep working.</summary>
     [Fact]
     public async Task Where_it_cannot_write_a_token_it_goes_on_without_one_and_warns()
     {

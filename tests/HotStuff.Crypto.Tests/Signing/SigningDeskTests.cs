@@ -61,7 +61,7 @@ public sealed class SigningDeskTests : IDisposable
         Assert.Equal(Enumerable.Range(1, 40).Select(id => (uint)id), Enumerable.Range(1, 40).Select(_ => node.Next()));
         await first.WaitAsync(Bound);
         _desk.Dispose();
-        // One when it was opened, one for the first vote, and one for all that waited.
+        // One write at opening, one for the first vote, and one for all the votes that waited.
         Assert.Equal(3, BinaryPrimitives.ReadInt64BigEndian(await File.ReadAllBytesAsync(_directory.File("signed.record"))));
     }
 
@@ -101,7 +101,7 @@ public sealed class SigningDeskTests : IDisposable
     private SigningRequest Vote(uint id, long view) =>
         new(id, _chain.Signers[1], SigningKey.Share, SignedBytes.Vote(_chain.Id, TestChain.Statement(view)));
 
-    /// <summary>Takes answers, and does something before each.</summary>
+    /// <summary>Receives responses, and runs an action before each.</summary>
     private sealed class Node(Action before) : ISigningClient, IDisposable
     {
         private readonly BlockingCollection<uint> _answered = [];

@@ -40,7 +40,7 @@ public sealed class SigningRecordFileTests : IDisposable
         using (var file = Open())
             file.Write(Voted(view: 2));
         var after = File.ReadAllBytes(FilePath);
-        // The begin of the new record over the old one, before it was marked as flushed.
+        // A torn write: the start of the new record overwrites an old one, and is not yet marked as synced.
         var begun = LatestPage(before) == 1 ? 2 * Page : Page;
         after.AsSpan(LatestPage(after) * Page, 100).CopyTo(before.AsSpan(begun));
         File.WriteAllBytes(FilePath, before);
@@ -109,7 +109,9 @@ public sealed class SigningRecordFileTests : IDisposable
         }
     }
 
-    /// <summary>The page of the record that was written last: they are written in turn, and the file begins with its number.</summary>
+    /// <summary>
+    /// The disk page of the latest record. Records alternate between two pages, and the file begins with the latest record's number.
+    /// </summary>
     private static int LatestPage(byte[] file) => 1 + (file[7] & 1);
 
     private SigningRecordFile Open() => SigningRecordFile.Open(Path.GetDirectoryName(FilePath)!, _owner);

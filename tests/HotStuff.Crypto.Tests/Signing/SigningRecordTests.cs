@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto.Tests;
 
-/// <summary>What a signer process refuses, by its record alone.</summary>
+/// <summary>The requests that a signer process rejects based on its record alone.</summary>
 public sealed class SigningRecordTests
 {
     private SigningRecord _record = SigningRecord.Empty;
@@ -119,7 +119,7 @@ public sealed class SigningRecordTests
         Signed(Checkpoint(height: 200));
 
         Refused(SigningRefusal.OtherCheckpoint, Checkpoint(height: 100, snapshot: 2));
-        // Only a salvage gives a height to two epochs.
+        // Only after a salvage can two epochs have the same height.
         Signed(Checkpoint(height: 100, snapshot: 2, epoch: 1));
     }
 
