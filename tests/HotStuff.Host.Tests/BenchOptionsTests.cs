@@ -1,7 +1,7 @@
 
 namespace HotStuff.Host.Tests;
 
-/// <summary>What the options of <c>bench</c> come to.</summary>
+/// <summary>How the options of <c>bench</c> are interpreted.</summary>
 public sealed class BenchOptionsTests
 {
     [Theory]

@@ -60,7 +60,7 @@ public sealed class DistributedKeygenTests : IDisposable
         var published = await File.ReadAllTextAsync(roster);
         File.Delete(roster);
 
-        // The terms need not be repeated, and what was lost on the way is published again.
+        // The terms need not be repeated, and a message that was lost is published again.
         Assert.Contains($"{roster}: published", (await RunAsync(1)).Succeeded(), StringComparison.Ordinal);
         Assert.Equal(published, await File.ReadAllTextAsync(roster));
         Assert.Contains("waiting for roster of r0", (await RunAsync(1, "--wait", "0.1")).Output, StringComparison.Ordinal);

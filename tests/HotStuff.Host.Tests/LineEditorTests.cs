@@ -1,7 +1,7 @@
 
 namespace HotStuff.Host.Tests;
 
-/// <summary>What keys do to the line of the prompt.</summary>
+/// <summary>How keys edit the line at the prompt.</summary>
 public sealed class LineEditorTests
 {
     private readonly Queue<ConsoleKeyInfo> _keys = [];

@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace HotStuff.Host.Tests;
 
-/// <summary>Begins with the tests that take longest, so that all others run beside them.</summary>
+/// <summary>Starts the longest tests first, so that all others run in parallel with them.</summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Longest =

@@ -93,7 +93,7 @@ public sealed class MeasuringTests
         var (before, after) = (Used(10, 0, 0, 0, 0, 0, 0), Used(20, 1000, 1, 1, 500, 0, 0));
 
         Assert.Equal(50, NodeFigures.Of(new RunStatuses([before], [null], [null], [after]))[0].ViewsPerS);
-        // Of one that was started again meanwhile nobody knows what it used before.
+        // If a replica was restarted meanwhile, its earlier usage is unknown.
         Assert.Null(NodeFigures.Of(new RunStatuses([after], [null], [null], [before]))[0].ViewsPerS);
     }
 
@@ -133,7 +133,7 @@ public sealed class MeasuringTests
     [Fact]
     public void A_replica_that_was_started_again_in_the_measured_time_has_no_figures_of_it()
     {
-        // The second process has run longer at the end than the first had at the begin.
+        // The second process has a longer uptime at the end than the first had at the start.
         var (from, to) = (Used(10, 9000, 9, 9, 100, 9000, 900), Used(40, 1000, 1, 1, 500, 1000, 100));
 
         var node = NodeFigures.Of(new RunStatuses([from], [from], [to], [to]) { Measured = TimeSpan.FromSeconds(60) })[0];
@@ -162,7 +162,7 @@ public sealed class MeasuringTests
         Assert.False(observer.IsConsistent([Status(0, digest: same), Status(1, digest: Digest.Of([2]))]));
         Assert.False(observer.IsConsistent([Status(0, digest: same), Status(1, digest: null)]));
         Assert.False(observer.IsConsistent([null, null]));
-        // What a Byzantine replica says of itself is worth nothing.
+        // A Byzantine replica's status is ignored.
         var wary = new ClusterObserver(Chain, new ReplicaId(1));
         Assert.True(wary.IsConsistent([Status(0, digest: same), Status(1, digest: Digest.Of([2]))]));
     }

@@ -3,10 +3,10 @@ using System.Diagnostics;
 
 namespace HotStuff.Host.Tests;
 
-/// <summary>Programs of the repository for node.</summary>
+/// <summary>Runs the repository's Node.js programs.</summary>
 internal static class NodeProgram
 {
-    /// <summary>Why none can be run here; null when they can.</summary>
+    /// <summary>The reason why they cannot run here; null if they can.</summary>
     public static string? Missing()
     {
         try
@@ -19,7 +19,7 @@ internal static class NodeProgram
         }
     }
 
-    /// <summary>Runs a file of the repository to its end.</summary>
+    /// <summary>Runs a file of the repository to completion.</summary>
     public static Task<ProcessResult> RunAsync(string file, params string[] arguments) =>
         RunAsync([Path.Combine(Checkout.Root, file), .. arguments]);
 
@@ -38,7 +38,7 @@ internal static class NodeProgram
     }
 }
 
-/// <summary>A test that needs node, and says so where there is none.</summary>
+/// <summary>A test that is skipped where Node.js is missing.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class NodeFactAttribute : FactAttribute
 {

@@ -49,7 +49,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     [InlineData("{ \"version\": 9 }", "version is 9; allowed: 1")]
     public async Task A_key_file_that_is_malformed_or_of_another_version_is_refused(string content, string problem)
     {
-        // It stays readable by its owner only.
+        // The file stays readable by its owner only.
         await File.WriteAllTextAsync(_directory.File("replica-0.key"), content);
 
         var line = await RefusalAsync();
@@ -192,7 +192,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
         var lines = await RunsAsync();
 
         Assert.Equal(3, lines.Count(line => line.EndsWith("not reachable", StringComparison.Ordinal)));
-        // Every line is one of the log.
+        // Every line has the log's format.
         Assert.All(lines, line => Assert.Matches("^[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9:.]+Z (INF|WRN) r0 ", line));
         Assert.All(lines, line => Assert.DoesNotContain("Exception", line, StringComparison.Ordinal));
     }
@@ -230,7 +230,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
         return (await HotStuffProcess.RunAsync(Arguments(arguments))).FailedWith(2);
     }
 
-    /// <summary>Runs the node until it is ready and its peers were tried, and stops it; returns what it logged.</summary>
+    /// <summary>Runs the node until it is ready and has tried its peers, then stops it and returns its log.</summary>
     private async Task<IReadOnlyList<string>> RunsAsync()
     {
         await File.WriteAllTextAsync(_directory.File("node.conf"), PlainClusterUnderTest.Settings);
@@ -250,7 +250,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
         return lines;
     }
 
-    /// <summary>The usual arguments of a node, but for those that are given.</summary>
+    /// <summary>The usual arguments of a node, except for those that are given.</summary>
     private string[] Arguments(params string[] given)
     {
         (string Option, string Value)[] usual =

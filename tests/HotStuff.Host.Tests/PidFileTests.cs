@@ -26,7 +26,7 @@ public sealed class PidFileTests : IDisposable
         using var self = Process.GetCurrentProcess();
         PidFile.Write(_directory.File("pid"), self);
 
-        // It wants two fields, and a start within two seconds.
+        // A binary of data format 1 expects two fields, and a start time that is right within two seconds.
         var fields = File.ReadAllText(_directory.File("pid")).Trim().Split(' ');
         Assert.Equal(2, fields.Length);
         Assert.Equal(self.Id, int.Parse(fields[0], CultureInfo.InvariantCulture));
@@ -41,7 +41,7 @@ public sealed class PidFileTests : IDisposable
     {
         if (!OperatingSystem.IsLinux())
             return;
-        // As a replica it has its key on its command line.
+        // Like a replica, the process has its key file on its command line.
         string[] arguments = ["-c", "read line", "replica", _directory.File("replica-0.key")];
         var info = new ProcessStartInfo("/bin/sh", arguments) { RedirectStandardInput = true, UseShellExecute = false };
         using var replica = TestProcess.Start(info);
@@ -80,7 +80,7 @@ public sealed class PidFileTests : IDisposable
     [Fact]
     public async Task A_process_that_was_killed_and_that_nobody_has_waited_for_is_not_found()
     {
-        // Its parent becomes a program that waits for nobody.
+        // The parent becomes a program that never reaps its children.
         using var parent = TestProcess.Start(
             new ProcessStartInfo("/bin/sh", ["-c", "sleep 60 & echo $!; exec sleep 60"])
             {

@@ -158,7 +158,7 @@ public sealed class ProvisionTests : IDisposable
     public async Task Systemd_takes_the_services()
     {
         await ProvisionAsync("--signers");
-        // It wants to see the program.
+        // systemd checks that the executable exists.
         var services = Directory.GetFiles(Path.Combine(Out, "a.example"), "*.service");
         foreach (var service in services)
         {
@@ -169,7 +169,7 @@ public sealed class ProvisionTests : IDisposable
         Assert.Equal(2, services.Length);
         var start = new ProcessStartInfo("systemd-analyze", ["verify", .. services]) { UseShellExecute = false, RedirectStandardError = true };
         using var verify = TestProcess.Start(start);
-        // A setting that it does not understand is no failure, and the machine's own services may have some.
+        // An unknown setting does not fail the check, so search the output. The machine's own services may have warnings, too.
         Assert.DoesNotContain("hotstuff", await verify.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
     }
 
@@ -233,7 +233,7 @@ public sealed class ProvisionTests : IDisposable
         Assert.Equal(0, (await InProcess.RunAsync(["provision", "--hosts", Hosts, "--out", Out, .. options])).ExitCode);
 }
 
-/// <summary>A test that needs systemd's tools, and says so where there are none.</summary>
+/// <summary>A test that needs systemd's tools, and is skipped without them.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class SystemdFactAttribute : FactAttribute
 {

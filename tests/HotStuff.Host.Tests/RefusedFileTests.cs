@@ -1,6 +1,8 @@
 namespace HotStuff.Host.Tests;
 
-/// <summary>A node reads the files that its settings name before it does anything, and says in its log file, too, which one is wrong.</summary>
+/// <summary>
+/// A node reads the files that its settings name before it does anything else, and also reports an invalid one in its log file.
+/// </summary>
 public sealed class RefusedFileTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
@@ -40,7 +42,7 @@ public sealed class RefusedFileTests : IDisposable
         $"{_directory.Path}: cannot read the file: it is a directory; allowed: a file",
         await RefusalAsync("node", $"genesis-file = \"{_directory.Path}\""));
 
-    /// <summary>Letters of two bytes count twice.</summary>
+    /// <summary>Two-byte characters count twice.</summary>
     [Fact]
     public async Task A_path_that_is_too_long_for_a_local_socket_is_refused() => Assert.Contains(
         "whose path has more than the 10",

@@ -3,7 +3,7 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Host.Tests;
 
-/// <summary>The keys of the JSON files are a promise.</summary>
+/// <summary>The keys of the JSON files are a stable interface.</summary>
 public sealed class ReportTests
 {
     private static readonly string[] BenchKeys =

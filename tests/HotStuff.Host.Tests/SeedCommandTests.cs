@@ -2,7 +2,7 @@ using System.Collections;
 
 namespace HotStuff.Host.Tests;
 
-/// <summary>What containers of Akka.NET's Lighthouse set.</summary>
+/// <summary>The environment variables that containers of Akka.NET's Lighthouse set.</summary>
 public sealed class SeedCommandTests
 {
     [Fact]

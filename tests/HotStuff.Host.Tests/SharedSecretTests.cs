@@ -12,7 +12,7 @@ public sealed class SharedSecretTests : IDisposable
 {
     private const int Group = 64_000;
 
-    // It has a port and refuses connections. A caller that has read its token fails there.
+    // A bound port that refuses connections. A caller that fails here has succeeded in reading its token.
     private readonly Socket _node = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
 
     public SharedSecretTests() => _node.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -36,7 +36,7 @@ public sealed class SharedSecretTests : IDisposable
         Assert.Equal(0, SystemProgram.Run("chmod", "0444", secret));
         Assert.Contains("the file mode is 0444", await ReadAsync(64_001, Group, secret), StringComparison.Ordinal);
 
-        // A node that could change the file is no mere reader.
+        // A node that could modify the file is more than a reader, so the file is rejected.
         Assert.Equal(0, SystemProgram.Run("chmod", "0460", secret));
         Assert.Contains("the file mode is 0460", await ReadAsync(64_001, Group, secret), StringComparison.Ordinal);
     }
@@ -57,7 +57,7 @@ public sealed class SharedSecretTests : IDisposable
     }
 }
 
-/// <summary>A test that runs the program as other users, and says so where it cannot.</summary>
+/// <summary>A test that runs the program as other users, and is skipped where it cannot.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class OtherUserFactAttribute : FactAttribute
 {
@@ -72,6 +72,6 @@ internal sealed class OtherUserFactAttribute : FactAttribute
     /// <summary>The program.</summary>
     public static string Program { get; } = Path.Combine(HotStuffProcess.Folder, "hotstuff");
 
-    /// <summary>The options of setpriv for a user who is in one more group.</summary>
+    /// <summary>The setpriv options for a user with one supplementary group.</summary>
     public static string[] As(int user, int group) => [$"--reuid={user}", $"--regid={user}", $"--groups={group}"];
 }

@@ -1,7 +1,7 @@
 
 namespace HotStuff.Host.Tests;
 
-/// <summary>Options are written as settings are.</summary>
+/// <summary>Options accept the same value syntax as settings.</summary>
 public sealed class WrittenOptionTests
 {
     [Theory]

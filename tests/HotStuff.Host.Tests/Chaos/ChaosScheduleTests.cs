@@ -17,7 +17,7 @@ public sealed class ChaosScheduleTests
     [Fact]
     public void The_first_rounds_of_a_seed_are_always_these()
     {
-        // What a failed run tells people to replay.
+        // A failed run tells the user to replay its seed, so a seed's schedule must not change.
         Assert.Equal(
             ["freeze r1 for 1268 ms", "kill r3 for 193 ms", "kill all 4 for 30 ms", "r2 dies at before-commit:16", "kill r2 for 398 ms"],
             Enumerable.Range(1, 5).Select(new ChaosSchedule(1, Committee(4), [.. ChaosSchedule.Kinds.Except([.. ChaosSchedule.NetworkKinds, "reconfigure", "power"])]).Round).Select(action => action.ToString()));

@@ -45,7 +45,7 @@ public sealed class ExperimentFileTests
         var files = Directory.GetFiles(Path.Combine(Checkout.Root, "benchmarks", "experiments"), "*.json");
 
         Assert.Contains(files, file => Path.GetFileName(file) == "quick.json");
-        // Reads the options of every combination, and fails when bench would refuse one.
+        // Reads the options of every combination, and fails when bench would reject one.
         foreach (var file in files)
             Assert.Equal(ExitCode.Ok, await Program.CommandLine.RunAsync(["experiment", file, "--dry-run"]));
     }

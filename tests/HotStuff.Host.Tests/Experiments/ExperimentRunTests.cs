@@ -2,12 +2,12 @@ using System.Buffers.Binary;
 
 namespace HotStuff.Host.Tests.Experiments;
 
-/// <summary>Experiments whose runs are made up.</summary>
+/// <summary>Experiments with fake runs.</summary>
 public sealed class ExperimentRunTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
 
-    // Drawing takes longer than all the rest.
+    // Drawing charts would take longer than all the rest.
     private ExperimentDefinition _definition = TestExperiments.Definition with { Charts = [] };
 
     public void Dispose() => _directory.Dispose();
@@ -60,7 +60,7 @@ public sealed class ExperimentRunTests : IDisposable
         var (names, figures) = (lines[0].Split(','), lines[3].Split(','));
         Assert.Equal(["reputation", "low", "3", "0"], figures[..4]);
         Assert.Equal(["200", "100", "300"], figures[Array.IndexOf(names, "throughput_rps_median")..][..3]);
-        // Half a second of processor time for 200 commands.
+        // Half a second of CPU time for 200 commands.
         Assert.Equal("2500", figures[Array.IndexOf(names, "replica_user_us_median")]);
         Assert.Equal(4, (await File.ReadAllLinesAsync(_directory.File("results.csv"))).Length);
     }
@@ -113,7 +113,7 @@ public sealed class ExperimentRunTests : IDisposable
     private ExperimentRun Run(Func<string, BenchOutcome>? bench = null) => new(_definition, _directory.Path, combination => Task.FromResult(
         bench?.Invoke(combination.Name) ?? TestExperiments.Outcome(combination.Name.Contains("low", StringComparison.Ordinal) ? 10 : 100)));
 
-    // A PNG's first chunk, behind the signature, its length and its name, begins with width and height.
+    // In a PNG, the width and height follow the signature and the first chunk's length and name.
     private static (int Width, int Height) SizeOf(string file)
     {
         var bytes = File.ReadAllBytes(file);

@@ -1,7 +1,7 @@
 
 namespace HotStuff.Host.Tests.Experiments;
 
-/// <summary>A small experiment and results of it that nobody measured.</summary>
+/// <summary>A small experiment with fake results.</summary>
 internal static class TestExperiments
 {
     public const string Text = """
@@ -30,7 +30,7 @@ internal static class TestExperiments
 
     public static ExperimentDefinition Definition => ExperimentFile.Parse(Text, "small.json");
 
-    /// <summary>What a bench with so much throughput could have come to.</summary>
+    /// <summary>A plausible bench outcome with the given throughput.</summary>
     public static BenchOutcome Outcome(double throughput)
     {
         var window = new LoadWindow(0, 0, System.Diagnostics.Stopwatch.Frequency);

@@ -37,7 +37,7 @@ public sealed class ArrivalScheduleTests
         var mean = gaps.Average();
 
         Assert.All(gaps, gap => Assert.True(gap >= 0));
-        // A thousand a second for one of two clients. An exponential distribution's deviation is its mean.
+        // 1,000 commands/s for one of two clients. An exponential distribution's deviation is its mean.
         Assert.InRange(mean, 0.97 * Second / 1000, 1.03 * Second / 1000);
         Assert.InRange(Math.Sqrt(gaps.Average(gap => (gap - mean) * (gap - mean))) / mean, 0.95, 1.05);
     }
@@ -84,7 +84,7 @@ public sealed class ArrivalScheduleTests
             Assert.True(schedule.Next > second * Second);
         }
 
-        // The mean of 400 and its error; a variance as large as the mean.
+        // The mean of 400 samples is within its statistical error, and the variance equals the mean.
         Assert.InRange(counts.Average(), rate - (Math.Sqrt(rate) / 5), rate + (Math.Sqrt(rate) / 5));
         Assert.InRange(counts.Average(count => (count - rate) * (count - rate)) / rate, 0.75, 1.3);
     }

@@ -2,7 +2,7 @@ using HotStuff.Client;
 
 namespace HotStuff.Host.Tests.Measuring;
 
-/// <summary>An open loop of ten commands a second, against a server that answers when the test says so.</summary>
+/// <summary>An open loop of 10 commands/s, against a server that responds when the test says so.</summary>
 public sealed class OpenLoopClientTests
 {
     private readonly TestTime _time = new();
@@ -31,7 +31,7 @@ public sealed class OpenLoopClientTests
     {
         var client = Client();
         SubmitAt(client, 1.0);
-        // The client did not run for a second: all that was due meanwhile is submitted at once.
+        // The client was stalled for a second: all commands that became due meanwhile are submitted at once.
         SubmitAt(client, 2.0);
         AnswerAt(2.0);
 

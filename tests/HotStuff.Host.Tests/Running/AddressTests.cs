@@ -2,7 +2,7 @@ using HotStuff.Operator;
 
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>Replicas on IPv6, of which the keys were made first.</summary>
+/// <summary>Replicas on IPv6, whose keys are generated beforehand.</summary>
 [Trait("Run", "long")]
 public sealed class AddressTests : IAsyncLifetime, IDisposable
 {

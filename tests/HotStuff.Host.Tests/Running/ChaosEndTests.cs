@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>Chaos that does not come to its last round.</summary>
+/// <summary>Chaos runs that end before their last round.</summary>
 [Trait("Run", "long")]
 public sealed class ChaosEndTests : IDisposable
 {

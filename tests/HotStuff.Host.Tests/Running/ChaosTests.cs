@@ -12,7 +12,7 @@ public sealed class ChaosTests : IDisposable
     [Fact]
     public async Task A_cluster_bears_everything_that_a_schedule_does_to_it()
     {
-        // A freeze, a full disk, two deaths at a write, an emptied disk, a kill, and all killed at once.
+        // A freeze, a full disk, two crashes at a write, an emptied disk, a kill, and all killed at once.
         var result = await ChaosAsync("--seed", "129", "--rounds", "7", "--state", "alternating");
 
         var output = result.Succeeded();
@@ -24,7 +24,7 @@ public sealed class ChaosTests : IDisposable
         Assert.Equal(0, json.GetProperty("unanswered").GetInt64());
         Assert.True(json.GetProperty("committed").GetInt64() > 100);
         Assert.Equal(JsonValueKind.Null, json.GetProperty("failure").ValueKind);
-        // A directory that was named stays.
+        // A directory that the user named is kept.
         Assert.True(File.Exists(Path.Combine(_directory.File("run"), "log", "replica-3.log")));
     }
 
@@ -36,7 +36,7 @@ public sealed class ChaosTests : IDisposable
         Assert.All(
             DeathPoint.Names.Take((int)PersistencePoint.BeforeBatch),
             name => Assert.Contains($"dies at {name}:", output, StringComparison.Ordinal));
-        // Blocks are put only if something happened without it.
+        // The crash points for storing blocks are reached only if the replica has missed something.
         Assert.DoesNotMatch("never got to (before|after)-(persist|commit)", output);
     }
 
@@ -64,7 +64,7 @@ public sealed class ChaosTests : IDisposable
     [NetworkFact]
     public async Task A_cluster_bears_cuts_delays_and_losses_and_nothing_is_left_of_its_network()
     {
-        // All three, with a split and an isolated replica.
+        // All three kinds of fault, including a partition and an isolated replica.
         var output = (await ChaosAsync("--network", "--seed", "0", "--faults", "isolate,split,weather", "--rounds", "4")).Succeeded();
 
         Assert.Matches("r. and r. off", output);
@@ -80,7 +80,7 @@ public sealed class ChaosTests : IDisposable
         ["chaos", .. arguments, "--check-every", "4", "--dir", _directory.File("run"), "--json", _directory.File("chaos.json"), "--base-port", $"{FreePorts.BasePort()}"]);
 }
 
-/// <summary>A test that needs network namespaces, and says what is missing where there are none.</summary>
+/// <summary>A test that needs network namespaces, and is otherwise skipped with the reason.</summary>
 internal sealed class NetworkFactAttribute : FactAttribute
 {
     public NetworkFactAttribute()

@@ -1,6 +1,6 @@
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>Values that are proven at a checkpoint, on a chain that is new and has no commands but these.</summary>
+/// <summary>State proofs at a checkpoint, on a new chain that has only this test's commands.</summary>
 public sealed class CheckpointTests
 {
     [Fact]

@@ -16,7 +16,7 @@ public class ClusterUnderTest : IAsyncLifetime
         }
         catch
         {
-            // Nobody else does it then.
+            // After a failed initialization nothing else disposes the cluster.
             await DisposeAsync();
             throw;
         }
@@ -32,21 +32,21 @@ public class ClusterUnderTest : IAsyncLifetime
 
     public string File(string name) => System.IO.Path.Combine(Path, name);
 
-    /// <summary>Makes what <c>up</c> is to find there.</summary>
+    /// <summary>Creates the files that <c>up</c> should find in the directory.</summary>
     internal virtual Task PrepareAsync() => Task.CompletedTask;
 
-    /// <summary>The process id that <c>up</c> noted.</summary>
+    /// <summary>The process id that <c>up</c> recorded.</summary>
     internal int PidOf(int replica) => int.Parse(System.IO.File.ReadAllText(File($"replica-{replica}.pid")).Split(' ')[0]);
 
     internal Task<ProcessResult> UpAsync() => RunAsync("up", "--base-port", $"{BasePort}");
 
-    /// <summary>Runs what is to fail; what it writes to its standard output is not seen.</summary>
+    /// <summary>Runs a command that is expected to fail. Its standard output is not captured.</summary>
     internal Task<ProcessResult> TryAsync(params string[] arguments) => InProcess.RunAsync([.. arguments, "--dir", Path]);
 
     internal Task<ProcessResult> RunAsync(params string[] arguments) => HotStuffProcess.RunAsync(RunningCluster.Bound, [.. arguments, "--dir", Path]);
 }
 
-/// <summary>One without anything for operators and browsers, which is a third of what a start costs.</summary>
+/// <summary>A cluster without the services for operators and browsers, which account for a third of the startup cost.</summary>
 public sealed class PlainClusterUnderTest : ClusterUnderTest
 {
     public const string Settings = "hotstuff { ops.enabled = off, http.enabled = off, commands.enabled = off }";

@@ -1,6 +1,6 @@
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>A demo that is ended before its time.</summary>
+/// <summary>A demo that is ended early.</summary>
 [Trait("Run", "long")]
 public sealed class DemoEndTests
 {

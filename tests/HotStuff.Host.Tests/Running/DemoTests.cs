@@ -9,7 +9,7 @@ public sealed class DemoTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    // The default, chained, is what every landing runs as its demo.
+    // The default, chained, is left out: .ci/run runs the demo with it.
     [Theory]
     [InlineData("hotstuff2", "reputation", "random")]
     [InlineData("basic", "round-robin", "leader")]

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>Operators change a chain that runs.</summary>
+/// <summary>Operators reconfigure a running chain.</summary>
 public sealed class EpochCommandTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>A test that needs IPv6, and says so where this machine has none.</summary>
+/// <summary>A test that needs IPv6, and is skipped without it.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class IPv6TheoryAttribute : TheoryAttribute
 {

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>What <c>up</c> and <c>down</c> do. Each test finds the cluster as another one left it, up or down.</summary>
+/// <summary>Tests <c>up</c> and <c>down</c>. Each test finds the cluster as another one left it, up or down.</summary>
 [Trait("Run", "long")]
 public sealed class LastingClusterTests(PlainClusterUnderTest cluster) : IClassFixture<PlainClusterUnderTest>
 {

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>How the process of one node ends.</summary>
+/// <summary>How the process of a single node exits.</summary>
 [Trait("Run", "long")]
 public sealed class LoneNodeTests : IAsyncLifetime
 {
@@ -86,7 +86,7 @@ public sealed class LoneNodeTests : IAsyncLifetime
     ];
 }
 
-/// <summary>A test that needs a process namespace, and says so where this user cannot make one.</summary>
+/// <summary>A test that needs a process namespace, and is skipped where this user cannot make one.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class PidNamespaceFactAttribute : FactAttribute
 {
@@ -98,7 +98,7 @@ internal sealed class PidNamespaceFactAttribute : FactAttribute
             Skip = "needs a process namespace of its own (unshare --pid)";
     }
 
-    /// <summary>Starts a program as the first process of a namespace; null where there is nothing that does this.</summary>
+    /// <summary>Starts a program as the first process of a namespace; null if unshare is not installed.</summary>
     public static TestProcess? Start(string[] command) => !File.Exists("/usr/bin/unshare") ? null : TestProcess.Start(
         new ProcessStartInfo("/usr/bin/unshare", ["--pid", "--fork", "--kill-child", "--mount-proc", .. command])
         {

@@ -5,7 +5,7 @@ using HotStuff.Operator;
 
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>What operators do to a cluster that runs, and that goes on running.</summary>
+/// <summary>Operator commands on a cluster that keeps running.</summary>
 [Collection(RunningCluster.Name)]
 public sealed class OperatorCommandTests(ClusterUnderTest cluster)
 {
@@ -139,7 +139,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
 
     private async Task<string> PbmAsync(int replica, params string[] command) => (await RunAsync(replica, command)).Succeeded();
 
-    /// <summary>Asks without a process in between, which costs less.</summary>
+    /// <summary>Sends the command from this process, which is cheaper than starting one.</summary>
     private async Task<CommandResult> AskAsync(int replica, string command)
     {
         await using var client = await CommandClient.ConnectAsync(new CommandEndpoint("127.0.0.1", cluster.BasePort + 400 + replica));

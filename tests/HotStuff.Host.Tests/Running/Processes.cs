@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>Looks after processes that a test did not start itself.</summary>
+/// <summary>Helpers for processes that a test did not start itself.</summary>
 internal static partial class Processes
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
@@ -11,7 +11,7 @@ internal static partial class Processes
     /// <summary>The process ids in a line such as "processes run: r0 pid 12, r1 pid 13".</summary>
     public static int[] IdsIn(string line) => [.. Pid().Matches(line).Select(match => int.Parse(match.Groups["id"].Value))];
 
-    /// <summary>Whether a process with this id runs. One that has ended and that nobody has waited for does not.</summary>
+    /// <summary>Whether a process with this id is running. A zombie does not count.</summary>
     public static bool IsRunning(int id)
     {
         try
@@ -47,7 +47,7 @@ internal static partial class Processes
         return children;
     }
 
-    /// <summary>Waits until none of the processes runs; fails, and ends them, when that takes too long.</summary>
+    /// <summary>Waits until all the processes have exited. After a timeout it kills them and fails.</summary>
     public static async Task AllEndedAsync(IReadOnlyCollection<int> ids)
     {
         var start = Stopwatch.GetTimestamp();

@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>docs/production.md is typed as it stands, but for the ports: other tests run beside this one.</summary>
+/// <summary>Runs the commands of docs/production.md verbatim, except for the ports, because other tests run in parallel.</summary>
 [Trait("Run", "long")]
 public sealed partial class ProductionPageTests
 {
@@ -30,7 +30,7 @@ public sealed partial class ProductionPageTests
         Assert.Contains("\ngreen\n", new ProcessResult(shell.ExitCode, await output, await error).Succeeded(), StringComparison.Ordinal);
     }
 
-    /// <summary>The blocks of the trial, with the checks before the last one, which stops the replicas.</summary>
+    /// <summary>The code blocks of the trial, with the checks inserted before the last block, which stops the replicas.</summary>
     private static string Script()
     {
         var blocks = Block().Matches(Section("Try it on one machine")).Select(block => block.Groups["code"].Value).ToArray();
@@ -40,8 +40,8 @@ public sealed partial class ProductionPageTests
         Assert.Equal((3, 3), (blocks.Length, checks.Length));
 
         var basePort = FreePorts.BasePort();
-        // What runs in the background would outlive a shell that a failure ends.
-        // The loop around status prints errors by design, so a failure names its own command.
+        // Background jobs would outlive a shell that exits on a failure. The loop around status prints errors by design, so a failure names
+        // its own command.
         const string Begin = "set -e; trap 'kill $(jobs -p) 2> /dev/null || true' EXIT; trap 'echo failed: $BASH_COMMAND' ERR";
         return string.Join('\n', [Begin, .. blocks[..^1], .. checks, blocks[^1], "wait"])
             .Replace("hotstuff provision", $"hotstuff provision --base-port {basePort}", StringComparison.Ordinal)

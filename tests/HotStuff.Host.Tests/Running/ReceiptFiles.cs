@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>Files that a cluster gave to its clients in two epochs, before it was switched off.</summary>
+/// <summary>Files that a cluster gave to its clients in two epochs, before it was shut down.</summary>
 public sealed class ReceiptFiles : IAsyncLifetime
 {
     private readonly PlainClusterUnderTest _cluster = new();
@@ -10,16 +10,16 @@ public sealed class ReceiptFiles : IAsyncLifetime
 
     public string Genesis => _cluster.File("genesis.json");
 
-    /// <summary>Of epoch 0.</summary>
+    /// <summary>A receipt of epoch 0.</summary>
     public string First => _cluster.File("first.json");
 
-    /// <summary>Of epoch 1.</summary>
+    /// <summary>A receipt of epoch 1.</summary>
     public string Later => _cluster.File("later.json");
 
-    /// <summary>Of a value at the checkpoint with which epoch 1 began.</summary>
+    /// <summary>The proof of a value at the checkpoint with which epoch 1 began.</summary>
     public string Value => _cluster.File("value.json");
 
-    /// <summary>Of a key that has none there.</summary>
+    /// <summary>The proof that a key has no value at that checkpoint.</summary>
     public string NoValue => _cluster.File("no-value.json");
 
     public async Task InitializeAsync()
@@ -46,7 +46,7 @@ public sealed class ReceiptFiles : IAsyncLifetime
         return copy;
     }
 
-    /// <summary>The first checkpoint is one when the replicas have put it on their disks.</summary>
+    /// <summary>The first checkpoint becomes available only when the replicas have written it to disk.</summary>
     private async Task<ProcessResult> ReadCheckpointAsync(string key, string proof)
     {
         using var timeout = new CancellationTokenSource(RunningCluster.Bound);
@@ -59,7 +59,7 @@ public sealed class ReceiptFiles : IAsyncLifetime
         }
     }
 
-    /// <summary>The same replicas begin another epoch, as their operators do it.</summary>
+    /// <summary>Starts another epoch with the same replicas, as their operators would.</summary>
     private async Task BeginEpochAsync()
     {
         var next = _cluster.File("next.json");

@@ -3,7 +3,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>Receipts of a cluster that is gone, checked by <c>hotstuff verify</c> and by the program for node.</summary>
+/// <summary>Receipts of a cluster that is shut down, checked by <c>hotstuff verify</c> and by the program for node.</summary>
 [Trait("Run", "long")]
 public sealed class ReceiptTests(ReceiptFiles files) : IClassFixture<ReceiptFiles>
 {
@@ -71,7 +71,7 @@ public sealed class ReceiptTests(ReceiptFiles files) : IClassFixture<ReceiptFile
         Assert.Contains("had the value 677265656e", (await NodeAsync(files.Value)).Succeeded(), StringComparison.Ordinal);
         Assert.Contains("had no value", (await NodeAsync(files.NoValue)).Succeeded(), StringComparison.Ordinal);
         await RefusesAsync(files.Value, "did not sign this", proof => proof["entries"]![0]!["value"] = "72");
-        // Neighbours by number, with room for nobody between them.
+        // A fractional position could make two entries look like neighbours.
         await RefusesAsync(files.NoValue, "is not a whole number", proof => proof["entries"]![0]!["position"] = 0.5);
         await RefusesAsync(files.Value, "has an unknown field", proof => proof["entries"]![0]!["more"] = 1);
         await RefusesAsync(files.Value, "path is too short", proof => proof["count"] = 2);

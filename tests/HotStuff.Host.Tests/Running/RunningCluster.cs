@@ -1,6 +1,6 @@
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>Tests that ask one cluster and leave it as they found it: running, as a whole.</summary>
+/// <summary>Tests that share one cluster, and leave all of its replicas running.</summary>
 [CollectionDefinition(Name)]
 public sealed class RunningCluster : ICollectionFixture<ClusterUnderTest>
 {

@@ -1,6 +1,6 @@
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>What can be done with a cluster that runs and goes on running.</summary>
+/// <summary>Commands against a cluster that keeps running.</summary>
 [Collection(RunningCluster.Name)]
 public sealed class RunningClusterTests(ClusterUnderTest cluster)
 {
@@ -135,7 +135,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
         Assert.StartsWith("hotstuff: hotstuff.http.port: ", result.FailedWith(2), StringComparison.Ordinal);
     }
 
-    /// <summary>A copy is locked apart: only the other replicas notice it.</summary>
+    /// <summary>A copy of the key file has its own lock, so only the other replicas notice that the key is in use twice.</summary>
     private string CopyOfKey()
     {
         var copy = cluster.File("copy.key");

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace HotStuff.Host.Tests.Terminals;
 
-/// <summary>What draws on a terminal, on a real one.</summary>
+/// <summary>Commands that draw on a terminal, run on a real pseudo-terminal.</summary>
 public sealed partial class CommandsOnTerminalsTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
@@ -76,7 +76,7 @@ public sealed partial class CommandsOnTerminalsTests : IDisposable
         Assert.Contains("1 runs", Plain(result.Succeeded()), StringComparison.Ordinal);
     }
 
-    /// <summary>What stands there without colours and movements of the cursor.</summary>
+    /// <summary>The output without colours and cursor movements.</summary>
     private static string Plain(string output) => Escapes().Replace(output, "").Replace("\r", "", StringComparison.Ordinal);
 
     [GeneratedRegex(@"\x1b\[[0-9;?]*[A-Za-z]|\x1b[=>]", RegexOptions.None, matchTimeoutMilliseconds: 1000)]

@@ -19,7 +19,7 @@ public sealed class DetachedClusterTests : IAsyncLifetime
         using (var terminal = TerminalProcess.Start(80, 24, line))
         {
             await Processes.LineWithAsync(terminal.StandardOutput, "it is up");
-            // As a key of the terminal it ends what runs there, and then the terminal ends.
+            // Ctrl-C interrupts the terminal's foreground program, and then the terminal closes.
             await terminal.StandardInput.WriteAsync('\x03');
             terminal.StandardInput.Close();
             await terminal.WaitForExitAsync().WaitAsync(RunningCluster.Bound);

@@ -11,7 +11,7 @@ internal static class TerminalProcess
         ? null
         : "script(1) of util-linux and /dev/ptmx";
 
-    /// <summary>Starts a line of a shell on a terminal of this size. What is written to its standard input is typed there.</summary>
+    /// <summary>Starts a shell command on a terminal of this size. Its standard input is typed into the terminal.</summary>
     public static TestProcess Start(int columns, int rows, string line)
     {
         var size = string.Create(CultureInfo.InvariantCulture, $"stty cols {columns} rows {rows}");
@@ -31,7 +31,7 @@ internal static class TerminalProcess
         return TestProcess.Start(info);
     }
 
-    /// <summary>Runs one command line to its end and returns what the terminal got.</summary>
+    /// <summary>Runs one command line to completion and returns the terminal's output.</summary>
     public static async Task<ProcessResult> RunAsync(int columns, int rows, params string[] arguments)
     {
         using var process = Start(columns, rows, $"exec hotstuff {string.Join(' ', arguments.Select(word => $"'{word}'"))}");
@@ -41,7 +41,7 @@ internal static class TerminalProcess
     }
 }
 
-/// <summary>A test that needs a pseudo-terminal, and says so where there is none.</summary>
+/// <summary>A test that needs a pseudo-terminal, and is skipped without one.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class TerminalFactAttribute : FactAttribute
 {
@@ -52,7 +52,7 @@ internal sealed class TerminalFactAttribute : FactAttribute
     }
 }
 
-/// <summary>The same with data.</summary>
+/// <summary>The same for a theory.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class TerminalTheoryAttribute : TheoryAttribute
 {
