@@ -12,7 +12,7 @@ using OpenTelemetry.Trace;
 
 namespace HotStuff.Hosting.Tests;
 
-/// <summary>What a host's log, health checks, metrics and traces tell of its replica.</summary>
+/// <summary>How a replica appears in its host's log, health checks, metrics and traces.</summary>
 public sealed class ObservedHostTests : IDisposable
 {
     private readonly TestChain _chain = new();
@@ -116,7 +116,7 @@ public sealed class ObservedHostTests : IDisposable
         return (report.Entries["hotstuff-live"].Status, report.Entries["hotstuff"].Status);
     }
 
-    /// <summary>The names of what was exported with a value.</summary>
+    /// <summary>Collects the names of the metrics that were exported with a value.</summary>
     private sealed class Exported : BaseExporter<Metric>
     {
         private readonly HashSet<string> _metrics = new(StringComparer.Ordinal);

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace HotStuff.Hosting.Tests;
 
-/// <summary>Where settings come from, which of them count, and how problems with them are told.</summary>
+/// <summary>The sources of settings, their precedence, and how problems are reported.</summary>
 public sealed class SettingsTests : IDisposable
 {
     private readonly TestChain _chain = new();

@@ -21,7 +21,7 @@ public sealed class SeveralReplicasTests : IDisposable
         Assert.Equal(7, await Counter.AddAsync(client, 7).WaitAsync(TestChain.Bound));
         Assert.Equal(8, await Counter.AddAsync(hosts[3].Services.GetRequiredService<IHotStuffClient>(), 1).WaitAsync(TestChain.Bound));
 
-        // Every replica tells the others who it is, and never itself.
+        // Every replica authenticates to the others, and never to itself.
         for (var i = 0; i < hosts.Count; i++)
         {
             var log = hosts[i].Services.GetRequiredService<LogLines>();

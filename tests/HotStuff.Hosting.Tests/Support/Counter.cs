@@ -15,10 +15,10 @@ internal sealed class Counter : IStateMachine
 
     private long _value;
 
-    /// <summary>Adds to the counter of a chain, and returns what it is then.</summary>
+    /// <summary>Adds to the counter of a chain, and returns the new value.</summary>
     public static async Task<long> AddAsync(IHotStuffClient client, long number) => Read((await client.SubmitAsync(Bytes(number))).Result);
 
-    /// <summary>Submits the command that no replica survives.</summary>
+    /// <summary>Submits the command that crashes every replica.</summary>
     public static Task CurseAsync(IHotStuffClient client) => client.SubmitAsync(Bytes(Cursed)).AsTask();
 
     public void Apply(ReadOnlySpan<byte> command, IBufferWriter<byte> result)

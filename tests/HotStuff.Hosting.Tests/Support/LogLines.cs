@@ -7,7 +7,7 @@ namespace HotStuff.Hosting.Tests.Support;
 internal sealed record LogLine(
     LogLevel Level, string Category, string Text, Exception? Exception, IReadOnlyList<KeyValuePair<string, object?>> Fields);
 
-/// <summary>Keeps what a host logs.</summary>
+/// <summary>Records a host's log.</summary>
 internal sealed class LogLines : ILoggerProvider
 {
     private readonly ConcurrentQueue<LogLine> _lines = new();

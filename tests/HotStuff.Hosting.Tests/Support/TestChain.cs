@@ -9,7 +9,7 @@ namespace HotStuff.Hosting.Tests.Support;
 /// <summary>The files of a chain on this machine, and hosts for its replicas.</summary>
 internal sealed class TestChain : IDisposable
 {
-    /// <summary>How long anything may take on a busy machine.</summary>
+    /// <summary>The timeout for any operation, generous enough for a busy machine.</summary>
     public static readonly TimeSpan Bound = TimeSpan.FromMinutes(2);
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("hotstuff-test-");
@@ -28,7 +28,7 @@ internal sealed class TestChain : IDisposable
 
     public string KeyFile(int replica) => File($"replica-{replica}.key");
 
-    /// <summary>What a replica's <c>appsettings.json</c> would say. It has no ports for people.</summary>
+    /// <summary>The settings of a replica's <c>appsettings.json</c>, without the ports for operators and browsers.</summary>
     public Dictionary<string, string?> Settings(int replica = 0) => new(StringComparer.OrdinalIgnoreCase)
     {
         ["HotStuff:GenesisFile"] = File("genesis.json"),
