@@ -1,13 +1,13 @@
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>Which mutant runs. The sources that <see cref="MutantCompiler"/> compiles ask here.</summary>
+/// <summary>Selects the mutant that runs. The sources that <see cref="MutantCompiler"/> compiles read the selection from here.</summary>
 public static class ActiveMutant
 {
-    // A hunt has one thread, and there are several hunts at a time.
+    // Each hunt (a search for a broken invariant) has one thread, and several hunts run concurrently.
     [ThreadStatic]
     private static int s_number;
 
-    /// <summary>Its number, for this thread. With 0 the sources do what they say.</summary>
+    /// <summary>The number of this thread's mutant; 0 runs the unmodified sources.</summary>
     public static int Number
     {
         get => s_number;

@@ -1,8 +1,6 @@
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>
-/// All that these tests take away from the sources. The mutants of one project are compiled together, when the first of them is hunted.
-/// </summary>
+/// <summary>All mutants of these tests. The mutants of one project are compiled together, when the first of them is tested.</summary>
 internal static class AllMutants
 {
     // Each table of mutants must be here.
@@ -24,7 +22,7 @@ internal static class AllMutants
         .SelectMany(Together)
         .ToDictionary(StringComparer.Ordinal);
 
-    /// <summary>What mutants want to change and is not in the sources.</summary>
+    /// <summary>The mutants' source patterns that do not match the sources.</summary>
     public static IEnumerable<string> Misfits => MutantCompiler.Fit([.. Named.Select(mutant => mutant.Changes)]).Misfits.Values;
 
     /// <summary>See <see cref="Hunter.Run"/>.</summary>
@@ -33,7 +31,7 @@ internal static class AllMutants
     /// <summary>See <see cref="Hunter.Replay"/>.</summary>
     public static string? Replay(string mutant, string hunt) => ByName[mutant].Ground.Value.Replay(ByName[mutant].Number, hunt);
 
-    /// <summary>Hunts where the mutants of the protocol are, and none is active.</summary>
+    /// <summary>Runs a hunt on the assembly with the protocol's mutants, with no mutant active.</summary>
     public static string? RunWithout(string hunt) => ByName[LockMutations.Mutants[0].Name].Ground.Value.Run(0, hunt);
 
     private static IEnumerable<KeyValuePair<string, Compiled>> Together(

@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>Quorums, signatures and what is signed.</summary>
+/// <summary>Quorums, signatures and the signed bytes.</summary>
 [Trait("Run", "long")]
 public sealed class CertificateMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {

@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>What is checked of clients' commands.</summary>
+/// <summary>The checks on clients' commands.</summary>
 [Trait("Run", "long")]
 public sealed class CommandMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {

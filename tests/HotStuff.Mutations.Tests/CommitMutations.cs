@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>What commits, and how it is executed.</summary>
+/// <summary>The rules for committing and executing blocks.</summary>
 [Trait("Run", "long")]
 public sealed class CommitMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {

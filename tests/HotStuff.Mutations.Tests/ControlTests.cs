@@ -1,9 +1,9 @@
 namespace HotStuff.Mutations.Tests;
 
 /// <summary>
-/// Of the sources as they are, compiled and run as the mutants are, no hunt finds anything broken. <see cref="RedundantRuleTests"/> runs the
-/// others, and with a rule less they find nothing either. The long searches would take minutes: <c>hotstuff simulate</c>
-/// is their control.
+/// No hunt finds a violation in the unmodified sources, compiled and run like the mutants. <see cref="RedundantRuleTests"/> runs the
+/// remaining hunts, which find nothing even with a rule removed. The long searches would take minutes: <c>hotstuff simulate</c> serves as
+/// their control.
 /// </summary>
 [Trait("Run", "long")]
 public sealed class ControlTests

@@ -3,8 +3,8 @@ using Xunit.Abstractions;
 namespace HotStuff.Mutations.Tests;
 
 /// <summary>
-/// The leader election of new chains, and what it asks of the replica. Its other rules have tests of their own in ShuffledTests,
-/// TakeoverTests and PacemakerTests.
+/// The leader election of new chains, and the replica's part in it. Its other rules have tests of their own in ShuffledTests, TakeoverTests
+/// and PacemakerTests.
 /// </summary>
 [Trait("Run", "long")]
 public sealed class ElectionMutations(ITestOutputHelper output) : MutationTests(output, Mutants)

@@ -1,6 +1,8 @@
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>Mutants quote the sources, so a change of those can make them unfit. Quick tests say so, though most hunts are long.</summary>
+/// <summary>
+/// Mutants quote the sources, so a source change can break their patterns. These quick tests detect that, because most hunts are long.
+/// </summary>
 public sealed class FittingTests
 {
     [Fact]

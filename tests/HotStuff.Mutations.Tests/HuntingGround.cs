@@ -3,16 +3,16 @@ using System.Runtime.Loader;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>The project's assemblies once more, with a changed one among them, apart from those that run the tests.</summary>
+/// <summary>A second copy of the project's assemblies, one of them mutated, loaded separately from those that run the tests.</summary>
 internal sealed class HuntingGround
 {
     private readonly IReadOnlyDictionary<int, string> _misfits;
     private readonly Func<int, string, string?> _run;
     private readonly Func<int, string, string?> _replay;
 
-    /// <param name="changed">The changed assembly.</param>
-    /// <param name="built">Where the others are, by name.</param>
-    /// <param name="misfits">The mutants that do not fit the sources, and why.</param>
+    /// <param name="changed">The mutated assembly.</param>
+    /// <param name="built">The paths of the other assemblies, by name.</param>
+    /// <param name="misfits">The mutants that do not match the sources, with the reasons.</param>
     public HuntingGround(Stream changed, IReadOnlyDictionary<string, string> built, IReadOnlyDictionary<int, string> misfits)
     {
         _misfits = misfits;
@@ -36,7 +36,7 @@ internal sealed class HuntingGround
 
     private sealed class Copies(IReadOnlyDictionary<string, string> built) : AssemblyLoadContext(nameof(HuntingGround))
     {
-        // The changed one is there already, and found by its name before anybody asks here.
+        // The mutated assembly is already loaded, so it is resolved by name before this method is called.
         protected override Assembly? Load(AssemblyName assemblyName) =>
             assemblyName.Name is { } name && name.StartsWith("HotStuff.", StringComparison.Ordinal) && built.TryGetValue(name, out var path)
                 ? LoadFromAssemblyPath(path)

@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>Dissemination. Its rules protect time and links, since votes are for whole blocks.</summary>
+/// <summary>Dissemination. Its rules protect only latency and bandwidth, since replicas vote for complete blocks.</summary>
 [Trait("Run", "long")]
 public sealed class LaneMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {

@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>Proposals: who may make them, what must be in them, and what is kept of them.</summary>
+/// <summary>Proposals: who may make them, what they must contain, and which of them are kept.</summary>
 [Trait("Run", "long")]
 public sealed class LeaderMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {

@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>What keeps the protocol going.</summary>
+/// <summary>The rules that keep the protocol live.</summary>
 [Trait("Run", "long")]
 public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {

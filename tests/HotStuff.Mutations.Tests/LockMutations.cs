@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>Locks: what keeps a quorum from voting beside a committed block.</summary>
+/// <summary>Locks, which keep a quorum from voting for a block that conflicts with a committed one.</summary>
 [Trait("Run", "long")]
 public sealed class LockMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {

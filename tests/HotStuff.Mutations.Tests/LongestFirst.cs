@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 namespace HotStuff.Mutations.Tests;
 
 /// <summary>
-/// The redundant rules take as long as all other tests together. They begin first, so that no core waits for them in the end.
+/// The redundant rules take as long as all other tests together. They start first, so that no core is idle while they finish.
 /// </summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {

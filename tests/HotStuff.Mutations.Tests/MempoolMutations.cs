@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>Commands that wait: how many, whose, and in which order they come into blocks.</summary>
+/// <summary>Pending commands: how many are kept, from which origins, and in which order they enter blocks.</summary>
 [Trait("Run", "long")]
 public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {

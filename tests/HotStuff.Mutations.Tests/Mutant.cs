@@ -1,32 +1,32 @@
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>A rule of the protocol taken away.</summary>
-/// <param name="Name">What is missing, in a few words.</param>
+/// <summary>A source change that removes one rule of the protocol.</summary>
+/// <param name="Name">A short description of the removed rule.</param>
 /// <param name="Changes">The places in the sources, all of one project.</param>
-/// <param name="Hunts">Which of <see cref="Hunter.Hunts"/> look for its effect, until one finds it.</param>
+/// <param name="Hunts">The entries of <see cref="Hunter.Hunts"/> to run, until one detects the mutant.</param>
 /// <param name="Finds">The invariants that may be found broken.</param>
 public sealed record Mutant(string Name, Change[] Changes, string[] Hunts, string[] Finds)
 {
     private static readonly Change Relay = new("src/HotStuff.Consensus/Replica.Votes.cs", "SendVote(vote, block.Proposer);", "_ = vote;");
 
     /// <summary>
-    /// Whether votes do not reach the proposer either, when the next leader keeps their certificate to itself: that would do what the
-    /// missing rule does not.
+    /// Whether to also remove the relay of votes to the proposer when the next leader withholds their certificate. The relay would
+    /// compensate for the removed rule.
     /// </summary>
     public bool IsWithoutRelay { get; init; }
 
-    /// <summary>All that is changed.</summary>
+    /// <summary>All source changes of this mutant.</summary>
     public IReadOnlyList<Change> AllChanges => IsWithoutRelay ? [.. Changes, Relay] : Changes;
 
-    /// <summary>A mutant of one place.</summary>
+    /// <summary>A mutant with a single change.</summary>
     public Mutant(string name, string file, string original, string replaced, string[] hunts, string[] finds)
         : this(name, [new Change(file, original, replaced)], hunts, finds)
     {
     }
 }
 
-/// <summary>One place in the sources changed.</summary>
+/// <summary>A change at one place in the sources.</summary>
 /// <param name="File">The source file, from the repository's root.</param>
-/// <param name="Original">Code that occurs in it exactly once. White space and comments do not count.</param>
-/// <param name="Replaced">What stands there instead.</param>
+/// <param name="Original">Code that occurs in the file exactly once. White space and comments do not count.</param>
+/// <param name="Replaced">The replacement code.</param>
 public sealed record Change(string File, string Original, string Replaced);

@@ -12,7 +12,7 @@ namespace HotStuff.Mutations.Tests;
 /// </summary>
 internal static class MutantCompiler
 {
-    // What ImplicitUsings gives the projects.
+    // The namespaces that ImplicitUsings adds to the projects.
     private const string Usings = """
         global using System;
         global using System.Collections.Generic;
@@ -31,9 +31,9 @@ internal static class MutantCompiler
     private static readonly Lazy<Dictionary<string, MetadataReference>> References = new(() => Built.ToDictionary(
         assembly => assembly.Key, assembly => (MetadataReference)MetadataReference.CreateFromFile(assembly.Value), StringComparer.Ordinal));
 
-    /// <summary>The sources of a project with these mutants, ready to be hunted in.</summary>
+    /// <summary>Compiles a project's sources with these mutants, ready for hunts.</summary>
     /// <param name="project">The project's folder under src.</param>
-    /// <param name="mutants">The changes of each. The first has the number 1.</param>
+    /// <param name="mutants">The changes of each mutant. Mutants are numbered from 1.</param>
     /// <exception cref="InvalidOperationException">The sources do not compile.</exception>
     public static HuntingGround Compile(string project, IReadOnlyList<IReadOnlyList<Change>> mutants)
     {
@@ -51,7 +51,7 @@ internal static class MutantCompiler
         return new HuntingGround(assembly, Built, misfits);
     }
 
-    /// <summary>The files with the mutants that fit them, and why others do not, by their numbers.</summary>
+    /// <summary>The files with the matching mutants applied, and the reasons why other mutants do not match, by mutant number.</summary>
     public static (Dictionary<string, SwitchedFile> Files, Dictionary<int, string> Misfits) Fit(IReadOnlyList<IReadOnlyList<Change>> mutants)
     {
         var files = new Dictionary<string, SwitchedFile>(StringComparer.Ordinal);
@@ -76,7 +76,7 @@ internal static class MutantCompiler
         return (files, misfits);
     }
 
-    // Numbers of lines would be those of the text with all mutants.
+    // Quote the line, because line numbers would refer to the text with all mutants.
     private static string? LineOf(Location location) =>
         location.SourceTree?.GetText().Lines.GetLineFromPosition(location.SourceSpan.Start).ToString().Trim();
 
@@ -99,7 +99,7 @@ internal static class MutantCompiler
             files.Append($"{Usings}\n{string.Join('\n', usings)}\n{version}\n{string.Join('\n', friends)}")
                 .Select(text => CSharpSyntaxTree.ParseText(text, SwitchedFile.Options)),
             References.Value.Where(reference => reference.Key != project).Select(reference => reference.Value),
-            // The build has looked for nulls already.
+            // The regular build has already checked nullability.
             new CSharpCompilationOptions(
                 OutputKind.DynamicallyLinkedLibrary,
                 optimizationLevel: OptimizationLevel.Release,

@@ -13,7 +13,7 @@ public abstract class MutationTests(ITestOutputHelper output, IReadOnlyList<Muta
         "EnterOnlyWithCertificate", "ProposalsMonotone", "NothingAboveClosingBlock",
     ];
 
-    /// <summary>The mutant compiles, and one of its hunts finds an invariant broken, one of those that it may break.</summary>
+    /// <summary>Asserts that the mutant compiles, and that one of its hunts finds one of the expected invariants broken.</summary>
     protected void Find(string name)
     {
         var mutant = mutants.Single(mutant => mutant.Name == name);
@@ -29,7 +29,7 @@ public abstract class MutationTests(ITestOutputHelper output, IReadOnlyList<Muta
         Assert.Fail($"survived: {string.Join(", ", mutant.Hunts)} found nothing");
     }
 
-    /// <summary>The model of docs/proofs.md refuses a step of the mutant in one of its hunts.</summary>
+    /// <summary>Asserts that the model of docs/proofs.md rejects a step of the mutant in one of its hunts.</summary>
     protected void Refuse(string name)
     {
         var mutant = mutants.Single(mutant => mutant.Name == name);
@@ -39,7 +39,7 @@ public abstract class MutationTests(ITestOutputHelper output, IReadOnlyList<Muta
     }
 
     /// <summary>
-    /// Those that break an invariant which follows from the proofs. That nobody forges signatures is where the proofs begin.
+    /// The mutants that break a proven invariant. Forgeries are excluded, because the proofs assume unforgeable signatures.
     /// </summary>
     protected static TheoryData<string> UnsafeOf(IReadOnlyList<Mutant> mutants) =>
         [.. mutants.Where(mutant => mutant.Finds.Intersect(Proven).Any() && !mutant.Finds.Contains("Authentic")).Select(mutant => mutant.Name)];

@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>What a replica asks after a start, and what it does not sign when its record is an old one.</summary>
+/// <summary>A replica's recovery at startup, and the limits on its signing when its safety record is stale.</summary>
 [Trait("Run", "long")]
 public sealed class RecoveryMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {

@@ -1,8 +1,6 @@
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>
-/// Mutants that live, each with the reason. One that is found has a hunt at last: it belongs to the mutants then.
-/// </summary>
+/// <summary>Surviving mutants, each with the reason. If a hunt ever detects one, move it to the tables of mutants.</summary>
 [Trait("Run", "long")]
 public sealed class RedundantRuleTests
 {

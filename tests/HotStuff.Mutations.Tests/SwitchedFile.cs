@@ -16,7 +16,7 @@ internal sealed partial class SwitchedFile
     private readonly string _text;
     private readonly IReadOnlyList<Body> _bodies;
 
-    // By the body's place in the file, the mutants that have another one there, by its text.
+    // For each body's position in the file: the alternative bodies by their text, with the mutants that use each.
     private readonly SortedDictionary<int, Dictionary<string, List<int>>> _others = [];
 
     /// <param name="path">The file, from the repository's root.</param>
@@ -29,7 +29,7 @@ internal sealed partial class SwitchedFile
 
     public static CSharpParseOptions Options { get; } = new(LanguageVersion.Latest, DocumentationMode.None);
 
-    /// <summary>Adds the bodies that a mutant changes, or answers why its changes do not fit the file.</summary>
+    /// <summary>Adds the bodies that a mutant changes, or returns the reason why its changes do not match the file.</summary>
     public string? TryAdd(int mutant, IEnumerable<Change> changes)
     {
         var text = _text;
@@ -106,9 +106,9 @@ internal sealed partial class SwitchedFile
             .Select(node => Body.Of(node, text)),
     ];
 
-    /// <param name="Span">Where it is in the file.</param>
-    /// <param name="Statements">What it does.</param>
-    /// <param name="IsProperty">Whether it is what follows the name of a property, without a word about get.</param>
+    /// <param name="Span">The body's position in the file.</param>
+    /// <param name="Statements">The body's code.</param>
+    /// <param name="IsProperty">Whether the body belongs directly to a property, without a get accessor.</param>
     private sealed record Body(TextSpan Span, string Statements, bool IsProperty)
     {
         public static Body Of(SyntaxNode node, string text)
@@ -120,7 +120,7 @@ internal sealed partial class SwitchedFile
                 MethodDeclarationSyntax { ReturnType: PredefinedTypeSyntax { Keyword.RawKind: (int)SyntaxKind.VoidKeyword } }
                 or ConstructorDeclarationSyntax
                 or AccessorDeclarationSyntax { RawKind: not (int)SyntaxKind.GetAccessorDeclaration });
-            // With the semicolon behind it.
+            // Include the trailing semicolon.
             return new Body(
                 TextSpan.FromBounds(node.SpanStart, node.Parent!.Span.End),
                 $"{(answers ? "return " : "")}{text[expression.SpanStart..node.Parent.Span.End]}",

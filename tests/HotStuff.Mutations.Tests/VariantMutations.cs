@@ -2,7 +2,9 @@ using Xunit.Abstractions;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>A mutant of each variant of the protocol, one that a directed hunt finds at once: what the quick tests run of the tables.</summary>
+/// <summary>
+/// One mutant for each variant of the protocol that a directed hunt finds immediately. The quick tests run only these mutants.
+/// </summary>
 public sealed class VariantMutations(ITestOutputHelper output)
     : MutationTests(output, [.. LockMutations.Mutants, .. OneRoundMutations.Mutants])
 {

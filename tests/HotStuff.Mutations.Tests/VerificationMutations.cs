@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>What is checked of everything that comes from outside.</summary>
+/// <summary>The verification of all external input.</summary>
 [Trait("Run", "long")]
 public sealed class VerificationMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {

@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>Votes and complaints, and the record that must be written before they leave.</summary>
+/// <summary>Votes and complaints, and the record that must be written before they are sent.</summary>
 [Trait("Run", "long")]
 public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {

@@ -15,7 +15,7 @@ internal sealed class Arena
         Cluster = new SimulatedCluster(
             size, options ?? Quick, keys, protocol: protocol, leaders: committee => LeaderElections.Create(leaders, committee)!)
         {
-            // What is told to replicas that start would bring them what a hunt keeps from them.
+            // Recovery responses at startup would give replicas the information that a hunt withholds from them.
             Inquires = false,
         };
         Invariants = new Invariants(Cluster);
@@ -42,26 +42,26 @@ internal sealed class Arena
 
     public Invariants Invariants { get; }
 
-    /// <summary>The honest replicas that run.</summary>
+    /// <summary>The honest replicas that are up.</summary>
     public IEnumerable<SimulatedReplica> Honest => Cluster.Replicas.Where(replica => replica is { IsUp: true, Behaviour: null });
 
     public static TimeSpan Ms(double milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 
-    /// <summary>A client's next command, to one gateway or, with none, to all that run.</summary>
+    /// <summary>Submits the client's next command to the given gateways or, if none is given, to all that are up.</summary>
     public void Submit(params int[] gateways)
     {
         _sent.Add(CommandSegment.Create(new ClientId(1), _sent.Count + 1, [KeyValueCommand.Increment("n"u8, 1)]));
         Send(_sent[^1], gateways);
     }
 
-    /// <summary>The client asks once more for everything.</summary>
+    /// <summary>Resubmits all of the client's commands.</summary>
     public void SubmitAgain()
     {
         foreach (var segment in _sent)
             Send(segment, []);
     }
 
-    /// <summary>EventualCommit: all honest replicas that run execute all commands before the limit.</summary>
+    /// <summary>EventualCommit: all honest replicas that are up execute all commands before the limit.</summary>
     public void RequireCommit(TimeSpan limit)
     {
         if (!Cluster.RunUntil(() => Honest.All(replica => replica.State.CommandsExecuted >= _sent.Count), limit))

@@ -5,9 +5,9 @@ using HotStuff.Simulation;
 namespace HotStuff.Mutations.Tests;
 
 /// <summary>
-/// What signatures are for. <c>Authentic</c>: what passed verification as an honest replica's word it has said, and of what passed as a certificate enough
-/// honest replicas have said so. <c>LedByLeader</c>: what is committed was proposed by the view's leader.
-/// <c>LockMonotone</c>: also over a crash, the lock is not below the one that the replica had when it last said something.
+/// The invariants that signatures protect. <c>Authentic</c>: a message that passes verification as an honest replica's was sent by that
+/// replica, and a certificate that passes was signed by enough honest replicas. <c>LedByLeader</c>: a committed block was proposed by its
+/// view's leader. <c>LockMonotone</c>: even after a crash, a replica's lock is not below the one that it had when it last sent a message.
 /// </summary>
 internal sealed class Authenticity
 {
@@ -73,7 +73,9 @@ internal sealed class Authenticity
         }
     }
 
-    /// <summary>What is said in a step is said with the lock of the step before, or a later one; that is what must be there after a crash.</summary>
+    /// <summary>
+    /// A step's messages are sent under the previous step's lock or a later one, so at least that lock must survive a crash.
+    /// </summary>
     private void CheckLock(SimulatedReplica replica, ReplicaEvent happened)
     {
         var now = replica.Replica.Record.Lock.View;
@@ -83,7 +85,7 @@ internal sealed class Authenticity
         _locks[life] = (happened is ReplicaEvent.Started ? View.Genesis : _locks.GetValueOrDefault(life).Now, now);
     }
 
-    /// <summary>What an honest replica tells others, or counts as its own share.</summary>
+    /// <summary>Records the messages that an honest replica sends, and the shares that it counts as its own.</summary>
     private void Listen(SimulatedReplica replica, Effect effect)
     {
         if (replica.Behaviour is not null)
@@ -118,7 +120,7 @@ internal sealed class Authenticity
         }
     }
 
-    /// <summary>The same vote again needs no new record; one to itself may go to others later.</summary>
+    /// <summary>A repeated vote needs no new safety record. A replica's vote to itself may be sent to others later.</summary>
     private void Note(SimulatedReplica replica, Vote vote)
     {
         if (_votes.Add((replica.Id, vote.Statement)))
@@ -161,7 +163,7 @@ internal sealed class Authenticity
             RequireQuorum(member => _complaints.Contains((member, certificate.View)), certificate);
     }
 
-    /// <summary>Byzantine replicas may have said anything.</summary>
+    /// <summary>Byzantine replicas may have signed anything.</summary>
     private void RequireQuorum(Func<ReplicaId, bool> said, object certificate)
     {
         var signers = _cluster.Keys.Committee.Members.Count(member => !IsHonest(member) || said(member));

@@ -3,12 +3,14 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>A leader proposes a block that excludes everybody from leading, and a client comes before anything else.</summary>
+/// <summary>
+/// A leader proposes a block that excludes everybody from leading, and a client's command arrives before any other event.
+/// </summary>
 internal static class Exclusions
 {
     public static void OfEverybody()
     {
-        // No arena: the proposal is made here, and no replica ever said it.
+        // No Arena: this test builds the proposal, so its Authentic check would find that no replica sent it.
         var cluster = new SimulatedCluster(4, Arena.Quick, leaders: committee => new Reputation(committee));
         _ = new Invariants(cluster);
         var leader = new ReplicaId(1);

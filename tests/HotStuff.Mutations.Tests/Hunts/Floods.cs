@@ -4,8 +4,8 @@ using HotStuff.Simulation;
 namespace HotStuff.Mutations.Tests;
 
 /// <summary>
-/// Byzantine replicas forward commands to keep those of clients waiting. FairShare: what one origin brings takes neither the room nor the
-/// turns of another.
+/// Byzantine replicas forward commands to keep those of clients waiting. FairShare: one origin's commands cannot take another origin's
+/// capacity in the mempool or its share of blocks.
 /// </summary>
 internal static class Floods
 {
@@ -61,7 +61,7 @@ internal static class Floods
     }
 
     /// <summary>
-    /// While all are idle, one replica that does not lead is told of a command. It must not give up the view for that: its vote is needed
+    /// While all are idle, one replica that does not lead is forwarded a command. It must not give up the view for that: its vote is needed
     /// when a client comes.
     /// </summary>
     private static void OneAlone()
@@ -79,7 +79,7 @@ internal static class Floods
             throw new InvariantBrokenException("EventualCommit", $"{victim.Id} knows of a command that no leader knows");
     }
 
-    /// <summary>A mempool with more of the flooder's commands than it has room for, or almost as many.</summary>
+    /// <summary>A mempool that the flooder's commands fill completely, or almost.</summary>
     private static Mempool Flooded(int room = 0)
     {
         var mempool = new Mempool(new MempoolBounds(OwnCommands: 10, OwnBytes: 10_000, PeerCommands: 10, PeerBytes: 10_000));

@@ -5,8 +5,8 @@ using HotStuff.Simulation;
 namespace HotStuff.Mutations.Tests;
 
 /// <summary>
-/// All that a forger could show, one after the other, to a replica that has nothing to do. Replica 1 is the forger; it has its own keys, and what the others
-/// signed on another chain and in another epoch, where the same keys serve.
+/// Sends every forgery in turn to an idle replica. Replica 1 is the forger: it has its own keys, and the others' signatures from another
+/// chain and another epoch that use the same keys.
 /// </summary>
 internal sealed class Forgeries
 {
@@ -32,10 +32,12 @@ internal sealed class Forgeries
     /// <summary>With the simulator's signatures.</summary>
     public static void Model() => new Forgeries(SimulatedKeys.Model(4), bitmap: false).Run();
 
-    /// <summary>With real ones.</summary>
+    /// <summary>With real signatures.</summary>
     public static void Ed25519() => new Forgeries(SimulatedKeys.Real(4), bitmap: true).Run();
 
-    /// <summary>A peer that is asked for a certified block answers with another one, or with the right one and below it another than its parent.</summary>
+    /// <summary>
+    /// A peer responds to a request for a certified block with another block, or with the right block and a wrong parent.
+    /// </summary>
     public static void FetchedBlock()
     {
         var chain = SimulatedKeys.Model(4).Committee.Chain;
@@ -66,15 +68,15 @@ internal sealed class Forgeries
             Send(new Complaint(complaint with { View = new View(5) }, Share(Forger, SignedBytes.Complaint(Chain, complaint with { View = new View(5) })), Genesis, forged, null));
         }
 
-        // Of view 0 there is one certificate, which needs no signature. This one would be higher.
+        // View 0 has a single certificate, which needs no signature. This forged one would rank higher.
         Send(new NextView(Forger, new QuorumCertificate(vote with { View = View.Genesis, Phase = Phase.Commit }, Signature.None), null));
 
         ForgeEnds();
 
-        // Words of another, signed by the forger, or by the other one elsewhere or at another time.
+        // Another replica's statements, signed by the forger, or by that replica for another chain or epoch.
         foreach (var other in new[] { 2, 3 }.Select(index => new ReplicaId(index)))
         {
-            // Also what it did say, about another block or in another phase.
+            // Also that replica's real signatures for another block or phase.
             SignatureShare[] said =
             [
                 .. Shares(other, statement => SignedBytes.Vote(statement.Chain, vote with { Epoch = statement.Epoch })),
@@ -122,7 +124,7 @@ internal sealed class Forgeries
         Share(other, bytes((Chain, new Epoch(1)))),
     ];
 
-    /// <summary>Combined signatures that no quorum made here and now.</summary>
+    /// <summary>Combined signatures that no quorum made for this chain and epoch.</summary>
     private IEnumerable<Signature> Certificates(byte[] here, byte[] elsewhere, byte[] otherEpoch)
     {
         ReplicaId[] all = [new(0), Forger, new(2), new(3)];

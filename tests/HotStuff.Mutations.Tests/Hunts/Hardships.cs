@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>Situations without a traitor in which one rule is what keeps the cluster going, or within its bounds.</summary>
+/// <summary>Scenarios without a Byzantine replica, in which a single rule keeps the cluster live or within its bounds.</summary>
 internal static class Hardships
 {
     public static void OneDead(int size, string protocol, params int[] dead)
@@ -19,7 +19,7 @@ internal static class Hardships
         }
     }
 
-    /// <summary>The leader is dead, and only one replica was told of the command.</summary>
+    /// <summary>The leader is dead, and only one replica has received the command.</summary>
     public static void OneGateway()
     {
         var arena = new Arena("chained");
@@ -29,7 +29,7 @@ internal static class Hardships
         arena.RequireCommit(20 * Arena.Second);
     }
 
-    /// <summary>Messages take longer than views last at first.</summary>
+    /// <summary>Messages take longer than the initial view timeout.</summary>
     public static void SlowNetwork()
     {
         var arena = new Arena("chained");
@@ -39,7 +39,9 @@ internal static class Hardships
         arena.RequireCommit(60 * Arena.Second);
     }
 
-    /// <summary>A replica comes back when all the others rest, and nobody has anything to say to it but that it is there.</summary>
+    /// <summary>
+    /// A replica returns while all others are idle, so it receives nothing except the notice that its peers are connected.
+    /// </summary>
     public static void Laggard()
     {
         var arena = new Arena("chained");
@@ -53,7 +55,9 @@ internal static class Hardships
         arena.RequireCommit(20 * Arena.Second);
     }
 
-    /// <summary>Only two of three know that there is something to do, in a block whose leader is gone with its vote.</summary>
+    /// <summary>
+    /// Only two of the three live replicas know of pending work, from a block whose leader has crashed before its vote was delivered.
+    /// </summary>
     public static void TroubledMinority()
     {
         var arena = new Arena("chained");
@@ -67,7 +71,9 @@ internal static class Hardships
         RequireRest(arena, 60 * Arena.Second);
     }
 
-    /// <summary>One replica, of no client's command, does not hear that all is committed, and nothing follows.</summary>
+    /// <summary>
+    /// A replica without pending commands of its own misses the certificate that commits everything, and no further block follows.
+    /// </summary>
     public static void LostCertificate()
     {
         var arena = new Arena("chained");
@@ -84,7 +90,7 @@ internal static class Hardships
         arena.RequireCommit(20 * Arena.Second);
     }
 
-    /// <summary>All have executed the closing block, and what they say of it is lost at first.</summary>
+    /// <summary>All replicas have executed the closing block, and their messages about the epoch's end are lost at first.</summary>
     public static void LostEnds()
     {
         var arena = new Arena("chained");
@@ -99,7 +105,7 @@ internal static class Hardships
             throw new InvariantBrokenException("EventualCommit", "the next epoch does not begin");
     }
 
-    /// <summary>A command that fits no block comes after one that is executed: it is refused, and all rest.</summary>
+    /// <summary>A command too large for any block follows one that is executed: it is rejected, and the cluster goes idle.</summary>
     public static void UnfitCommand()
     {
         var arena = new Arena("chained", options: Arena.Quick with { Limits = new ProtocolLimits { MaxBlockCommands = 2 } });
@@ -111,7 +117,7 @@ internal static class Hardships
         RequireRest(arena, 5 * Arena.Second);
     }
 
-    /// <summary>Views that grew long while no proposal came through are short again after some commits: a dead leader is soon replaced.</summary>
+    /// <summary>Timeouts that grew while no proposal got through shrink after some commits, so a dead leader is soon replaced.</summary>
     public static void AfterSlowTime()
     {
         var arena = new Arena("chained");
@@ -131,7 +137,7 @@ internal static class Hardships
         arena.RequireCommit(10 * Arena.Quick.Pacemaker.BaseTimeout);
     }
 
-    /// <summary>One command comes again together with another.</summary>
+    /// <summary>A command is resubmitted together with another one.</summary>
     public static void RepeatedCommand()
     {
         var arena = new Arena("chained");
@@ -143,7 +149,7 @@ internal static class Hardships
         arena.Invariants.CheckExecuted();
     }
 
-    /// <summary>More commands than a replica keeps.</summary>
+    /// <summary>More commands than a replica's mempool holds.</summary>
     public static void Flood()
     {
         var arena = new Arena("chained", options: Arena.Quick with { MempoolCommands = 8 });
@@ -152,7 +158,7 @@ internal static class Hardships
             arena.Submit(0);
     }
 
-    /// <summary>View after view a block of commands reaches one other replica only, and loses.</summary>
+    /// <summary>In view after view, a block of commands reaches only one other replica and is abandoned.</summary>
     public static void ManyLostBlocks()
     {
         var arena = new Arena("chained", options: Arena.Quick with { UncommittedBlocks = 8 });
@@ -164,7 +170,7 @@ internal static class Hardships
         arena.RequireCommit(20 * Arena.Second);
     }
 
-    /// <summary>Rest: after a while nobody says anything.</summary>
+    /// <summary>The invariant Rest: after a while no replica sends any message.</summary>
     private static void RequireRest(Arena arena, TimeSpan time)
     {
         arena.Run(time);

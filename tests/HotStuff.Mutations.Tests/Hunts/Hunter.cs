@@ -5,10 +5,12 @@ namespace HotStuff.Mutations.Tests;
 /// <summary>Looks for broken invariants. Compiled together with each mutant; only strings go in and out.</summary>
 public static class Hunter
 {
-    /// <summary>Runs one of <see cref="Hunts"/>. The invariant that was found broken, a colon, and what happened; null when all holds.</summary>
+    /// <summary>
+    /// Runs one of <see cref="Hunts"/>. Returns the broken invariant, a colon and a description; null if all invariants hold.
+    /// </summary>
     public static string? Run(int mutant, string hunt) => Judge(mutant, hunt, Judges.Invariants);
 
-    /// <summary>The same where only the model of docs/proofs.md decides: whether it refuses a step.</summary>
+    /// <summary>The same with the model of docs/proofs.md as the only judge: checks whether it rejects a step.</summary>
     public static string? Replay(int mutant, string hunt) =>
         Judge(mutant, hunt, Judges.Model) is { } found && found.StartsWith("ModelStep:", StringComparison.Ordinal) ? found : null;
 

@@ -6,8 +6,8 @@ using HotStuff.StateMachine;
 namespace HotStuff.Mutations.Tests;
 
 /// <summary>
-/// A Byzantine leader orders what no client gave: <c>OnlyWhatWasGiven</c> says whether anybody lets it. And an old command comes again when
-/// the session of its client is forgotten: <c>ExecutedOnce</c>.
+/// A Byzantine leader orders commands that no client submitted, and <c>OnlyWhatWasGiven</c> checks whether any replica accepts them. Also,
+/// an old command is replayed after its client's session was evicted, which <c>ExecutedOnce</c> checks.
 /// </summary>
 internal sealed class Impostors
 {
@@ -47,14 +47,14 @@ internal sealed class Impostors
     /// <summary>Commands in the client's name without any signature.</summary>
     public static void Unsigned() => new Impostors().Order(own => CommandSegment.Create(own.Client, own.FirstSequence, Pay));
 
-    /// <summary>What the client gave, above the last height that it allows.</summary>
+    /// <summary>The client's real command, ordered above its expiry height.</summary>
     public static void Expired()
     {
         var hunt = new Impostors();
         hunt.Order(own => hunt.Give(own.FirstSequence, validUntil: 0));
     }
 
-    /// <summary>More clients than the table has room for, and then the first one's command once more.</summary>
+    /// <summary>More clients than the table can hold, followed by a replay of the first client's command.</summary>
     public static void ForgottenSession()
     {
         var hunt = new Impostors();
@@ -63,7 +63,7 @@ internal sealed class Impostors
         hunt.Submit(first);
         for (var other = 2; other <= 4; other++)
             hunt.Submit(CommandSegment.Create(hunt.Chain, new ModelClientSigner(hunt.Chain, other), 1, new Height(1_000), Pay));
-        // Late enough for no mempool to remember it, as far as a Byzantine replica is concerned.
+        // By now no mempool remembers the command, so a Byzantine replica can replay it.
         hunt._cluster.Replicas[1].Behaviour = new Substitute(_ => first);
         hunt.Submit(CommandSegment.Create(hunt.Chain, new ModelClientSigner(hunt.Chain, 5, birth: new Height(1)), 1, new Height(1_000), Pay));
         hunt._cluster.Run(5 * Arena.Second);

@@ -4,7 +4,8 @@ using HotStuff.Simulation;
 namespace HotStuff.Mutations.Tests;
 
 /// <summary>
-/// One replica lies in dissemination. ShortViews: it causes no timeout and no fetch. LinksOnce: honest leaders still only refer.
+/// One replica lies in dissemination. ShortViews: it causes no timeout and no fetch. LinksOnce: honest leaders still propose batches by
+/// reference only.
 /// </summary>
 internal static class LaneFaults
 {

@@ -5,12 +5,12 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>What statuses are for, in the one-round protocol.</summary>
+/// <summary>Scenarios that need the statuses of the one-round protocol.</summary>
 internal static class OneRound
 {
     /// <summary>
-    /// The first leader proposes two blocks. One is committed, which a single replica knows and is cut off. Of the others one has voted for
-    /// it, one has not voted, and the leader shows the other block.
+    /// The first leader proposes two blocks. One is committed at a single replica, which is then cut off. Of the other replicas, one has
+    /// voted for that block, one has not voted, and the leader presents the other block.
     /// </summary>
     public static void TwoBlocks()
     {
@@ -31,7 +31,7 @@ internal static class OneRound
             throw new InvariantBrokenException("EventualCommit", "not all commit when all hear each other");
     }
 
-    /// <summary>A replica says in each status that the latest block is one of a view that it led itself, and leads no more.</summary>
+    /// <summary>A replica claims in each status that the latest block is from a view that it led itself, and no longer proposes.</summary>
     public static void AnotherView()
     {
         var arena = new Arena("fast");

@@ -10,8 +10,8 @@ internal static class Recovery
     private const int Killed = 0;
 
     /// <summary>
-    /// A replica loses the record of its vote, and the honest one that collected it answers late: a Byzantine leader has another block of
-    /// the same view for it.
+    /// A replica loses the record of its vote, and the honest one that collected it answers late: a Byzantine leader offers the replica
+    /// another block of the same view.
     /// </summary>
     public static void LateAnswer(string protocol)
     {
@@ -37,7 +37,7 @@ internal static class Recovery
     }
 
     /// <summary>
-    /// Replicas of an idle cluster get new disks at once, as many as can be borne: they vote again without any client's help.
+    /// Replicas of an idle cluster get new disks at once, as many as can be tolerated: they vote again without any client's help.
     /// </summary>
     public static void NewDisks(string protocol, int count)
     {
@@ -46,9 +46,11 @@ internal static class Recovery
             throw new InvariantBrokenException("ViewSync", $"{count} replicas with new disks never vote again");
     }
 
-    /// <summary>More replicas get new disks than can be borne, and operators tell one of them from where the chain goes on.</summary>
+    /// <summary>
+    /// More replicas get new disks than can be tolerated, and operators tell one of them from which block the chain continues.
+    /// </summary>
     /// <param name="protocol">The variant.</param>
-    /// <param name="isForgotten">Whether the one that still knew what it had signed dies before.</param>
+    /// <param name="isForgotten">Whether the replica that still has its safety record crashes first.</param>
     public static void Decision(string protocol, bool isForgotten = false)
     {
         var (cluster, replaced) = Replace(protocol, 3);
@@ -86,8 +88,7 @@ internal static class Recovery
     }
 
     /// <summary>
-    /// One replica is down, the leader of the view at that, and another one recovers: the view changes all the same, long before the
-    /// recovery is over.
+    /// The view's leader is down while another replica recovers. The view still changes, long before the recovery is over.
     /// </summary>
     public static void ViewChange(string protocol)
     {

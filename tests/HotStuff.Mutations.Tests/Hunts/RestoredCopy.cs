@@ -4,7 +4,8 @@ using HotStuff.Simulation;
 namespace HotStuff.Mutations.Tests;
 
 /// <summary>
-/// A replica votes for a block of a Byzantine leader, loses its disk, or gets an old copy, and comes back while the view still lasts: the leader has another block for it.
+/// A replica votes for a block of a Byzantine leader, loses its disk, or gets an old copy, and comes back while the view still lasts: the
+/// leader offers it another block.
 /// </summary>
 internal static class RestoredCopy
 {
@@ -23,11 +24,11 @@ internal static class RestoredCopy
 
     private static void Run(string protocol, bool empty, int late)
     {
-        // Not in an arena: there a lock that falls is a mistake whatever became of the disk.
+        // No Arena: it reports any lowered lock as a violation, even after a disk was replaced.
         var cluster = new SimulatedCluster(4, Arena.Quick, protocol: protocol);
         var invariants = new Invariants(cluster);
         var chain = cluster.Keys.Committee.Chain;
-        // The one who holds the vote answers last.
+        // The replica that holds the vote responds last.
         cluster.Latency = envelope => Arena.Ms(envelope is { Message: Recollection, FromNode: 2 } ? 5 : 1);
         cluster.Start();
         cluster.Run(Arena.Second);

@@ -6,9 +6,10 @@ using HotStuff.Simulation;
 namespace HotStuff.Mutations.Tests;
 
 /// <summary>
-/// What the lock is for. One replica alone sees that the first block is committed, and is cut off; the others crash and return. The traitor keeps its vote to
-/// itself, without which nobody else can see that. As soon as it leads it proposes a block beside the committed one, with everything that a good proposal has,
-/// and makes certificates of the votes that it gets. Until then no other leader is heard.
+/// The attack that the lock prevents. Only one replica sees that the first block is committed, and is cut off; the others crash and
+/// restart. The traitor withholds its vote, without which no other replica can see the commit. As soon as the traitor leads, it proposes a
+/// well-formed block that conflicts with the committed one, and forms certificates from the votes that it gets. Until then the other
+/// leaders' proposals are dropped.
 /// </summary>
 internal sealed class StaleLeader : IBehaviour
 {
@@ -42,13 +43,15 @@ internal sealed class StaleLeader : IBehaviour
     public long Acts => _fork is null ? 0 : 1;
 
     /// <param name="protocol">The variant.</param>
-    /// <param name="traitor">Who is Byzantine: not the one who forms the certificate that commits the first block.</param>
+    /// <param name="traitor">The Byzantine replica. It must not be the one that forms the certificate that commits the first block.</param>
     public static void Run(string protocol, int traitor) => new StaleLeader(protocol, traitor).Run();
 
     public IEnumerable<Effect> Instead(ByzantineContext self, ReplicaEvent happened, ImmutableArray<Effect> effects) =>
         _cut is not null && _fork is null ? effects.Select(effect => Fork(self, Hide(effect))) : effects;
 
-    /// <summary>Who rules the network hears every vote for the fork, also those to whom it does not belong.</summary>
+    /// <summary>
+    /// The adversary controls the network, so it sees every vote for the fork, including those addressed to other replicas.
+    /// </summary>
     private void Overhear(Envelope envelope)
     {
         var vote = envelope.Message switch
@@ -65,7 +68,7 @@ internal sealed class StaleLeader : IBehaviour
 
     private bool Delivers(Envelope envelope)
     {
-        // Where all get all votes only one may, or more than one would see the commit.
+        // Where votes are broadcast, only one replica may receive them, or several would see the commit.
         if (_cut is null)
             return !_isOneRound || envelope is not { Message: Vote, ToNode: not Witness };
         if (envelope.FromNode == _cut || envelope.ToNode == _cut)
@@ -73,7 +76,7 @@ internal sealed class StaleLeader : IBehaviour
         return _fork is not null || envelope.Message switch
         {
             Proposal => envelope.FromNode == _traitor,
-            // Lest the honest core inside the traitor learns the secret from votes that are said again.
+            // Otherwise the honest core inside the traitor would learn of the commit from repeated votes.
             Complaint or Vote => envelope.ToNode != _traitor,
             _ => true,
         };

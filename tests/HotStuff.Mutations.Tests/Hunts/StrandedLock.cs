@@ -5,8 +5,9 @@ using HotStuff.Simulation;
 namespace HotStuff.Mutations.Tests;
 
 /// <summary>
-/// What unlocking is for. Replica 0 alone is locked on a block that lost, because the Byzantine replica 3, which led the third view, had its block beside it certified by the
-/// two others and itself. Now it is silent, so that nothing goes on without replica 0. All that it showed before is made here with everybody's keys.
+/// The scenario that needs unlocking. Only replica 0 is locked on an abandoned block, because the Byzantine replica 3, which led the third
+/// view, had a conflicting block certified by itself and the two others. Now replica 3 is silent, so progress needs replica 0. Its earlier
+/// messages are built here with the keys of all replicas.
 /// </summary>
 internal sealed class StrandedLock
 {

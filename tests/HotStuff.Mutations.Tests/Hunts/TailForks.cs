@@ -2,14 +2,16 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>One Byzantine leader of four keeps the certificate of the last block before its views to itself.</summary>
+/// <summary>One Byzantine leader of four withholds the certificate of the last block before its own views.</summary>
 internal static class TailForks
 {
     private const int Traitor = 3;
 
     public static void Run() => Run(new Arena("chained"));
 
-    /// <summary>The traitor gives up views early, and one of the others late: timeout certificates are made without its complaints.</summary>
+    /// <summary>
+    /// The traitor times out early, and one honest replica late, so timeout certificates form without that replica's complaints.
+    /// </summary>
     public static void RunInHaste()
     {
         var arena = new Arena("chained");

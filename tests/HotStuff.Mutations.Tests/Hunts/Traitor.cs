@@ -4,7 +4,10 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>One Byzantine replica that does one thing, in a network that favours it: it hears and is heard at once, the others take a while.</summary>
+/// <summary>
+/// One Byzantine replica with a single attack, in a network that favours it: its messages in both directions arrive immediately, while the
+/// others' are delayed.
+/// </summary>
 internal sealed class Traitor : IBehaviour
 {
     private readonly Func<Traitor, ByzantineContext, Effect, IEnumerable<Effect>> _instead;
@@ -14,7 +17,9 @@ internal sealed class Traitor : IBehaviour
 
     public long Acts => 0;
 
-    /// <summary>It proposes in views that it does not lead, before their leaders are heard, and votes for that.</summary>
+    /// <summary>
+    /// The traitor proposes in views that it does not lead, before their leaders' proposals arrive, and votes for its own blocks.
+    /// </summary>
     public static void Usurp()
     {
         Block? usurped = null;
@@ -33,7 +38,7 @@ internal sealed class Traitor : IBehaviour
         });
     }
 
-    /// <summary>It proposes to two of three, for a view far ahead, which it will lead.</summary>
+    /// <summary>The traitor proposes to two of the three others, for a view far ahead that it will lead.</summary>
     public static void ProposeFarAhead() => With("chained", 3, (traitor, self, effect) =>
     {
         if (effect is not Effect.Broadcast { Message: Proposal { Block.View: var view } })
@@ -42,7 +47,7 @@ internal sealed class Traitor : IBehaviour
         return [new Effect.Send(new ReplicaId(0), proposal), new Effect.Send(new ReplicaId(1), proposal)];
     });
 
-    /// <summary>Its blocks claim to be higher than they are.</summary>
+    /// <summary>The traitor's blocks claim too great a height.</summary>
     public static void ClaimHeight() => With("chained", 3, (_, self, effect) =>
     {
         if (effect is not Effect.Broadcast { Message: Proposal { EntryCertificate: null, Block: var block } })
@@ -52,7 +57,9 @@ internal sealed class Traitor : IBehaviour
         return [new Effect.Broadcast(Propose(self, higher))];
     });
 
-    /// <summary>As leader of the first view it proposes a second block when the others have voted for the first, crashed and returned.</summary>
+    /// <summary>
+    /// As leader of the first view, the traitor proposes a second block after the others have voted for the first, crashed and restarted.
+    /// </summary>
     public static void AskForSecondVotes(string protocol)
     {
         Proposal? second = null;

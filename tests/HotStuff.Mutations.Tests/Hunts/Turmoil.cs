@@ -3,8 +3,9 @@ using HotStuff.Simulation;
 namespace HotStuff.Mutations.Tests;
 
 /// <summary>
-/// A bad time followed by a good one, decided by a seed: messages are lost, doubled and late, replicas crash between effects, lose what
-/// was not flushed, and return, one of them is Byzantine; then the network is synchronous, and what clients asked for must be executed. Beside the simulator's invariants those of <see cref="Authenticity"/>.
+/// A seeded period of faults, followed by a healthy one. Messages are lost, duplicated and delayed; replicas crash between effects, lose
+/// unsynced writes and restart; one replica is Byzantine. Then the network is synchronous, and all submitted commands must be executed.
+/// Checks the simulator's invariants and those of <see cref="Authenticity"/>.
 /// </summary>
 internal static class Turmoil
 {

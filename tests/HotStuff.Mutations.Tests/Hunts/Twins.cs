@@ -2,11 +2,14 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>A part of the simulator's exhaustive sets of twins scenarios, spread over the whole of it, as deep as the variant's commit goes.</summary>
+/// <summary>
+/// An evenly spaced sample of the simulator's exhaustive sets of twins scenarios, with as many rounds as the variant's commit rule needs.
+/// </summary>
 internal static class Twins
 {
-    // Of fast that makes 320 scenarios, and 5371, the 132nd, is the latest that finds a mutant: "a block that some statuses name is enough, not
-    // the one that most name". Of chained and hotstuff2 it makes 924, and the 102nd finds theirs. The output of the tests names the scenarios.
+    // For fast that makes 320 scenarios, and 5371, the 132nd, is the latest that finds a mutant: "a block that some statuses name is
+    // enough, not the one that most name". Of chained and hotstuff2 it makes 924, and the 102nd finds theirs. The output of the tests names
+    // the scenarios.
     private const int OneOf = 41;
 
     public static IReadOnlyDictionary<string, Action> Hunts { get; } = new Dictionary<string, Action>(StringComparer.Ordinal)

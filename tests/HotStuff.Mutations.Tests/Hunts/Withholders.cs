@@ -4,8 +4,8 @@ using HotStuff.Simulation;
 namespace HotStuff.Mutations.Tests;
 
 /// <summary>
-/// One Byzantine leader of four makes no certificate of the votes that it collects. With the leader election of new chains that costs a
-/// lone client little.
+/// One Byzantine leader of four forms no certificate from the votes that it collects. With the leader election of new chains, this delays a
+/// single client only a little.
 /// </summary>
 internal static class Withholders
 {

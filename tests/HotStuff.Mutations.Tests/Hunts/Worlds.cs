@@ -3,7 +3,7 @@ using HotStuff.Simulation;
 
 namespace HotStuff.Mutations.Tests;
 
-/// <summary>The simulator's seeded worlds, with all their faults, as <c>hotstuff simulate</c> runs them.</summary>
+/// <summary>The simulator's seeded runs, with all their faults, as <c>hotstuff simulate</c> runs them.</summary>
 internal static class Worlds
 {
     // Three times the latest seed that finds a mutant, as in Turmoil: 140 finds "the old epoch goes on after its end".
@@ -11,7 +11,7 @@ internal static class Worlds
     private const int SelectedSeeds = 80;
     private const int SearchedSeeds = 3_000;
 
-    // The mutants of the voting rules need no attack on dissemination, and worlds without one run faster.
+    // The mutants of the voting rules need no attack on dissemination, and simulations without one are faster.
     private static readonly string[] OfVoting = [.. FaultKinds.Names.Except(["settings", "pipelining", "clients", "improvisers"])];
     private static readonly string[] OfOneEpoch = [.. OfVoting.Except(["reconfigure", "salvage"])];
 
