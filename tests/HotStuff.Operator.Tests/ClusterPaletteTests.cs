@@ -98,7 +98,7 @@ public sealed class ClusterPaletteTests : IAsyncLifetime
         Assert.NotNull(seed.Ops);
     }
 
-    // Free at this moment: a seed tells its port to others, so the system cannot choose one when it starts.
+    // A port that is free now. Others must know a seed's port, so the operating system cannot choose it at startup.
     private static int FreePort()
     {
         using var socket = new System.Net.Sockets.Socket(System.Net.Sockets.SocketType.Stream, System.Net.Sockets.ProtocolType.Tcp);

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace HotStuff.Operator.Tests;
 
-/// <summary>Finding commands, and lines of text around them.</summary>
+/// <summary>Command lookup, and the handling of command lines and output text.</summary>
 public sealed class CommandCatalogTests
 {
     [Theory]

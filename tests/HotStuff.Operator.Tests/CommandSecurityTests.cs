@@ -150,7 +150,7 @@ public sealed class CommandSecurityTests : IDisposable
             File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
     }
 
-    /// <summary>Who signs certificates.</summary>
+    /// <summary>A certificate authority.</summary>
     private sealed class Authority : IDisposable
     {
         private static readonly DateTimeOffset From = TimeProvider.System.GetUtcNow().AddHours(-1);

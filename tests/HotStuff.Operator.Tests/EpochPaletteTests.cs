@@ -190,7 +190,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
         };
 
         Assert.Equal("r4 has executed height 13 of 5000: submit again when it has caught up", await ProblemAsync("epoch submit epoch-1.json"));
-        // It may have started before anybody was told of it.
+        // The epoch is announced, because the new replica may have started before the others knew of it.
         Assert.Equal(["announce 1"], Node.Done);
 
         Node.Others = Node.Others with { Followers = [new Follower(joining, Node.Status with { Executed = new Height(4999) })] };

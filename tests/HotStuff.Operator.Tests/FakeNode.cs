@@ -7,7 +7,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Testing;
 
-/// <summary>A node whose answers tests decide, and that remembers what was done to it.</summary>
+/// <summary>A node whose responses are set by tests, and that records the operations on it.</summary>
 internal sealed class FakeNode : IEpochNode, IAsyncDisposable
 {
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain =
@@ -47,10 +47,10 @@ internal sealed class FakeNode : IEpochNode, IAsyncDisposable
 
     public EpochNeighbours Neighbours { get; set; } = new([], Height.Genesis, null);
 
-    /// <summary>What it says to a proposed epoch.</summary>
+    /// <summary>The node's response to a proposed epoch.</summary>
     public string? ProposalProblem { get; set; }
 
-    /// <summary>What it learns from the other replicas.</summary>
+    /// <summary>The status that the node gets from the other replicas.</summary>
     public ChainStatus? Others { get; set; }
 
     public NodeCounters Counters { get; } = new();
@@ -71,7 +71,7 @@ internal sealed class FakeNode : IEpochNode, IAsyncDisposable
 
     public IReadOnlyList<BlockDescription> NewestBlocks { get; set; } = [];
 
-    /// <summary>What was done, in order.</summary>
+    /// <summary>The operations so far, in order.</summary>
     public IReadOnlyList<string> Done => _done;
 
     /// <summary>Replaces the answer with <see cref="Report"/>.</summary>
@@ -142,7 +142,7 @@ internal sealed class FakeNode : IEpochNode, IAsyncDisposable
         return CanJoin;
     }
 
-    /// <summary>The key file that it makes when it approves an epoch.</summary>
+    /// <summary>The key file that the node creates when it approves an epoch.</summary>
     public string? NewKeyFile { get; set; }
 
     public (NextEpoch Approved, string? NewKeyFile) Approve(NextEpoch next, string file) =>
@@ -170,7 +170,7 @@ internal sealed class FakeNode : IEpochNode, IAsyncDisposable
 
     public static ActorSystem CreateSystem() => ActorSystem.Create("hotstuff", "akka { stdout-loglevel = OFF, loglevel = OFF }");
 
-    /// <summary>Gives it an ActorSystem that no other node has, so that a test may change it.</summary>
+    /// <summary>Gives the node an ActorSystem that no other node has, so that a test may change it.</summary>
     public ActorSystem StartOwnSystem() => ConsensusSystem = _ownSystem = CreateSystem();
 
     public void RemoveData() => Directory.Delete(DataDirectory!, recursive: true);

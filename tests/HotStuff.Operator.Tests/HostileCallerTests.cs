@@ -5,7 +5,7 @@ using CsCheck;
 
 namespace HotStuff.Operator.Tests;
 
-/// <summary>Whatever comes in, it costs its own connection and nothing else.</summary>
+/// <summary>Hostile input closes its own connection and affects nothing else.</summary>
 public sealed class HostileCallerTests : IAsyncLifetime
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
@@ -193,13 +193,15 @@ public sealed class HostileCallerTests : IAsyncLifetime
         }
         catch (IOException)
         {
-            // The host closed while there was more to read for it.
+            // The host closed the connection with unread data.
         }
 
         return Encoding.UTF8.GetString(answer.ToArray());
     }
 
-    /// <summary>Says something, and waits for the end of the connection; the host must go on. Returns what it answered.</summary>
+    /// <summary>
+    /// Sends bytes, waits for the connection to close, and checks that the host still works. Returns the host's response.
+    /// </summary>
     private async Task<string> EndsAsync(byte[] bytes)
     {
         await using var stream = await _host.ConnectRawAsync();

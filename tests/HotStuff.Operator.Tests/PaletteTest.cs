@@ -1,6 +1,6 @@
 namespace HotStuff.Operator.Tests;
 
-/// <summary>Gives commands to a fake node, without a network.</summary>
+/// <summary>Runs operator commands on a fake node, without a network.</summary>
 public abstract class PaletteTest : IAsyncLifetime
 {
     private protected FakeNode Node { get; } = new();

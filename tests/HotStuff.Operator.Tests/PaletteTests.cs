@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Operator.Tests;
 
-/// <summary>What each command says and does, without a network.</summary>
+/// <summary>The output and effects of each command, without a network.</summary>
 public sealed class PaletteTests : PaletteTest
 {
     [Fact]

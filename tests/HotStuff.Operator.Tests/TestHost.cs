@@ -37,7 +37,7 @@ internal sealed class TestHost : IAsyncDisposable
     public Task<CommandClient> ConnectAsync(string? token = null, CommandSecurity? security = null) =>
         CommandClient.ConnectAsync(new CommandEndpoint("127.0.0.1", Port, token, security));
 
-    /// <summary>A connection that says whatever it wants.</summary>
+    /// <summary>A connection on which a test can send arbitrary bytes.</summary>
     public async Task<NetworkStream> ConnectRawAsync()
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
