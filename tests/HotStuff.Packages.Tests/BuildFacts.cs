@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace HotStuff.Packages.Tests;
 
-/// <summary>What the build of these tests knows about itself.</summary>
+/// <summary>Properties of the build that produced these tests.</summary>
 internal static class BuildFacts
 {
     /// <summary>Debug or Release.</summary>

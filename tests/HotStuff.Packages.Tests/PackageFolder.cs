@@ -10,9 +10,9 @@ public sealed class AllPackages() : PackageFolder("HotStuff.Akka.sln");
 /// <summary>The package of the program, for this platform only.</summary>
 public sealed class ProgramPackage() : PackageFolder("src/HotStuff.Host", "-p:OnlyThisPlatform=true");
 
-/// <summary>Packages of this build in a folder, and beside it a folder of a user, who has installed the program from there.</summary>
+/// <summary>A folder with this build's packages, and next to it the folder of a user who has installed the program from them.</summary>
 /// <param name="packed">The project or solution that is packed.</param>
-/// <param name="options">Options for that.</param>
+/// <param name="options">Options for packing.</param>
 public abstract class PackageFolder(string packed, params string[] options) : IAsyncLifetime
 {
     private readonly TemporaryDirectory _directory = new();
@@ -20,7 +20,7 @@ public abstract class PackageFolder(string packed, params string[] options) : IA
     /// <summary>A stable version that no other run has, so that no package is taken from a cache.</summary>
     public string Version { get; } = string.Create(CultureInfo.InvariantCulture, $"0.0.{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
 
-    /// <summary>Where the user has a folder for each project.</summary>
+    /// <summary>The folder that contains the user's projects.</summary>
     public string UserFolder => _directory.File("user");
 
     /// <summary>The installed program.</summary>
@@ -66,7 +66,7 @@ public abstract class PackageFolder(string packed, params string[] options) : IA
         return reader.ReadToEnd();
     }
 
-    /// <summary>Asserts that a package says what it is, and returns how it describes itself.</summary>
+    /// <summary>Asserts that a package has its metadata, and returns its description.</summary>
     public string DescriptionOf(string package)
     {
         var manifest = XDocument.Parse(Read(package, $"{package}.nuspec")).Root!.Elements().Single();

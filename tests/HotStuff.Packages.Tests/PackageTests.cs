@@ -67,7 +67,7 @@ public sealed partial class PackageTests(AllPackages folder) : IClassFixture<All
         string[] hive = ["--debug:custom-hive", Path.Combine(folder.UserFolder, $"hive-{kind}")];
         await shell.RunAsync("dotnet", ["new", "install", folder.PathOf("HotStuff.Templates"), .. hive]);
         await shell.RunAsync("dotnet", ["new", "hotstuff-statemachine", "-o", name, .. options, .. hive]);
-        // docs/embedding.md goes on from the template with these files.
+        // docs/embedding.md extends the template with these files.
         foreach (var file in (string[])["Commands.cs", "Ledger.cs", "LedgerSnapshot.cs", "BankClient.cs"])
             File.Copy(Path.Combine(Checkout.Root, "samples/Bank", file), Path.Combine(folder.UserFolder, name, file));
         await shell.RunAsync("dotnet", "build", name);

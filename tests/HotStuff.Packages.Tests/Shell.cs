@@ -3,14 +3,14 @@ using System.Diagnostics;
 namespace HotStuff.Packages.Tests;
 
 /// <summary>Runs programs in a folder, as a user types them.</summary>
-/// <param name="folder">Where they run.</param>
-/// <param name="environment">Variables that they have besides those of the tests.</param>
+/// <param name="folder">The working directory.</param>
+/// <param name="environment">Environment variables in addition to those of the tests.</param>
 internal sealed class Shell(string folder, IReadOnlyDictionary<string, string> environment)
 {
     private static readonly TimeSpan Bound = TimeSpan.FromMinutes(3);
 
-    /// <summary>Runs a program to its end, and fails unless it succeeds in time.</summary>
-    /// <returns>What it wrote.</returns>
+    /// <summary>Runs a program to completion, and fails unless it succeeds in time.</summary>
+    /// <returns>The program's output.</returns>
     public async Task<string> RunAsync(string program, params string[] arguments)
     {
         var info = new ProcessStartInfo(program, arguments)
@@ -24,7 +24,7 @@ internal sealed class Shell(string folder, IReadOnlyDictionary<string, string> e
         foreach (var (name, value) in environment)
             info.Environment[name] = value;
 
-        // A build server would stay, and hold the pipes that are read here.
+        // A build server would keep running, and hold open the pipes that are read here.
         info.Environment["MSBUILDDISABLENODEREUSE"] = "1";
         info.Environment["UseSharedCompilation"] = "false";
 
