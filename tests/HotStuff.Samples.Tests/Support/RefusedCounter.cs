@@ -6,13 +6,13 @@ public sealed class RefusedCounter : IAsyncLifetime
     private readonly SampleFolder _folder = new("Counter");
     private SampleResult? _result;
 
-    /// <summary>How it ended.</summary>
+    /// <summary>The result of the failed start.</summary>
     public SampleResult Result => _result!;
 
     /// <inheritdoc/>
     public async Task InitializeAsync() => _result = await _folder.MakeKeysAsync();
 
-    /// <summary>Starts it without the wrong setting.</summary>
+    /// <summary>Starts the counter without the wrong setting.</summary>
     public SampleProcess StartAgain() => _folder.Start();
 
     /// <inheritdoc/>

@@ -13,7 +13,8 @@ internal sealed class SampleFolder(string sample) : IDisposable
     public SampleProcess Start(params string[] arguments) => new(Program, _directory.Path, arguments);
 
     /// <summary>
-    /// Lets the sample make the keys of its chain, and moves the chain to free ports. A wrong setting ends the sample before it listens.
+    /// Lets the sample make the keys of its chain, and moves the chain to free ports. A wrong setting makes the sample exit before it
+    /// listens.
     /// </summary>
     /// <returns>How the sample ended.</returns>
     public async Task<SampleResult> MakeKeysAsync()
