@@ -3,7 +3,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation.Tests;
 
-/// <summary>A replica whose clock is wrong counts as dead. It says so, or its operator stops the next one.</summary>
+/// <summary>A replica with a wrong clock counts as faulty. It must report that, or its operator may stop another replica.</summary>
 public sealed class ClockDifferenceTests
 {
     [Fact]
@@ -13,7 +13,7 @@ public sealed class ClockDifferenceTests
         var clock = DateTimeOffset.UnixEpoch.AddYears(50);
         Propose(late: 0);
         clock += TimeSpan.FromMinutes(1);
-        // All that was under way comes at once, and then the cluster is idle.
+        // All proposals in flight arrive at once, and then the cluster is idle.
         for (var late = 60; late > 20; late--)
             Propose(late);
         Assert.Null(clocks.Difference);

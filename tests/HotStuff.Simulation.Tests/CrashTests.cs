@@ -4,7 +4,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Simulation.Tests;
 
-/// <summary>Crashes at every place, one after the other, rather than by chance.</summary>
+/// <summary>Crashes at every crash point, exhaustively rather than at random.</summary>
 public class CrashTests
 {
     private static readonly ReplicaOptions Options = new() { Pacemaker = WorldPlan.Pacemaker };
@@ -48,7 +48,7 @@ public class CrashTests
         }
     }
 
-    /// <summary>False when the run ends before the replica has so many effects.</summary>
+    /// <summary>False if the run ends before the replica has emitted the given number of effects.</summary>
     private static bool RunWithCrash(string protocol, int crashing, int effects)
     {
         var cluster = Started(protocol, out var invariants);
@@ -62,7 +62,7 @@ public class CrashTests
         cluster.Replicas[crashing].CrashAfter(effects);
         Submit(cluster, 1, 2);
         cluster.Run(TimeSpan.FromMilliseconds(60));
-        // As clients do that got no answer.
+        // Retry, like a client that got no response.
         Submit(cluster, 1, 4);
 
         Assert.True(

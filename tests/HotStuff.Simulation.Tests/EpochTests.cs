@@ -5,7 +5,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Simulation.Tests;
 
-/// <summary>A chain goes on with other members and other rules.</summary>
+/// <summary>A chain continues with other members and other rules.</summary>
 public sealed class EpochTests
 {
     private int _sequence;
@@ -185,7 +185,7 @@ public sealed class EpochTests
         cluster.Submit(cluster.Latest.Committee.Members.First(member => cluster.Replicas[member.Index].IsUp), change);
     }
 
-    /// <summary>Changes the epoch, and waits until all of its members that run have begun it.</summary>
+    /// <summary>Changes the epoch, and waits until all of its members that are up have started it.</summary>
     private static void Change(SimulatedCluster cluster, string protocol, params int[] members)
     {
         var next = cluster.Latest.Committee.Epoch.Next;
@@ -194,7 +194,7 @@ public sealed class EpochTests
         Assert.True(cluster.RunUntil(() => up.All(replica => replica.Epoch.Committee.Epoch == next), 30 * Second));
     }
 
-    /// <summary>Orders commands, and waits until all validators that run have executed them.</summary>
+    /// <summary>Orders commands, and waits until all validators that are up have executed them.</summary>
     private void Order(SimulatedCluster cluster, int commands)
     {
         for (var i = 0; i < commands; i++)

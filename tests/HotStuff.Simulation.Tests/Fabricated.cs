@@ -22,7 +22,7 @@ internal sealed class Fabricated
 
     public Block Genesis { get; }
 
-    /// <summary>The record of a replica that has said nothing.</summary>
+    /// <summary>The safety record of a replica that has signed nothing.</summary>
     public SafetyRecord Record { get; }
 
     public Block Child(Block parent, long view, params CommandSegment[] segments) => Block.Create(

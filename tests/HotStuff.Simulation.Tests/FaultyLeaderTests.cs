@@ -5,7 +5,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>
-/// The cost of f dead or Byzantine leaders to a lone client, with the leader election of new chains and the durations of a node.
+/// The cost of f dead or Byzantine leaders to a single client, with the leader election of new chains and the durations of a node.
 /// </summary>
 public class FaultyLeaderTests
 {

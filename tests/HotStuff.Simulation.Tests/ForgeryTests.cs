@@ -3,7 +3,9 @@ using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Simulation.Tests;
 
-/// <summary>Messages that only the verifier can tell from good ones, on the way that a node receives them. Replica 1 is the forger.</summary>
+/// <summary>
+/// Messages that only the verifier can tell from valid ones, delivered through the same path as on a node. Replica 1 is the forger.
+/// </summary>
 public class ForgeryTests
 {
     private static readonly ReplicaId Forger = new(1);

@@ -5,8 +5,8 @@ using System.Text;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>
-/// What a seed gives does not depend on the process (where strings have other hash codes each time), the machine or its language. A change of the protocol or of the
-/// simulator changes the digests: then the new ones belong here.
+/// A seed's trace does not depend on the process (string hash codes differ in each), the machine or its locale. A change to the protocol or
+/// the simulator changes the digests: update them here.
 /// </summary>
 public class GoldenTraceTests
 {
@@ -49,7 +49,7 @@ public class GoldenTraceTests
         }
     }
 
-    /// <summary>The plan with its faults, the sequence diagram, and what was counted.</summary>
+    /// <summary>The plan with its faults, the sequence diagram, and the counters.</summary>
     private static string Trace(ulong seed, string protocol, int replicas)
     {
         var plan = Planner.Draw(seed, new WorldSpec { Protocol = protocol, Replicas = replicas });

@@ -4,7 +4,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Simulation.Tests;
 
-/// <summary>Each safety invariant is shown something that breaks it, and nothing else, and says so by name.</summary>
+/// <summary>Each safety invariant is given a violation of only that invariant, and must report it by name.</summary>
 public class InvariantTests
 {
     private static readonly ReplicaId Peer = new(2);
@@ -171,7 +171,7 @@ public class InvariantTests
     {
         var block = Committable(_made.Genesis, 1, Commands(client: 1, first: 1));
         Commits(block);
-        // Its state has executed another block than the one that is committed.
+        // The replica's state has executed another block than the one that is committed.
         Replica.State.Execute(_made.Child(_made.Genesis, 1, Commands(client: 1, first: 1, count: 2)));
 
         Broken("ExecutedOnce", () => _cluster.Executed(Replica, block, []));

@@ -223,7 +223,7 @@ public class LaneTests
         _ => [],
     };
 
-    /// <summary>Client c gives a batch to gateway c modulo 4. Requires that all replicas commit each of them once.</summary>
+    /// <summary>Client c submits a batch to gateway c modulo 4. Requires that all replicas commit each of them once.</summary>
     private SimulatedCluster Run(string protocol, Action<SimulatedCluster> prepare)
     {
         var cluster = new SimulatedCluster(4, protocol: protocol) { Watch = _sent.Add };

@@ -5,7 +5,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>
-/// An honest replica loses the last records of its disk, the only honest one that holds its lost votes answers late, and a Byzantine
+/// An honest replica loses the last records of its disk, the only honest one that holds its lost votes responds late, and a Byzantine
 /// replica tells both halves of the cluster different things.
 /// </summary>
 public sealed class LateAnswerTests
@@ -39,7 +39,7 @@ public sealed class LateAnswerTests
         cluster.Start();
         cluster.Run(Second);
 
-        // A block commits at the witness by votes of the forgetful one and the first twin.
+        // A block commits at the witness by votes of the replica that later loses its records and the first twin.
         cluster.Deliver = envelope => envelope.FromNode != twin.Node && envelope.ToNode != twin.Node && envelope.ToNode != roles.Deaf;
         SimulatedDisk? copy = null;
         cluster.Arrived = (envelope, _) =>
@@ -53,7 +53,7 @@ public sealed class LateAnswerTests
         cluster.Deliver = _ => false;
         cluster.Run(Second / 20);
 
-        // The second twin speaks to the two who know of no commit; the witness is heard only later.
+        // The second twin talks to the two replicas that know of no commit. The witness's messages arrive only later.
         forgetful.Replace(copy!);
         invariants.Forgets(forgetful);
         var heard = cluster.Now + (late * Second);
@@ -73,12 +73,12 @@ public sealed class LateAnswerTests
         cluster.AssertSafe();
     }
 
-    /// <summary>Who does what: the variants collect votes at different replicas.</summary>
-    /// <param name="Traitor">The Byzantine one, of which there are two instances.</param>
-    /// <param name="Witness">The honest one that holds the lost votes.</param>
-    /// <param name="Deaf">The honest one that hears nothing of the first block.</param>
-    /// <param name="Gateway">Who is given the first command.</param>
-    /// <param name="LostSince">The view whose proposal the forgetful one does not remember.</param>
+    /// <summary>The replicas' roles, which differ by variant because the variants collect votes at different replicas.</summary>
+    /// <param name="Traitor">The Byzantine replica, which runs as two instances.</param>
+    /// <param name="Witness">The honest replica that holds the lost votes.</param>
+    /// <param name="Deaf">The honest replica that receives nothing about the first block.</param>
+    /// <param name="Gateway">The replica that receives the first command.</param>
+    /// <param name="LostSince">The view whose proposal the replica forgets.</param>
     private sealed record Roles(int Traitor, int Witness, int Deaf, int Gateway, View LostSince)
     {
         public static Roles Of(string protocol) => protocol is "basic" or "fast"

@@ -4,7 +4,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Simulation.Tests;
 
-/// <summary>Each invariant of liveness and of what clients are told is shown something that breaks it, and says so by name.</summary>
+/// <summary>Each invariant on liveness and on clients' results is given a violation, and must report it by name.</summary>
 public class LivenessTests
 {
     private static readonly ClientId Client = new(1);

@@ -2,7 +2,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Simulation.Tests;
 
-/// <summary>A client that gives its next command when the one before has run: what it waits for is what the leaders cost.</summary>
+/// <summary>A client with one command in flight at a time, so its latency shows the delays that leaders cause.</summary>
 internal sealed class LoneClient(SimulatedCluster cluster, SimulatedReplica gateway)
 {
     private long _sent;
@@ -13,7 +13,7 @@ internal sealed class LoneClient(SimulatedCluster cluster, SimulatedReplica gate
     /// <summary>The longest time that a command took.</summary>
     public TimeSpan LongestWait { get; private set; }
 
-    /// <summary>Gives commands for some time.</summary>
+    /// <summary>Submits commands for the given duration.</summary>
     public void Run(TimeSpan duration)
     {
         var end = cluster.Now + duration;

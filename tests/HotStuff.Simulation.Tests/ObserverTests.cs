@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation.Tests;
 
-/// <summary>What people see of a replica, in small runs.</summary>
+/// <summary>The events that observers see of a replica, in small runs.</summary>
 public sealed class ObserverTests
 {
     [Theory]

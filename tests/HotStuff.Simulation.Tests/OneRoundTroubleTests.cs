@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation.Tests;
 
-/// <summary>What one replica of the one-round protocol counts or says for itself must not stop the others.</summary>
+/// <summary>In the one-round protocol, one replica's local counters or claims must not stall the others.</summary>
 public sealed class OneRoundTroubleTests
 {
     [Fact]
@@ -59,7 +59,7 @@ public sealed class OneRoundTroubleTests
 
     private static TimeSpan Ms(double milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 
-    /// <summary>A leader whose blocks say a time that only the fastest other clock accepts, and that keeps its votes back.</summary>
+    /// <summary>A leader that withholds its votes, and whose blocks have a timestamp that only the fastest other clock accepts.</summary>
     private sealed class LateTime(SimulatedCluster cluster) : IBehaviour
     {
         public long Acts { get; private set; }

@@ -60,7 +60,7 @@ public sealed class ReplacedDisksTests
         AssertAnswers(cluster, Commands + 1);
     }
 
-    /// <summary>Not in the one-round protocol: what they voted for last is what the others need to know.</summary>
+    /// <summary>Not in the one-round protocol, where the others need to know the last votes of these replicas.</summary>
     [Theory]
     [InlineData("chained", 4)]
     [InlineData("chained", 7)]

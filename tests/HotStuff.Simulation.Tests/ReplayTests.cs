@@ -6,7 +6,7 @@ namespace HotStuff.Simulation.Tests;
 
 public class ReplayTests
 {
-    /// <summary>Everything that was said to replica 3 in a run with view changes; the simulated keys are the same in every cluster.</summary>
+    /// <summary>All messages sent to replica 3 in a run with view changes; the simulated keys are the same in every cluster.</summary>
     private static readonly List<ConsensusMessage> Recorded = Record();
 
     [Fact]

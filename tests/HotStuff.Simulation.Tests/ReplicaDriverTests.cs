@@ -93,7 +93,7 @@ public class ReplicaDriverTests
     [Fact]
     public void A_batch_overtakes_the_unsent_backlog_of_another_client()
     {
-        // Each peer has room for two batches.
+        // Each peer has capacity for two batches.
         var size = Commands(client: 1, first: 1, count: 50).Encoded.Length;
         var limits = new ProtocolLimits { MaxBlockBytes = 2 * size };
         var context = new LaneContext(new ReplicaId(2), spreadAbove: 1) { Committee = new SimulatedCluster(4).Keys.Committee, Timeout = Second };

@@ -36,7 +36,7 @@ public sealed class RestoredCopyTests
         Assert.True(floors > 0);
     }
 
-    /// <summary>How often the replica found that its record was old.</summary>
+    /// <summary>Returns how often the replica found that its safety record was stale.</summary>
     private static int Run(string protocol, bool empty, TimeSpan copied, TimeSpan lived)
     {
         var cluster = new SimulatedCluster(4, new ReplicaOptions { Pacemaker = WorldPlan.Pacemaker }, protocol: protocol);
@@ -54,7 +54,7 @@ public sealed class RestoredCopyTests
         restored.Crash();
         restored.Replace(copy);
         invariants.Forgets(restored);
-        // What it sent arrives before anybody can have put a copy back.
+        // The replica's messages arrive before an operator could have restored a copy.
         cluster.Run(Milliseconds(5));
         restored.Start();
         Submit(cluster, 7, 9);

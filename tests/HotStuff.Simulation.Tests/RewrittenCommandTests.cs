@@ -3,7 +3,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation.Tests;
 
-/// <summary>One Byzantine replica that puts other commands in the place of those that a client gave.</summary>
+/// <summary>One Byzantine replica that replaces the commands that a client submitted.</summary>
 public class RewrittenCommandTests
 {
     public static TheoryData<string, string> Chains
@@ -54,7 +54,7 @@ public class RewrittenCommandTests
         });
     }
 
-    /// <summary>What README says of chains whose clients do not sign.</summary>
+    /// <summary>The documented weakness of chains whose clients do not sign.</summary>
     [Fact]
     public void Where_clients_do_not_sign_one_replica_can_rewrite_their_commands()
     {

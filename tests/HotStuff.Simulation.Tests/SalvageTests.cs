@@ -6,7 +6,7 @@ using static HotStuff.Simulation.Tests.ReplacedDisksTests;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>
-/// More replicas forgot what they signed than the others can do without, and operators decide from where the chain goes on.
+/// Too many replicas have lost their safety records for the others to continue, and operators decide from which block the chain continues.
 /// </summary>
 public sealed class SalvageTests
 {
@@ -49,7 +49,7 @@ public sealed class SalvageTests
                 AssertAnswers(cluster, ++sequence);
         }
 
-        // No message under way says more than the disks.
+        // Let the messages in flight drain, so that none knows more than the disks.
         cluster.Run(Second);
         foreach (var replica in cluster.Replicas)
             replica.Crash();
@@ -62,7 +62,7 @@ public sealed class SalvageTests
 
         Decide(cluster);
 
-        // What the last disk lacks nobody has any more.
+        // Commands that no disk has are lost.
         AssertAnswers(cluster, sequence - 4);
     }
 
@@ -115,7 +115,9 @@ public sealed class SalvageTests
         Assert.True(cluster.RunUntil(() => cluster.Latest.Committee.Epoch == new Epoch(1), 30 * Second));
     }
 
-    /// <summary>A client that gives a command while replicas follow the decision does not keep them apart, whoever heard what first.</summary>
+    /// <summary>
+    /// A command that is submitted while replicas follow the decision does not split them, in whichever order they receive the two.
+    /// </summary>
     [Theory]
     [MemberData(nameof(Clusters))]
     public void A_command_comes_at_the_moment_of_a_decision_that_nobody_needs_any_more(string protocol, int replicas)
@@ -137,7 +139,9 @@ public sealed class SalvageTests
         }
     }
 
-    /// <summary>Two of nine replicas lose their disks, and a third one, which is away, has executed a block that no other has committed.</summary>
+    /// <summary>
+    /// Two of nine replicas lose their disks, and a third one, which is down, has executed a block that no other has committed.
+    /// </summary>
     [Fact]
     public void What_an_absent_replica_has_executed_in_one_round_stays_when_enough_others_voted_for_it()
     {
@@ -148,7 +152,7 @@ public sealed class SalvageTests
             var cluster = Start("fast", 9);
             cluster.Latency = _ => TimeSpan.FromMilliseconds(0.5 + dice.NextDouble());
             var all = cluster.Replicas;
-            // What the three have sent last is lost with them, but the absent one may still hear the others.
+            // The last messages of the three replicas are lost with them, but the absent one may still receive the others' messages.
             cluster.Submit(new ReplicaId(0), Scenario.Commands(client: 1, first: Commands + 1));
             cluster.Run(TimeSpan.FromMilliseconds(2 * dice.NextDouble()));
             cluster.Deliver = envelope => envelope.FromNode < 6;
@@ -175,8 +179,8 @@ public sealed class SalvageTests
     }
 
     /// <summary>
-    /// One replica is away, two have new disks, and the one with a whole disk died right after its last command. Some learn after the
-    /// decision what they had signed, and wait for nobody then.
+    /// One replica is down, two have new disks, and the one with an intact disk crashed right after its last command. Some replicas learn
+    /// only after the decision what they had signed, and then wait for no other replica.
     /// </summary>
     [Theory]
     [MemberData(nameof(Protocols))]
@@ -279,7 +283,7 @@ public sealed class SalvageTests
         });
     }
 
-    /// <summary>Replicas tell each other where they are, as nodes do every few seconds.</summary>
+    /// <summary>Replicas remind each other of their views, as nodes do every few seconds.</summary>
     private static void Remind(SimulatedCluster cluster)
     {
         foreach (var replica in cluster.Replicas)
@@ -287,7 +291,7 @@ public sealed class SalvageTests
         cluster.Run(Second);
     }
 
-    /// <summary>Goes on from the highest certified block that anybody has, or one replica that is asked.</summary>
+    /// <summary>Salvages the chain from the highest certified block of any replica, or of the given replica.</summary>
     private static void Decide(SimulatedCluster cluster, int? asked = null) => cluster.Submit(new ReplicaId(1), Decision(cluster, asked));
 
     private static CommandSegment Decision(SimulatedCluster cluster, int? asked = null)

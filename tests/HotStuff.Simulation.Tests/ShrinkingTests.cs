@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation.Tests;
 
-/// <summary>Mistakes put into the rules are found, and what is shown of them is short.</summary>
+/// <summary>Bugs injected into the rules are found, and their counterexamples are shrunk.</summary>
 public class ShrinkingTests
 {
     [Theory]

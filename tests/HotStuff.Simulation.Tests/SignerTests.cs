@@ -33,7 +33,7 @@ public class SignerTests
 
     private static void AssertRefusesNothing(string protocol, ulong first, ulong last)
     {
-        // Without crashes: who signed something and lost it before it was written may ask for something else.
+        // Without crashes: a replica that loses a signed message before writing it may ask the signer for a conflicting one.
         var spec = new WorldSpec { Protocol = protocol, Signers = true, Faults = [.. FaultKinds.Names.Except(Crashes)] };
         for (var seed = first; seed <= last; seed++)
         {

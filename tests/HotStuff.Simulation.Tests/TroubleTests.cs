@@ -3,7 +3,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 
 namespace HotStuff.Simulation.Tests;
 
-/// <summary>One kind of trouble at a time, with the invariants checked at every step.</summary>
+/// <summary>One kind of fault at a time, with the invariants checked at every step.</summary>
 public class TroubleTests
 {
     [Fact]
@@ -149,9 +149,9 @@ public class TroubleTests
     {
         var cluster = Started(4);
         var leader = cluster.Replicas[1];
-        // All have heard what others hold of them, and may sign.
+        // All replicas have finished their recovery, and may sign.
         cluster.Run(Second);
-        // Two replicas get the block and vote; the leader, whose vote would make it three, is gone with its vote.
+        // Two replicas get the block and vote; the leader, whose vote would make it three, crashes before its vote is delivered.
         cluster.Deliver = envelope => envelope.Message is not Vote && (envelope.Message is not Proposal || envelope.To.Index != 0);
         cluster.Submit(leader.Id, Commands(client: 1, first: 1));
         leader.Crash();
@@ -173,7 +173,7 @@ public class TroubleTests
     public void Commands_that_only_one_replica_knows_are_committed_although_the_leader_is_silent_and_the_first_gateway_gone()
     {
         var cluster = Started(4);
-        // The gateway passed the command on to replica 3 alone; the client, without an answer, turns to replica 3. Replica 1, the leader, says nothing.
+        // The gateway forwarded the command only to replica 3, and the client retries at replica 3. Replica 1, the leader, is silent.
         cluster.Replicas[1].Crash();
         cluster.Send(new ReplicaId(1), new ReplicaId(3), new Effect.PassOn(new ReplicaId(3), [Commands(client: 1, first: 1)]));
         cluster.Run(10 * Second);

@@ -35,7 +35,7 @@ public class WorldTests(ITestOutputHelper output)
         var counters = AssertHolds(protocol, 4, 100);
 
         Assert.All(counters.Figures(), figure => Assert.True(figure.Value > 0, figure.Name));
-        // Not by accident: each of these in one of three worlds or more.
+        // To rule out chance, each of these must occur in at least three runs.
         Assert.All(
             [counters.ViewChanges, counters.Lost, counters.CutOff, counters.Filtered, counters.Duplicated, counters.Overtaken, counters.Crashes, counters.ByzantineActs, counters.Resends],
             figure => Assert.True(figure > 33));
@@ -57,10 +57,10 @@ public class WorldTests(ITestOutputHelper output)
     }
 
     /// <summary>
-    /// Replicas that had committed the last block of their epoch and did not fetch what the others needed their votes for, stale proposers
-    /// that answered each other without end, a leader at rest whom a selective sender's victim does not follow, and one that leaves a
-    /// replica out of the last block. With <c>fast</c> a block with a wrong time that two Byzantine replicas alone voted for, and whose
-    /// children have its time.
+    /// Regression seeds: replicas that had committed their epoch's last block and did not fetch the blocks that needed their votes; stale
+    /// proposers that answered each other endlessly; an idle leader that a selective sender's victim does not follow; a leader that leaves
+    /// a replica out of the last block; and, with <c>fast</c>, a block with a wrong timestamp that only two Byzantine replicas voted for,
+    /// and whose children inherit the timestamp.
     /// </summary>
     [Theory]
     [InlineData("chained", 7, 415)]
@@ -75,7 +75,7 @@ public class WorldTests(ITestOutputHelper output)
     [InlineData("basic", 4, 28265)]
     public void Seeds_that_long_runs_found_end_well(string protocol, int replicas, int seed)
     {
-        // Later kinds of faults would make other worlds of these seeds.
+        // Kinds of faults that were added later would change the runs of these seeds.
         var spec = new WorldSpec { Protocol = protocol, Replicas = replicas, Faults = [.. FaultKinds.Names.Take(12)] };
 
         Assert.Null(World.Run(Planner.Draw((ulong)seed, spec)).Violation);

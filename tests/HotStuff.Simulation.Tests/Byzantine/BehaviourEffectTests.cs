@@ -2,12 +2,12 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation.Tests;
 
-/// <summary>Each behaviour does what its name says, often, and the honest replicas get to feel it.</summary>
+/// <summary>Each behaviour frequently does what its name says, with a visible effect on the honest replicas.</summary>
 public class BehaviourEffectTests
 {
     private const int Runs = 12;
 
-    /// <summary>Those with a test of what they do, which also checks how often.</summary>
+    /// <summary>The behaviours that have their own test, which also checks how often they act.</summary>
     private static readonly string[] Shown =
     [
         "forge", "equivocate", "double-vote", "withhold-votes", "withhold-certificates", "spam-complaints", "stale-justify", "selective",
@@ -146,7 +146,7 @@ public class BehaviourEffectTests
             run.Hears += (_, receiver, happened) =>
                 seen += happened is ReplicaEvent.ProposalReceived { Proposal.Value.Block.Justify.View: var view } && view < receiver.Replica.Record.HighQc.View ? 1 : 0;
         },
-        // In the one-round protocol the chance is rare.
+        // In the one-round protocol the opportunity is rare.
         runs: 4 * Runs);
 
         Assert.True(stale > Runs / 3 && seen > Runs / 3, $"{stale} sent, {seen} received by one who knows better");
@@ -260,7 +260,7 @@ public class BehaviourEffectTests
         Assert.True(drawn.Count(faults => faults.Select(fault => fault.Behaviour).Distinct().Count() == 2) > 70);
     }
 
-    /// <summary>Runs some seeds with four replicas, of which the Byzantine one acts in a third or more.</summary>
+    /// <summary>Runs some seeds with four replicas, and requires the Byzantine one to act in at least a third of the runs.</summary>
     private static void Watch(string behaviour, string protocol, Action<WatchedRun> watch, int runs = Runs)
     {
         var acts = Enumerable.Range(1, runs)

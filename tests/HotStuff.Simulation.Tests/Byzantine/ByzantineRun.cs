@@ -5,8 +5,8 @@ using HotStuff.StateMachine;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>
-/// A cluster with f Byzantine replicas: messages are lost before the network gets well, and clients send what was not executed to another honest replica. All
-/// of it is decided by a seed.
+/// A cluster with f Byzantine replicas: messages are lost until the network heals, and clients retry unexecuted commands at another honest
+/// replica. A seed determines the whole run.
 /// </summary>
 internal sealed class ByzantineRun
 {
@@ -50,7 +50,7 @@ internal sealed class ByzantineRun
 
     public SimulatedCluster Cluster { get; }
 
-    /// <summary>Runs, and answers how often the Byzantine replicas did something else than the protocol says.</summary>
+    /// <summary>Runs the cluster, and returns how often the Byzantine replicas deviated from the protocol.</summary>
     public long Run()
     {
         var loss = _random.NextDouble() * 0.3;
@@ -76,7 +76,7 @@ internal sealed class ByzantineRun
         return _byzantine.Sum(replica => replica.Behaviour!.Acts);
     }
 
-    /// <summary>Nodes tell one of the others in turn where they are, in case all messages of the last block were lost.</summary>
+    /// <summary>Like nodes, replicas remind one peer at a time of their view, in case all messages of the last block were lost.</summary>
     private void Remind(int turn)
     {
         foreach (var replica in Cluster.Replicas)

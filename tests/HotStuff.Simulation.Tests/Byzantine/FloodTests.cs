@@ -5,8 +5,8 @@ using HotStuff.StateMachine;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>
-/// Byzantine replicas forward more made-up commands than fit the blocks, and keep to themselves what they are given. A client gives honest
-/// replicas one command after the other.
+/// Byzantine replicas forward more fake commands than fit the blocks, and withhold the commands that they receive. A client submits one
+/// command at a time to honest replicas.
 /// </summary>
 public class FloodTests
 {
@@ -36,7 +36,7 @@ public class FloodTests
         Assert.True(longest <= 2 * new PacemakerSettings().BaseTimeout, $"a command waited for {longest}");
     }
 
-    /// <summary>Answers how many commands of the client were executed, and how long one waited at most.</summary>
+    /// <summary>Returns the number of the client's commands that were executed, and their highest latency.</summary>
     private static (long Executed, TimeSpan Longest) Run(string protocol, int replicas, bool floods)
     {
         var limits = new ProtocolLimits { MaxBlockCommands = BlockCommands };

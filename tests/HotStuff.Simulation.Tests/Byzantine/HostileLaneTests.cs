@@ -19,7 +19,7 @@ public class HostileLaneTests
         var run = new DefaultCluster(protocol, delayMs: 1);
         var usual = run.WorstHonestLatency();
 
-        // The liar learns of each batch at once, and tells two replicas. Without its own marks, these are no quorum.
+        // The liar learns of each batch at once, and tells two replicas. Without the liar's watermarks, these are not a quorum.
         run.Cluster.Deliver = sent => sent is not { FromNode: 3, Message: LaneMarks or Effect.PassOn };
         run.Submitted = batch =>
         {
@@ -50,7 +50,7 @@ public class HostileLaneTests
         var run = new DefaultCluster(protocol, delayMs: 1);
         var usual = run.WorstHonestLatency();
 
-        // The liar completes the quorum of marks, but not that of votes.
+        // The liar completes the quorum of watermarks, but not that of votes.
         run.Cluster.Deliver = sent => sent is not { FromNode: 3, Message: Vote };
         run.Every(Ms(5), () =>
         {

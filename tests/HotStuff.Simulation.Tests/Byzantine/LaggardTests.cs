@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation.Tests;
 
-/// <summary>Who alone does not know that all is committed, while the others rest and the leader says nothing.</summary>
+/// <summary>One replica has missed the last commit, while the others are idle and the leader is silent.</summary>
 public class LaggardTests
 {
     private static readonly ReplicaId Laggard = new(3);
@@ -33,8 +33,8 @@ public class LaggardTests
     }
 
     /// <summary>
-    /// What a certificate on a block that lost commits, nobody's highest certificate shows. A leader that proposes to a part only left one replica behind in this
-    /// run, for as long as the others, who knew, ran no timers.
+    /// A certificate on an abandoned block can cause a commit that no replica's highest certificate shows. In this run a leader that
+    /// proposes to only some replicas leaves one behind, which stays behind unless the others, who know of the commit, run their timers.
     /// </summary>
     [Fact]
     public void A_complaint_wakes_those_who_rest_on_what_the_chain_does_not_prove() => new ByzantineRun("selective", "chained", 4, seed: 61).Run();

@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation.Tests;
 
-/// <summary>A run with what its Byzantine replica says and what the honest ones notice of it.</summary>
+/// <summary>A run that reports the messages of its Byzantine replica, and their effects on the honest replicas.</summary>
 internal sealed class WatchedRun
 {
     private readonly ByzantineRun _run;
@@ -35,28 +35,28 @@ internal sealed class WatchedRun
         watch(this);
     }
 
-    /// <summary>The Byzantine replica sends something to one other.</summary>
+    /// <summary>The Byzantine replica sends a message to one peer.</summary>
     public Action<SimulatedReplica, ConsensusMessage> Says { get; set; } = (_, _) => { };
 
     /// <summary>The Byzantine replica has made a certificate of votes.</summary>
     public Action Forms { get; set; } = () => { };
 
-    /// <summary>The Byzantine replica forwards commands to one other.</summary>
+    /// <summary>The Byzantine replica forwards commands to one peer.</summary>
     public Action<Effect.PassOn> Forwards { get; set; } = _ => { };
 
-    /// <summary>An honest replica sends something to one other.</summary>
+    /// <summary>An honest replica sends a message to one peer.</summary>
     public Action<ConsensusMessage> HonestSay { get; set; } = _ => { };
 
-    /// <summary>An honest replica takes a proposal of the Byzantine one, so long after it entered its view.</summary>
+    /// <summary>An honest replica receives a proposal from the Byzantine one, at the given time after it entered its view.</summary>
     public Action<TimeSpan, SimulatedReplica, ReplicaEvent> Hears { get; set; } = (_, _, _) => { };
 
-    /// <summary>At the end: how often an honest replica refused something.</summary>
+    /// <summary>At the end: how often an honest replica rejected a message.</summary>
     public Action<Refusal, int> Refused { get; set; } = (_, _) => { };
 
     /// <summary>The run has ended.</summary>
     public Action Ended { get; set; } = () => { };
 
-    /// <summary>What an honest replica has committed.</summary>
+    /// <summary>The blocks that an honest replica has committed.</summary>
     public IReadOnlyList<Block> HonestChain => Honest.First().Committed;
 
     /// <summary>How many views an honest replica saw time out.</summary>
@@ -66,7 +66,7 @@ internal sealed class WatchedRun
 
     public bool IsByzantine(ReplicaId replica) => _run.Cluster.Replicas[replica.Index].Behaviour is not null;
 
-    /// <summary>Runs it, and answers how often the Byzantine replica acted.</summary>
+    /// <summary>Runs the cluster, and returns how often the Byzantine replica acted.</summary>
     public long Run()
     {
         var acts = _run.Run();

@@ -99,7 +99,7 @@ public class LinearizabilityTests
         var operation = Gen.Select(command, Gen.Int[0, 12], Gen.Int[0, 6], Gen.Int[0, answers.Length]).Select(drawn =>
         {
             var (sent, from, lasts, answer) = drawn;
-            // The last number stands for no answer.
+            // The last number stands for no response.
             return answer == answers.Length
                 ? new HistoryOperation(default, from, null, sent, default)
                 : new HistoryOperation(default, from, from + lasts, sent, answers[answer]);
@@ -142,7 +142,7 @@ public class LinearizabilityTests
         Assert.Equal(history[99_000], LinearizabilityChecker.FindViolation(history, Model, KeyModel.KeyOf)?.Impossible);
     }
 
-    /// <summary>Whether some order is right, by trying those that may come first, one after the other.</summary>
+    /// <summary>Whether a valid order exists, found by trying each operation that may come first.</summary>
     private static bool HasOrder(IReadOnlyList<HistoryOperation> left, KeyState state)
     {
         if (left.All(operation => operation.Returned is null))
@@ -193,7 +193,7 @@ public class LinearizabilityTests
             var state = Model.Initial;
             for (var i = 0; i < steps.Length; i++)
             {
-                // It runs at 10 i; calls and answers around it overlap those of its neighbours.
+                // Operation i takes effect at time 10 i. Its call and response overlap those of its neighbours.
                 var (before, after, write) = steps[i];
                 var command = write ? KeyValueCommand.Increment(Key("k"), 1) : KeyValueCommand.Get(Key("k"));
                 (state, var result) = Model.Apply(state, command);
@@ -202,7 +202,7 @@ public class LinearizabilityTests
 
             Assert.True(LinearizabilityChecker.IsLinearizable(history, Model));
 
-            // Increments answer each number once: one that answers another's is wrong in any order.
+            // Increments return each number once, so one that returns another's number is wrong in any order.
             var writes = history.Where(operation => operation.Result.Span is [(byte)KeyValueStatus.Value, ..] && operation.Command.Length > 8).ToList();
             if (writes.Count > 1)
             {

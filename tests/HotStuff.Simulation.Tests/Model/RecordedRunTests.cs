@@ -44,7 +44,7 @@ public sealed class RecordedRunTests : IDisposable
             var lines = File.ReadAllLines(files[1]).ToList();
             var start = lines.FindIndex(1, line => line.Contains("\"started\"", StringComparison.Ordinal));
             var wrote = lines.FindLastIndex(start, line => line.Contains("\"wrote\"", StringComparison.Ordinal));
-            // What the write made possible is not done, and its block was told with it.
+            // Only crashes before the write's effects count. The line for the write's block is removed together with the write.
             if (lines[(wrote + 1)..start].Any(line => !line.Contains("received", StringComparison.Ordinal)))
                 continue;
             var first = lines[wrote - 1].Contains("received", StringComparison.Ordinal) ? wrote - 1 : wrote;

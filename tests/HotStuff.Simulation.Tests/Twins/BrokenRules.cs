@@ -16,10 +16,10 @@ internal sealed class BrokenRules(IProtocolRules rules, string name) : IProtocol
     /// <summary>Whether the lock is ignored when voting.</summary>
     public bool VotesForAll { get; init; }
 
-    /// <summary>Whose lock is taken instead; its own where null.</summary>
+    /// <summary>The rules whose locking rule is used instead; null keeps the variant's own.</summary>
     public IProtocolRules? LockOf { get; init; }
 
-    /// <summary>By whose rule it commits instead; its own where null.</summary>
+    /// <summary>The rules whose commit rule is used instead; null keeps the variant's own.</summary>
     public IProtocolRules? CommitOf { get; init; }
 
     public bool MayVote(Block block, QuorumCertificate @lock, BlockTree tree) => VotesForAll || rules.MayVote(block, @lock, tree);

@@ -1,8 +1,8 @@
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>
-/// How many scenarios there are, counted without the generator: partitions as restricted growth strings, classes by Burnside's lemma (as many as the mean number of
-/// sequences that a renaming leaves as they are).
+/// Counts the scenarios independently of the generator: partitions as restricted growth strings, and classes by Burnside's lemma (the mean
+/// number of sequences that a renaming leaves unchanged).
 /// </summary>
 public class TwinsCountingTests
 {
@@ -11,7 +11,7 @@ public class TwinsCountingTests
     /// <summary>The leaders of a round: the twins on the newest certificate, the twins on the genesis block, three honest replicas.</summary>
     private static readonly string[] Leaders = ["twins", "stale twins", "1", "2", "3"];
 
-    /// <summary>What can be renamed without a difference: the three honest replicas among themselves, and the two twins (nodes 0 and 4).</summary>
+    /// <summary>The symmetries: permutations of the three honest replicas, and of the two twins (nodes 0 and 4).</summary>
     private static readonly int[][] Renamings =
     [
         .. from names in (int[][])[[1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]]
@@ -49,7 +49,7 @@ public class TwinsCountingTests
             TwinsGenerator.Wide().Count(),
             Renamings.Sum(nodes => Fixed(nodes, Leaders, WithQuorum) * Fixed(nodes, Leaders, WithQuorum) * Fixed(nodes, Leaders, Partitions)) / Renamings.Length);
 
-        // The calm has a leader, replica 1, who keeps its name; the twins lead on the genesis block only.
+        // Replica 1 leads the calm prefix, so it is not renamed. The twins lead only on the genesis block.
         int[][] keepingLeader = [.. Renamings.Where(nodes => nodes[1] == 1)];
         Assert.Equal(
             TwinsGenerator.AfterCalm(1).Count(),
@@ -57,7 +57,7 @@ public class TwinsCountingTests
         Assert.Equal(TwinsGenerator.AfterCalm(1).Count(), TwinsGenerator.AfterCalm(2).Count());
     }
 
-    /// <summary>How many choices of a round a renaming leaves as they are.</summary>
+    /// <summary>How many choices of a round a renaming leaves unchanged.</summary>
     private static int Fixed(int[] nodes, string[] leaders, int[][] partitions) =>
         leaders.Count(leader => leader.Length > 1 || nodes[leader[0] - '0'] == leader[0] - '0')
         * partitions.Count(sides => Enumerable.Range(0, 5).All(one => Enumerable.Range(0, 5).All(other => (sides[one] == sides[other]) == (sides[nodes[one]] == sides[nodes[other]]))));

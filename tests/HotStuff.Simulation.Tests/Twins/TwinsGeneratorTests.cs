@@ -73,7 +73,7 @@ public class TwinsGeneratorTests
     [InlineData("4/0 1@00'123@")]
     public void What_is_no_scenario_is_refused(string text) => Assert.Throws<FormatException>(() => TwinsScenario.Parse(text));
 
-    /// <summary>The scenario under all names, as texts of which sides are in the order of their first nodes.</summary>
+    /// <summary>All renamings of the scenario, as texts in which the sides are ordered by their first nodes.</summary>
     private static IEnumerable<string> Renamed(TwinsScenario scenario)
     {
         int[][] honest = [[1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]];

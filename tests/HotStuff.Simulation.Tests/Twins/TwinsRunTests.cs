@@ -4,7 +4,7 @@ namespace HotStuff.Simulation.Tests;
 
 public class TwinsRunTests
 {
-    /// <summary>Every 61st scenario of the set is run here; the whole set by the command line.</summary>
+    /// <summary>Every 61st scenario of the set runs here. The command line runs the whole set.</summary>
     private const int Share = 61;
 
     /// <summary>A sixteenth of that, in each run of the tests.</summary>
@@ -95,7 +95,7 @@ public class TwinsRunTests
         Assert.True(results.Count(result => result.ReachedEnd) > results.Count / 2);
     }
 
-    /// <summary>A share of the exhaustive set, and some with seven replicas.</summary>
+    /// <summary>A sample of the exhaustive set, and some scenarios with seven replicas.</summary>
     private static void AssertHoldsWithChange(string protocol, int share, int larger)
     {
         var scenarios = TwinsGenerator.Exhaustive().Where((_, i) => i % share == 11)
