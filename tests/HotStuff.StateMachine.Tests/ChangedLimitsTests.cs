@@ -15,7 +15,7 @@ public sealed class ChangedLimitsTests
         Gen.Int[1, 3],
         (window, sessions, kilobytes) => First with { ClientWindow = window, MaxSessions = sessions, MaxBlockBytes = kilobytes * 1024 });
 
-    // Some come too early or twice, and the epoch changes before some of them.
+    // Some segments come too early or twice, and the epoch changes before some of them.
     private static readonly Gen<(int Client, int First, int Count, byte Size, bool IsNext)[]> Steps =
         Gen.Select(Gen.Int[1, 5], Gen.Int[1, 40], Gen.Int[1, 8], Gen.Byte, Gen.Int[0, 7].Select(number => number == 0)).Array[1, 60];
 

@@ -5,7 +5,7 @@ using HotStuff.Testing;
 
 namespace HotStuff.StateMachine.Tests;
 
-/// <summary>What clients may do on a chain that has authorities. A signature is a digest of key and message here.</summary>
+/// <summary>Client rights on a chain that has authorities. These tests use a digest of key and message as the signature.</summary>
 public sealed class ClientRightsTests
 {
     private static readonly byte[] Authority = Key(1);

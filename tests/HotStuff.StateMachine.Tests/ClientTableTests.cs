@@ -83,7 +83,7 @@ public sealed class ClientTableTests
         Run(3, 1, 1);
         Run(4, 1, 1);
         Assert.Equal(runs, _machine.Applied.Count);
-        Run(2, 1, 1); // forgotten as if it had never been
+        Run(2, 1, 1); // evicted, as if the session had never existed
         Assert.Equal(runs + 1, _machine.Applied.Count);
     }
 

@@ -15,7 +15,7 @@ public sealed class EntryTableTests
         {
             var key = random.Next(keys);
             Assert.Equal(model.GetValueOrDefault(key), ValueOf(table, key));
-            // Removals prevail in the last third, so leaves shrink and join.
+            // Removals dominate in the last third, so leaves shrink and join.
             if (random.Next(10) < (step > 2 * keys ? 8 : 2))
             {
                 model.Remove(key);

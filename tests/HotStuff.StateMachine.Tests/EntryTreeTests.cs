@@ -10,7 +10,7 @@ public sealed class EntryTreeTests
 {
     private const long Start = 1000;
 
-    // Around the sizes at which pages end and levels are complete.
+    // Around the sizes at which leaf groups end and levels are complete.
     public static TheoryData<int> Sizes => [0, 1, 2, 3, 5, 63, 64, 65, 127, 128, 129, 200, 64 * 5, (64 * 5) + 1, 1000];
 
     [Theory]

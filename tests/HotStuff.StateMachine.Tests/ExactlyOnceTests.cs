@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine.Tests;
 
-/// <summary>The client table against the rule in its documentation, written as naively as possible.</summary>
+/// <summary>Compares the client table with a naive implementation of its documented rule.</summary>
 public sealed class ExactlyOnceTests
 {
     private const int Window = 12;
@@ -53,7 +53,7 @@ public sealed class ExactlyOnceTests
         Gen.Select(Segments, Gen.Int[0, 60], Gen.Int[1, 3]).Sample(
             (drawn, cut, sessions) =>
             {
-                // Small bounds, so that eviction and forgetting happen on the way.
+                // Small bounds, so that eviction and forgetting happen during the run.
                 var limits = new ProtocolLimits { ClientWindow = Window, MaxSessions = sessions, MaxBlockBytes = 1024, MaxCommandBytes = 16 };
                 var steady = new ReplicatedState(new CountingMachine(), limits);
                 var restored = new ReplicatedState(new CountingMachine(), limits);

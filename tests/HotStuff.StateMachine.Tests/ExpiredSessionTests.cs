@@ -3,7 +3,7 @@ using static HotStuff.StateMachine.CommandStatus;
 
 namespace HotStuff.StateMachine.Tests;
 
-/// <summary>Where clients sign their commands a session is remembered or refused, and never new again.</summary>
+/// <summary>Where clients sign their commands, a session is either remembered or rejected, and never treated as new again.</summary>
 public sealed class ExpiredSessionTests
 {
     private static readonly ProtocolLimits Limits = new() { ClientWindow = 4, MaxSessions = 3, SignedCommands = true };
@@ -105,7 +105,7 @@ public sealed class ExpiredSessionTests
     private List<CommandStatus> Run(ClientId client, long first, long height) =>
         Make.Statuses(_table.Execute(Segment(client, first, "a"), _machine, new Height(height)));
 
-    /// <summary>Whoever executes asks for no signature: voters have.</summary>
+    /// <summary>Execution does not check signatures: the voters have done so.</summary>
     private sealed class Session(ClientId client) : IClientSigner
     {
         public ClientId Client => client;

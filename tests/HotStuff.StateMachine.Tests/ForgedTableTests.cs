@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine.Tests;
 
-/// <summary>Snapshots that are well-formed, written by hand, and say what no execution can lead to.</summary>
+/// <summary>Hand-built snapshots that are well-formed, but describe states that no execution can reach.</summary>
 public sealed class ForgedTableTests
 {
     private static readonly ProtocolLimits Limits = new() { ClientWindow = 64, MaxSessions = 8 };
@@ -75,10 +75,10 @@ public sealed class ForgedTableTests
     [Fact]
     public void Results_that_cannot_be_kept_are_refused()
     {
-        Refused(Snapshot([Client], Kept(2, 1, 1, 0, 0))); // nobody's
-        Refused(Snapshot([Client], Kept(1, 4, 1, 0, 0))); // of what has not run
+        Refused(Snapshot([Client], Kept(2, 1, 1, 0, 0))); // result of an unknown client
+        Refused(Snapshot([Client], Kept(1, 4, 1, 0, 0))); // result of a command that has not run
         Refused(Snapshot([Client], Kept(1, 3, 3, 0, 0, 0, 0, 0, 0)));
-        Refused(Snapshot([Client], Kept(1, 3, 1, 2, 0))); // outside the window, and yet run
+        Refused(Snapshot([Client], Kept(1, 3, 1, 2, 0))); // executed, but marked as outside the window
         Refused(Snapshot([Client], Kept(1, 3, 1, 9, 0)));
         Refused(Snapshot([Client], Kept(1, 3, 1, 0, 0), Kept(1, 3, 1, 0, 0))); // twice
         Refused(Snapshot([Client], Kept(1, 2, 1, 0, 0), Kept(1, 1, 3, 0, 0, 0, 0, 0, 0))); // overlapping

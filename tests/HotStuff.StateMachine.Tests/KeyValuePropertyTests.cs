@@ -7,7 +7,7 @@ namespace HotStuff.StateMachine.Tests;
 
 public sealed class KeyValuePropertyTests
 {
-    // Few keys and values, so that commands meet.
+    // Few keys and values, so that commands conflict.
     private static readonly Gen<byte[]> Key = Gen.Byte[0, 3].Array[1, 2];
     private static readonly Gen<byte[]> Bytes = Gen.Byte[(byte)'0', (byte)'2'].Array[0, 2];
 
@@ -84,7 +84,7 @@ public sealed class KeyValuePropertyTests
                 var scan = KeyValueCommand.Scan([], [], 1_000);
                 Assert.Equal(Apply(one, scan).AsSpan().SequenceEqual(Apply(other, scan)), one.Digest() == other.Digest());
 
-                // Undoing everything, key by key, is the way back to the empty store's digest.
+                // Deleting every key must restore the empty store's digest.
                 foreach (var entry in KeyValueResult.TryRead(Apply(one, scan))!.Entries)
                     Apply(one, KeyValueCommand.Delete(entry.Key.Span));
                 Assert.Equal(new KeyValueStore().Digest(), one.Digest());

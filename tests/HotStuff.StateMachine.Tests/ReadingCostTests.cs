@@ -4,7 +4,7 @@ using static HotStuff.StateMachine.CommandStatus;
 
 namespace HotStuff.StateMachine.Tests;
 
-/// <summary>Short commands can ask for long results: what a block may make replicas read and answer is bounded.</summary>
+/// <summary>Short commands can have long results, so the bytes that a block makes replicas read and return are bounded.</summary>
 public sealed class ReadingCostTests
 {
     private const int ValueBytes = 60 * 1024;
@@ -56,7 +56,7 @@ public sealed class ReadingCostTests
     [Fact]
     public void Chains_whose_clients_do_not_sign_remember_what_they_always_did()
     {
-        // The results that a replica of the release remembers: as many as fit a block, in order, whatever came between.
+        // The results that a replica of data format 1 remembers: as many as fit a block, in order, regardless of the results in between.
         var limits = new ProtocolLimits { MaxBlockBytes = 100 * 1024 };
         var random = new Random(1);
         var lengths = Enumerable.Range(0, 300).Select(_ => random.Next(20) == 0 ? random.Next(60_000) : random.Next(3_000)).ToArray();
@@ -79,7 +79,7 @@ public sealed class ReadingCostTests
 
     private static ReplicatedState State(IStateMachine machine) => new(machine, new ProtocolLimits { SignedCommands = true });
 
-    /// <summary>A store that notes how much its results would have taken.</summary>
+    /// <summary>A store that records how many bytes its results would have taken.</summary>
     private sealed class Measured : IStateMachine
     {
         private readonly KeyValueStore _store = new();
@@ -127,7 +127,7 @@ public sealed class ReadingCostTests
         public Span<byte> GetSpan(int sizeHint = 0) => inner.GetSpan(sizeHint);
     }
 
-    /// <summary>Answers results of given lengths, one after the other, and asks for no room.</summary>
+    /// <summary>Returns results of the given lengths in order, without checking the remaining result budget.</summary>
     private sealed class Echo(int[] lengths) : IStateMachine
     {
         private int _next;

@@ -50,7 +50,8 @@ public sealed class ReplicatedStateTests
     }
 
     /// <summary>
-    /// The first release's program takes a change of the epoch for a client's command. Where a quorum has it, more is ordered above the change.
+    /// A binary of data format 1 treats an epoch change as a client's command. If a quorum runs that binary, more commands are ordered
+    /// above the change.
     /// </summary>
     [Fact]
     public void A_change_after_which_the_epoch_goes_on_is_executed_as_the_command_that_it_was_for_a_quorum()
@@ -63,7 +64,7 @@ public sealed class ReplicatedStateTests
         Assert.Equal(NewState().Digest(), state.Digest());
         var results = state.Execute(Make.Segment(1, 1, KeyValueCommand.Get("a"u8)));
 
-        // As a program does that knows no change.
+        // Execute the change like a binary that knows no epoch changes.
         first.Execute(
             CommandSegment.Create(EpochChange.Client, 1, [KeyValueCommand.Put("a"u8, "x"u8)]), Make.Segment(1, 1, KeyValueCommand.Get("a"u8)));
         Assert.Equal(["1 Executed 0178"], Make.Hex(Assert.Single(results)));
@@ -178,7 +179,7 @@ public sealed class ReplicatedStateTests
     [Fact]
     public void A_damaged_snapshot_is_refused_or_read_as_what_it_says_and_never_half_of_it()
     {
-        // One state has one encoding: whatever is accepted writes the same bytes again; whatever is refused changes nothing.
+        // Each state has one encoding: an accepted snapshot is written back byte for byte, and a rejected one changes nothing.
         var good = Make.Snapshot(Busy().Snapshot);
         Gen.Select(Gen.Int[0, good.Length - 1], Gen.Byte, Gen.Int[-2, 2]).Sample(
             (position, value, grow) =>
@@ -201,7 +202,8 @@ public sealed class ReplicatedStateTests
                 }
 
                 Assert.Equal(accepted ? bytes : before, Make.Snapshot(state.Snapshot));
-                // Cut or lengthened and otherwise as it was, it is no snapshot. With a length changed to match it may be one, of another state.
+                // A snapshot that is only truncated or extended is invalid. If a length field is changed to match, it may describe another
+                // state.
                 Assert.False(accepted && grow != 0 && value == good[position]);
             },
             iter: 5_000);
@@ -242,7 +244,7 @@ public sealed class ReplicatedStateTests
         var state = new ReplicatedState(store, new ProtocolLimits());
         var put = KeyValueCommand.Put("key"u8, "value"u8);
         var height = 3;
-        // Once the store has all the changes that it keeps, it uses their memory again.
+        // Once the store's change feed is full, the store reuses its memory.
         var (large, results) = (KeyValueCommand.Put("key"u8, new byte[30_000]), new System.Buffers.ArrayBufferWriter<byte>());
         for (var i = 0; i < 2_500; i++)
             ((IStateMachine)store).Apply(default, large, results);
@@ -255,7 +257,7 @@ public sealed class ReplicatedStateTests
         Assert.InRange(Least(_ => [Make.Segment(2, 1 + (7 * Commands), Commands, _ => put)]), 1, 200);
         Assert.Equal(16 * Commands, state.CommandsExecuted);
 
-        // Of five blocks: a collection at the same time is counted as some kilobytes.
+        // The minimum over five blocks: a concurrent garbage collection is counted as a few kilobytes.
         long Least(Func<int, CommandSegment[]> segments)
         {
             var least = long.MaxValue;

@@ -32,13 +32,13 @@ public sealed class SegmentResultsTests
     [Fact]
     public void Malformed_results_are_refused()
     {
-        Assert.Null(Read(1, [6, 0])); // no such status
-        Assert.Null(Read(1, [0, 2, 1])); // shorter than it says
+        Assert.Null(Read(1, [6, 0])); // unknown status
+        Assert.Null(Read(1, [0, 2, 1])); // shorter than its length field
         Assert.Null(Read(1, [0, 0x80, 0])); // a length not in its shortest form
-        Assert.Null(Read(1, [0, 0xff, 0xff, 0xff, 0xff, 0x07])); // longer than anything
-        Assert.Null(Read(1, [1, 1, 7])); // forgotten, and yet there
-        Assert.Null(Read(1, [2, 1, 7])); // not run, and yet a result
-        Assert.Null(Read(1, [0, 0, 0])); // something behind the last
+        Assert.Null(Read(1, [0, 0xff, 0xff, 0xff, 0xff, 0x07])); // length too large
+        Assert.Null(Read(1, [1, 1, 7])); // forgotten, but with a result
+        Assert.Null(Read(1, [2, 1, 7])); // not run, but with a result
+        Assert.Null(Read(1, [0, 0, 0])); // trailing bytes
     }
 
     [Fact]

@@ -18,7 +18,7 @@ public sealed class SegmentedBufferTests
                 var next = (byte)0;
                 foreach (var size in sizes)
                 {
-                    // More is asked for than is used, as writers do.
+                    // Request more space than is used, as writers do.
                     buffer.GetSpan(size + 10)[..size].Fill(next);
                     buffer.Advance(size);
                     expected.GetSpan(size + 10)[..size].Fill(next++);

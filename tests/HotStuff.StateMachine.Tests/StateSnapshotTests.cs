@@ -104,7 +104,7 @@ public sealed class StateSnapshotTests
 
     private static void Apply(KeyValueStore store, byte[] command) => store.Apply(command, new ArrayBufferWriter<byte>());
 
-    // A length that claims more than there is must not take memory for it either, so reads stay short.
+    // A length field that overstates the data must not cause a large allocation either, so reads stay short.
     private sealed class Trickle(byte[] bytes) : MemoryStream(bytes)
     {
         public override int Read(byte[] buffer, int offset, int count) => base.Read(buffer, offset, Math.Min(count, 777));

@@ -5,8 +5,8 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine.Tests;
 
 /// <summary>
-/// A machine whose every result tells how many commands ran before, so that nothing can run twice unnoticed; a command's first byte is its
-/// result's length.
+/// A state machine whose results show how many commands ran before, so that no command can run twice unnoticed. A command's first byte is
+/// the length of its result.
 /// </summary>
 internal sealed class CountingMachine : IStateMachine
 {
