@@ -11,7 +11,7 @@ internal static class Chains
     public static readonly ChainId OtherChain = new(Digest.Of("another chain"u8));
     public static readonly ProtocolLimits Limits = new();
 
-    /// <summary>With them a store uses files for large blocks. It does not ask whether clients sign.</summary>
+    /// <summary>With these limits a store uses files for large blocks. The store does not check whether clients sign.</summary>
     public static readonly ProtocolLimits LimitsWithFiles = new() { BatchDigests = true };
     public static readonly Block Genesis = Block.Genesis(Chain);
 
@@ -40,7 +40,7 @@ internal static class Chains
         (view, block, proposer, signature) =>
             new VotedBlock(view, block, new ReplicaId(proposer), signature));
 
-    /// <summary>Records with every optional part there or not.</summary>
+    /// <summary>Records with each optional part present or absent.</summary>
     public static readonly Gen<SafetyRecord> Records = Gen.Select(
         WithoutVotedBlock,
         Gen.OneOf(Gen.Const((VotedBlock)null!), VotedBlocks),

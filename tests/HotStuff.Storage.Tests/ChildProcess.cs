@@ -32,10 +32,10 @@ internal sealed class ChildProcess : IDisposable
         "exec", typeof(ChildProcess).Assembly.Location, what, directory, durability.ToString(),
     ];
 
-    /// <summary>What the process says next; null when it has ended and said everything.</summary>
+    /// <summary>The next line of output; null once the process has exited and all output has been read.</summary>
     public Task<string?> ReadLineAsync() => _process.StandardOutput.ReadLineAsync();
 
-    /// <summary>Lets the process say a number of lines, ends it without letting it do anything more, and answers all that it has said.</summary>
+    /// <summary>Waits for a number of lines, kills the process, and returns all of its output.</summary>
     public async Task<List<string>> KillAfterAsync(int lines)
     {
         var said = new List<string>();
@@ -49,10 +49,10 @@ internal sealed class ChildProcess : IDisposable
         return said;
     }
 
-    /// <summary>Ends the process without letting it do anything more (SIGKILL).</summary>
+    /// <summary>Kills the process (SIGKILL).</summary>
     public void Kill() => _process.Kill();
 
-    /// <summary>Lets the process do nothing more for now (SIGSTOP).</summary>
+    /// <summary>Suspends the process (SIGSTOP).</summary>
     public void Stop() => SystemProgram.Run("kill", "-STOP", _process.Id.ToString(CultureInfo.InvariantCulture));
 
     public void Dispose()
@@ -94,7 +94,7 @@ internal sealed class ChildProcess : IDisposable
         }
     }
 
-    // Says the height of each block when it is persisted, and commits its parent.
+    // Prints the height of each block when it is persisted, and commits its parent.
     private static void Write(RocksDbStore store)
     {
         var block = Genesis;
@@ -109,7 +109,7 @@ internal sealed class ChildProcess : IDisposable
         }
     }
 
-    // Says the view of the vote that it finds, and of each that it has persisted: on standard error, which nobody need read.
+    // Prints the view of the stored vote, and of each vote that it persists. Uses standard error, which need not be read.
     private static void Vote(RocksDbStore store, Random random, bool prunes)
     {
         int[] sizes = [0, 0, 10, 500, 3_000, 30_000, 70_000, 300_000];
@@ -128,7 +128,7 @@ internal sealed class ChildProcess : IDisposable
         }
     }
 
-    /// <summary>The blocks from the last committed one, not included, to this one.</summary>
+    /// <summary>The blocks above the last committed one, up to and including this one.</summary>
     public static IReadOnlyList<Block> Uncommitted(RocksDbStore store, Block to)
     {
         var blocks = new List<Block>();
@@ -137,7 +137,7 @@ internal sealed class ChildProcess : IDisposable
         return blocks;
     }
 
-    // Says the height from which blocks are kept, before it changes and after: pruned in steps, and now and then begun anew from a checkpoint.
+    // Prints the oldest kept height before and after each change. Prunes in steps, and occasionally restarts from a checkpoint.
     private static void Forget(RocksDbStore store)
     {
         var tip = Genesis;
@@ -156,7 +156,7 @@ internal sealed class ChildProcess : IDisposable
         }
     }
 
-    // Says the height of each snapshot when it is written, and of each when it is certified; keeps two.
+    // Prints each snapshot's height when it is written and when it is certified. Keeps two snapshots.
     private static void TakeSnapshots(RocksDbStore store)
     {
         for (var block = Child(Genesis, 1); ; block = Child(block, block.View.Number + 1))
@@ -169,7 +169,7 @@ internal sealed class ChildProcess : IDisposable
         }
     }
 
-    // Says which piece of which snapshot has come, and when each is whole.
+    // Prints each piece of a snapshot as it arrives, and each snapshot when it is complete.
     private static void FetchSnapshots(RocksDbStore store)
     {
         for (var block = Child(Genesis, 1); ; block = Child(block, block.View.Number + 1))

@@ -3,8 +3,8 @@ using Xunit.Abstractions;
 namespace HotStuff.Storage.Tests;
 
 /// <summary>
-/// A disk with ext4 and its journal, in a file. What was not flushed is not in that file: a copy of it is what a loss of power leaves.
-/// Only root may mount one.
+/// A journaled ext4 disk in an image file. Unsynced writes are not in the file, so a copy of it is what a power failure would leave. Only
+/// root may mount the image.
 /// </summary>
 internal sealed class DiskImage : IDisposable
 {
@@ -16,10 +16,10 @@ internal sealed class DiskImage : IDisposable
         Path = path;
     }
 
-    /// <summary>Where it is mounted.</summary>
+    /// <summary>The mount point.</summary>
     public string Path { get; }
 
-    /// <summary>Null, with a line that says so, where it cannot be made.</summary>
+    /// <summary>Returns null, and logs a line, if the image cannot be created.</summary>
     public static DiskImage? TryMake(string file, ITestOutputHelper output)
     {
         using (var image = File.Create(file))
@@ -30,11 +30,11 @@ internal sealed class DiskImage : IDisposable
         return null;
     }
 
-    /// <summary>What is on the disk now, as another one. Nobody may write meanwhile.</summary>
+    /// <summary>Copies the disk's current content to a new image. Nothing may write meanwhile.</summary>
     public DiskImage Copy()
     {
         var copy = _file + ".copy";
-        // Most of the image was never written, and takes no time this way.
+        // Most of the image was never written, so a sparse copy is fast.
         SystemProgram.Run("cp", "--sparse=always", _file, copy);
         return TryMount(copy) ?? throw new IOException($"{copy} cannot be mounted");
     }
@@ -45,7 +45,7 @@ internal sealed class DiskImage : IDisposable
         File.Delete(_file);
     }
 
-    // The file system writes what nobody flushed after five minutes: not while a test runs.
+    // The file system writes back unsynced data only after five minutes, so never during a test.
     private static DiskImage? TryMount(string file)
     {
         var path = Directory.CreateDirectory(file + ".mounted").FullName;

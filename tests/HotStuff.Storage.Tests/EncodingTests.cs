@@ -5,7 +5,7 @@ using static HotStuff.Storage.Tests.Chains;
 
 namespace HotStuff.Storage.Tests;
 
-/// <summary>The bytes of manifests and evidence: one encoding for each, and nothing else is read.</summary>
+/// <summary>Manifests and evidence have exactly one encoding each, and no other is accepted.</summary>
 public sealed class EncodingTests
 {
     private static readonly ProtocolLimits Small = Limits with { MaxBlockBytes = 1024, MaxCommandBytes = 100 };

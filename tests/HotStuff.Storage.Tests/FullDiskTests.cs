@@ -43,7 +43,7 @@ public sealed class FullDiskTests(ITestOutputHelper output) : IDisposable
 
         File.Delete(ballast);
         using var opened = RocksDbStore.Open(data, Chain, Limits, durability);
-        // The write that failed may be there after all; the one before must be.
+        // The failed write may have reached the disk; the previous one must have.
         Assert.True(opened.LoadRecord()!.LastVote!.Statement.View >= written!.LastVote!.Statement.View);
         Assert.True(opened.CommittedHeight.Number >= block.Height.Number - 1);
         Assert.Equal(block.Id, opened.Find(block.Id)!.Id);

@@ -3,7 +3,7 @@ using static HotStuff.Storage.Tests.Chains;
 
 namespace HotStuff.Storage.Tests;
 
-/// <summary>What a process leaves that is killed at any moment while it forgets blocks or writes snapshots.</summary>
+/// <summary>The store of a process that is killed at any moment while it prunes blocks or writes snapshots.</summary>
 [Trait("Run", "long")]
 public sealed class KilledProcessTests : IDisposable
 {
@@ -26,7 +26,8 @@ public sealed class KilledProcessTests : IDisposable
     {
         var said = await RunAndKillAsync("forget", lines);
 
-        // What was said to be done is so, unless the next was begun: then it may be done, partly for pruning, which goes in steps.
+        // The store reflects the last operation reported as done. An operation that had begun may also be done, or partly done in the case
+        // of pruning, which works in steps.
         var done = Last(said, "done ");
         var begun = Math.Max(done, Last(said, "begins "));
         var oldest = Store.OldestHeight.Number;

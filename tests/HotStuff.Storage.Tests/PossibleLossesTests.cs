@@ -42,7 +42,7 @@ public sealed class PossibleLossesTests(ITestOutputHelper output) : IDisposable
             string[] command = [.. ChildProcess.CommandOf(work, data, Durability.Fsync), $"{random.Next()}"];
             SystemCalls.Record(file, command);
 
-            // Opening the store has the most kinds of calls: a third of the losses follow its renames, and a third its other calls.
+            // Opening the store has the most kinds of calls: a third of the power failures follow its renames, and a third its other calls.
             var calls = SystemCalls.Read(file, data);
             var opened = calls.FindIndex(call => VoteIn(call.Said) is not null);
             int[] renamed = [.. Enumerable.Range(0, opened).Where(i => calls[i].Name == "rename")];

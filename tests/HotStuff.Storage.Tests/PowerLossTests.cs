@@ -3,7 +3,7 @@ using static HotStuff.Storage.Tests.Chains;
 
 namespace HotStuff.Storage.Tests;
 
-/// <summary>What is on the disk at any moment. Whatever else a machine knew is gone when it loses its power.</summary>
+/// <summary>The disk's content at any moment. A power failure loses everything else.</summary>
 public sealed class PowerLossTests(ITestOutputHelper output) : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("hotstuff-power-").FullName;
@@ -35,7 +35,7 @@ public sealed class PowerLossTests(ITestOutputHelper output) : IDisposable
         var vote = store.LoadRecord()!.LastVote!.Statement;
         Assert.InRange(vote.View.Number, said, said + 1);
         Assert.Equal(vote.View, store.Find(vote.Block)!.View);
-        // Its commit may not have been flushed; the one before was, with the next vote.
+        // The block's commit may not have been synced. The previous commit was synced with the next vote.
         Assert.InRange(store.CommittedHeight.Number, said - 2, said);
         Assert.Equal(store.FindCommitted(store.CommittedHeight)!.Id, store.Uncommitted()[0].Parent);
     }
@@ -57,7 +57,10 @@ public sealed class PowerLossTests(ITestOutputHelper output) : IDisposable
         Assert.All(all, one => Assert.Equal(ContentsOf(one.Height.Number), store.Snapshots.ReadAll(one.Manifest.Digest)));
     }
 
-    /// <summary>Runs a process until it has said so many lines, and keeps what is on its disk then. False where no disk can be made.</summary>
+    /// <summary>
+    /// Runs a process until it has printed the given number of lines, and keeps its disk's content at that moment. Returns false if no disk
+    /// image can be created.
+    /// </summary>
     private async Task<bool> RunAndLosePowerAsync(string what, int lines)
     {
         using var disk = DiskImage.TryMake(Path.Combine(_directory, "disk"), output);
@@ -70,7 +73,7 @@ public sealed class PowerLossTests(ITestOutputHelper output) : IDisposable
         child.Stop();
         _left = disk.Copy();
         child.Kill();
-        // What it had said before it was stopped.
+        // Read the lines that the process printed before it was stopped.
         while (await child.ReadLineAsync() is { } line)
             _said.Add(line);
         return true;

@@ -3,7 +3,7 @@ using static HotStuff.Storage.Tests.Chains;
 
 namespace HotStuff.Storage.Tests;
 
-/// <content>What is forgotten, and what is kept of it: blocks below a checkpoint, and evidence.</content>
+/// <content>Pruning of the blocks below a checkpoint, and the retention of evidence.</content>
 public abstract partial class ReplicaStoreContract
 {
     [Fact]

@@ -4,7 +4,7 @@ using static HotStuff.Storage.Tests.Chains;
 
 namespace HotStuff.Storage.Tests;
 
-/// <summary>What every store promises, whatever it keeps things in.</summary>
+/// <summary>The contract of every store, regardless of its storage.</summary>
 public abstract partial class ReplicaStoreContract : IDisposable
 {
     private IReplicaStore? _store;

@@ -2,7 +2,9 @@ using static HotStuff.Storage.Tests.Chains;
 
 namespace HotStuff.Storage.Tests;
 
-/// <summary>A store that a released program has made: of format 1, in which RocksDB flushes its own log each time.</summary>
+/// <summary>
+/// A store of format 1, as created by a binary of data format 1, in which RocksDB syncs its own log on each durable write.
+/// </summary>
 [Trait("Run", "long")]
 public sealed class RocksDbStoreOfFormat1Tests() : RocksDbStoreTests(Durability.Fsync)
 {

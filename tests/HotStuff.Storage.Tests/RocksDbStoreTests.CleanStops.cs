@@ -2,7 +2,7 @@ using static HotStuff.Storage.Tests.Chains;
 
 namespace HotStuff.Storage.Tests;
 
-/// <content>What a store knows of how it was left.</content>
+/// <content>How a store knows whether it was stopped cleanly.</content>
 public abstract partial class RocksDbStoreTests
 {
     [Fact]
@@ -15,7 +15,7 @@ public abstract partial class RocksDbStoreTests
         StopCleanly();
         Assert.True(Store.WasStoppedCleanly);
 
-        // Nothing was said: the record is still the latest.
+        // Nothing was signed, so the record is still the latest.
         Close();
         Assert.True(Store.WasStoppedCleanly);
         Store.TrustRecord(isLatest: false);

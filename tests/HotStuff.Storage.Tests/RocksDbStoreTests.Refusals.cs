@@ -4,7 +4,7 @@ using static HotStuff.Storage.Tests.Chains;
 
 namespace HotStuff.Storage.Tests;
 
-/// <summary>What is refused, with a line that says why; damage is done through a RocksDB handle beside the store.</summary>
+/// <summary>Stores that are rejected with a one-line reason. The tests damage them through a separate RocksDB handle.</summary>
 public abstract partial class RocksDbStoreTests
 {
     [Fact]
@@ -194,7 +194,7 @@ public abstract partial class RocksDbStoreTests
         AssertRefused($"block {blocks[1].Id} h2 is missing", Data);
     }
 
-    // The database as it was, and beside it what is there now.
+    // Restores the old database, and keeps the current generation file.
     private void PutBack(string copy)
     {
         foreach (var file in Directory.EnumerateFiles(Data).Where(file => Path.GetFileName(file) != "record.generation"))

@@ -24,7 +24,9 @@ public sealed class RocksDbStoreWithoutFsyncTests() : RocksDbStoreTests(Durabili
     }
 }
 
-/// <summary>What a store on disk promises beyond <see cref="ReplicaStoreContract"/>: that it is there after a stop or a crash, or says why not.</summary>
+/// <summary>
+/// The guarantees of a store on disk beyond <see cref="ReplicaStoreContract"/>: it survives a stop or a crash, or reports why not.
+/// </summary>
 public abstract partial class RocksDbStoreTests(Durability durability) : ReplicaStoreContract
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("hotstuff-store-");
@@ -101,7 +103,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
         Commit(tip, 600);
         await Eventually.Holds(() => Tables().Sum(table => table.Length) > kept.Sum(table => table.Length) + (90 * Megabyte));
 
-        // RocksDB removes the files of what was pruned when it can, which may be later.
+        // RocksDB may delete the files of pruned data only later.
         var left = Tables().Select(table => table.Name).ToHashSet();
         Assert.InRange(kept.Where(table => !left.Contains(table.Name)).Sum(table => table.Length), 0, 20 * Megabyte);
 
@@ -116,7 +118,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
             return parent;
         }
 
-        // Those with blocks. The names of blocks and the like are in small ones.
+        // The tables that hold blocks. Block ids and similar data are in small tables.
         FileInfo[] Tables() => [.. new DirectoryInfo(Data).GetFiles("*.sst").Where(table => table.Exists && table.Length > Megabyte)];
     }
 
@@ -138,7 +140,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
 
         Close();
 
-        // Beside what is kept there is the log of up to 64 MB.
+        // The limit includes the log of up to 64 MB besides the retained data.
         Assert.InRange(Directory.GetFiles(Data, "*", SearchOption.AllDirectories).Sum(file => new FileInfo(file).Length), 0, 110_000_000);
     }
 
@@ -213,14 +215,14 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
                 Store.Commit(blocks[(i - 2)..(i - 1)]);
         }
 
-        // What a new store writes first was flushed, and is not in the file of the latest batches.
+        // A new store's first write is synced, and is not in the file of the latest write batches.
         var least = VoteLog.Read(Data) is { HaveTheEnd: true } ? beginning : 0;
         var log = LogFile();
         var copies = 0;
         Gen.Double.Unit.Sample(
             part =>
             {
-                // Without the number of the last write that was flushed: only what was not flushed can be lost.
+                // Delete the number of the last synced write, because otherwise only unsynced writes may be lost.
                 var copy = CopyData($"copy{copies++}");
                 File.Delete(Path.Combine(copy, "log.flushed"));
                 using (var end = File.OpenWrite(Path.Combine(copy, Path.GetFileName(log))))
@@ -281,7 +283,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
         Assert.Throws<ObjectDisposedException>(() => store.Find(default));
     }
 
-    /// <summary>Makes a store as the first released programs did.</summary>
+    /// <summary>Creates a store as a binary of data format 1 does.</summary>
     private protected void CreateOfFormat1()
     {
         ReplicaStores.Open(Data, Durability.Fsync, Chain, Limits).Dispose();
@@ -289,7 +291,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
         File.Delete(Path.Combine(Data, "batches.flushed"));
     }
 
-    /// <summary>The length of the log when nothing is in it but what a new store writes first.</summary>
+    /// <summary>The length of the log when it contains only a new store's first write.</summary>
     private protected long LengthWhenOpened()
     {
         Store.LoadRecord();

@@ -6,14 +6,14 @@ using static HotStuff.Storage.Tests.Chains;
 namespace HotStuff.Storage.Tests;
 
 /// <summary>
-/// What was flushed is there, whatever a loss of power made of the rest: a copy of the files stands for the disk, and damage in RocksDB's
-/// log for what never came to it.
+/// Synced writes survive, whatever a power failure does to the rest. A copy of the files stands for the disk, and damage in RocksDB's log
+/// stands for writes that never reached it.
 /// </summary>
 public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.Fsync)
 {
     private const string Batches = "batches.flushed";
 
-    // More than the file of the latest batches holds, so that it has begun again.
+    // More than the file of the latest write batches holds, so that the file wraps around.
     private const int Many = 1_300;
 
     private string Log => Path.GetFileName(LogFile());
@@ -27,7 +27,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
 
     private void DamageEndsOfLog(int times)
     {
-        // What a new store writes first is only in RocksDB's log.
+        // A new store's first write is only in RocksDB's log.
         var beginning = LengthWhenOpened();
         var blocks = After(Genesis, 60);
         for (var i = 0; i < blocks.Length; i++)
@@ -49,7 +49,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
                 {
                     using var store = ReplicaStores.Open(copy, Durability.Fsync, Chain, Limits);
                     Assert.Equal(RecordOf(blocks[^1]), store.LoadRecord());
-                    // Committed before the last flush.
+                    // Committed before the last fsync.
                     Assert.InRange(store.CommittedHeight.Number, 57, 58);
                     Assert.Equal(Ids(blocks), Ids(blocks.Select(block => store.Find(block.Id)!)));
                 }
@@ -94,7 +94,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
         using var store = ReplicaStores.Open(copy, Durability.Fsync, Chain, Limits);
         Assert.Equal(RecordOf(Child(Genesis, Many)), store.LoadRecord());
 
-        // Damage before the latest batches could hide a vote.
+        // Damage before the latest write batches could hide a vote.
         var damaged = CopyData("damaged");
         File.Delete(Path.Combine(damaged, "log.flushed"));
         Damage(Path.Combine(damaged, Log), part: 0.01, isCut: false);
@@ -128,7 +128,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
         var flushed = (int)new FileInfo(LogFile()).Length;
         Store.Persist(RecordOf(blocks[^1]), blocks[^1]);
 
-        // The file has its new length, and zeros where its new content has not come to the disk.
+        // The file has its new length, and zeros where its new content has not reached the disk.
         var log = File.ReadAllBytes(LogFile());
         log.AsSpan(flushed + (int)((log.Length - flushed) * written)).Clear();
         File.WriteAllBytes(Path.Combine(copy, Log), log);
@@ -168,7 +168,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
         var whoFlushed = new HashSet<bool>();
         for (var i = 0; i < 60; i++)
         {
-            // Two large ones, and then more small ones than it takes until RocksDB no longer flushes its log.
+            // Two large blocks, and then more than enough small ones for RocksDB to stop syncing its log.
             blocks.Add(parent = Child(parent, i + 1, size: i % 15 < 2 ? 100_000 : 10));
             Store.Persist(RecordOf(parent), parent);
             var copy = CopyData($"copy{i}");
@@ -217,7 +217,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
         FlipByte(Path.Combine(copy, Batches), at: (2 * 4096) + 100);
         using (ReplicaStores.Open(copy, Durability.Fsync, Chain, Limits))
         {
-            // RocksDB's log has it.
+            // RocksDB's log still has the entry.
         }
 
         var second = CopyData("worse");
@@ -236,7 +236,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
         Directory.Delete(Data, recursive: true);
         Store.Persist(RecordOf(Child(Genesis, 2)));
 
-        // As if a client had sent a command with such a page in it.
+        // As if a client had sent a command with such a disk page in it.
         var copy = CopyData("copy");
         var pages = File.ReadAllBytes(Path.Combine(copy, Batches));
         BinaryPrimitives.WriteInt64BigEndian(entry, 1_000);

@@ -9,7 +9,7 @@ internal sealed class SmallDisk : IDisposable
 
     public string Path { get; }
 
-    /// <summary>Null, with a line that says so, where it cannot be mounted.</summary>
+    /// <summary>Returns null, and logs a line, if the file system cannot be mounted.</summary>
     public static SmallDisk? TryMount(string path, string size, ITestOutputHelper output)
     {
         Directory.CreateDirectory(path);

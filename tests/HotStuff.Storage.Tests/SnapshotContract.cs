@@ -4,7 +4,7 @@ using static HotStuff.Storage.Tests.Chains;
 
 namespace HotStuff.Storage.Tests;
 
-/// <summary>What every place for snapshots promises.</summary>
+/// <summary>The contract of every snapshot store.</summary>
 public abstract class SnapshotContract
 {
     private protected static readonly Block[] Blocks = After(Genesis, 10);

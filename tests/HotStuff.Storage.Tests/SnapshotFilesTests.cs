@@ -108,7 +108,7 @@ public sealed class SnapshotFilesTests(ITestOutputHelper output) : SnapshotContr
                 Assert.True(Add(partial, contents, chunk));
         }
 
-        // The bytes have their new name, and the head was not put beside them.
+        // The data file has been renamed, but its head file has not been written.
         File.Move(Path.Combine(_directory, "fetch.data"), Path.Combine(_directory, "0000000000000000008.data"));
         using var opened = Open(_directory);
         Assert.Empty(opened.All);

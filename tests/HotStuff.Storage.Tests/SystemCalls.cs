@@ -12,7 +12,7 @@ internal static class SystemCalls
     private const string Unfinished = "<unfinished ...>";
     private const string Resumed = "resumed>";
 
-    /// <summary>Runs a program to its end, and records the paths of descriptors and all written bytes in hexadecimal.</summary>
+    /// <summary>Runs a program to completion, and records the paths of descriptors and all written bytes in hexadecimal.</summary>
     public static void Record(string file, IEnumerable<string> program) => Assert.Equal(
         0, SystemProgram.Run("strace", ["-f", "--seccomp-bpf", "-y", "-xx", "-s", "8000000", "-e", Traced, "-o", file, .. program]));
 
@@ -107,7 +107,7 @@ internal sealed class StraceFactAttribute : FactAttribute
 {
     public StraceFactAttribute()
     {
-        // Other processors have renameat, unlinkat and mkdirat only.
+        // Other architectures have renameat, unlinkat and mkdirat only.
         if (RuntimeInformation.OSArchitecture != Architecture.X64 || SystemProgram.Run("strace", "-e", "trace=none", "true") != 0)
             Skip = "needs strace on x64";
     }

@@ -1,12 +1,12 @@
 namespace HotStuff.Storage.Tests;
 
 /// <summary>
-/// A model of a directory with its flushed and unflushed writes. <see cref="Leave"/> draws one possible outcome of a power failure.
+/// A model of a directory with its synced and unsynced writes. <see cref="Leave"/> draws one possible outcome of a power failure.
 /// </summary>
 /// <remarks>
-/// The guarantees are those of fsync(2) and of ext4's journal. Content is on the disk after a flush of its file. After later
-/// writes, each page may be as it was, or as after any of the writes. The file may have its old length, or a new one before the content.
-/// Names change in their order; those changed before a flush of a directory, or of a file that is new or has grown, are on the disk.
+/// The guarantees are those of fsync(2) and of ext4's journal. Content is on the disk after an fsync of its file. After later writes, each
+/// disk page may be as it was, or as after any of the writes. The file may have its old length, or get its new length before its content.
+/// Name changes persist in order; those before an fsync of a directory, or of a file that is new or has grown, are on the disk.
 /// </remarks>
 internal sealed class WrittenDisk(string root)
 {
@@ -17,7 +17,7 @@ internal sealed class WrittenDisk(string root)
     private readonly List<Action<Dictionary<string, Content>>> _renamings = [];
     private readonly HashSet<string> _directories = [];
 
-    /// <summary>Begins with what is in the directory now, if there is one.</summary>
+    /// <summary>Loads the directory's current content, if it exists.</summary>
     public void Load()
     {
         if (!Directory.Exists(root))
@@ -34,7 +34,7 @@ internal sealed class WrittenDisk(string root)
             _directories.Add(path);
     }
 
-    /// <summary>Opens a file, which may be made, when there is none, or emptied.</summary>
+    /// <summary>Opens a file, and optionally creates or truncates it.</summary>
     public void Open(string path, bool creates, bool empties)
     {
         if (!creates || (!empties && _names.ContainsKey(path)))
@@ -57,7 +57,7 @@ internal sealed class WrittenDisk(string root)
 
     public void Truncate(string path, int length) => _names[path].Length = length;
 
-    /// <summary>Flushes a file or a directory.</summary>
+    /// <summary>Syncs a file or a directory.</summary>
     public void Flush(string path)
     {
         var file = _names.GetValueOrDefault(path);
@@ -91,7 +91,7 @@ internal sealed class WrittenDisk(string root)
         _renamings.Add(change);
     }
 
-    /// <summary>A file's bytes as they were flushed, and the writes since.</summary>
+    /// <summary>A file's synced bytes, and the writes since the last fsync.</summary>
     private sealed class Content(byte[] flushed)
     {
         private readonly List<(int Offset, byte[] Bytes)> _writes = [];
@@ -99,7 +99,7 @@ internal sealed class WrittenDisk(string root)
 
         public int Length { get; set; } = flushed.Length;
 
-        /// <summary>Whether its length is on the disk already, so that a flush changes nothing but content.</summary>
+        /// <summary>Whether the file's length is already on the disk, so that an fsync changes only content.</summary>
         public bool HasItsLength => Length == _flushed.Length && Length > 0;
 
         public void Write(int offset, byte[] bytes)
@@ -114,11 +114,11 @@ internal sealed class WrittenDisk(string root)
             _writes.Clear();
         }
 
-        /// <summary>What a loss of power may leave.</summary>
+        /// <summary>One possible content after a power failure.</summary>
         public byte[] AfterLoss(Random random)
         {
             int[] lengths = [_flushed.Length, Length, random.Next(Math.Min(_flushed.Length, Length), Math.Max(_flushed.Length, Length) + 1)];
-            // All pages are as after the same write, or each as after another one.
+            // Either all disk pages reflect the same write, or each reflects a different one.
             var all = random.Next(_writes.Count + 1);
             var isTorn = random.Next(2) == 0;
             var writesOf = new Dictionary<int, int>();
@@ -130,7 +130,7 @@ internal sealed class WrittenDisk(string root)
             });
         }
 
-        /// <summary>The content with this length, where each page had the first so many of the writes.</summary>
+        /// <summary>The content with this length, where each disk page has received the given number of the first writes.</summary>
         private byte[] After(int length, Func<int, int> writesOf)
         {
             if (_writes.Count == 0 && length == _flushed.Length)

@@ -109,7 +109,7 @@ public sealed class PageFetchTests : IDisposable
     public void The_pages_of_an_interrupted_fetch_serve_the_fetch_of_a_later_checkpoint()
     {
         Fetch();
-        // As if the process had ended just before the last step.
+        // As if the process had crashed just before the last step.
         _replica.Disk.Rename(Checkpoints.NameOf(_peer.Newest.Height, _peer.Newest.Block), "fetching");
         _replica.Start(isOnDisk: true);
         _peer.Commit(Put(7, 1));
@@ -161,7 +161,7 @@ public sealed class PageFetchTests : IDisposable
 
     private static byte[] Put(int key, int bytes) => KeyValueCommand.Put(BitConverter.GetBytes(key), new byte[bytes]);
 
-    /// <summary>Returns the bytes that the peer has sent. It answers the last request first.</summary>
+    /// <summary>Returns the bytes that the peer has sent. The peer answers the last request first.</summary>
     private static long Fetch(StateReplica replica, StateReplica peer)
     {
         using var fetch = replica.BeginFetch(peer);

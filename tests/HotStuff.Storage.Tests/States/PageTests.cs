@@ -16,7 +16,7 @@ public sealed class PageTests
         for (var seed = 0; seed < 40; seed++)
         {
             var random = new Random(seed);
-            // Few letters make keys that begin with each other, and bits that differ first and last in a byte.
+            // A small alphabet gives keys that are prefixes of each other, and bytes that differ in their first or last bit.
             byte[] letters = [.. ((byte[])[0, 255, 1, 128, 127]).Take(random.Next(1, 6))];
             var (longestKey, longestValue) = (random.Next(2, 12), random.GetItems<int>([30, 600, 6_000], 1)[0]);
             var database = new MemoryDisk().Open("entries");
@@ -100,7 +100,7 @@ public sealed class PageTests
     private static string Describe(IEnumerable<Page> pages) =>
         string.Join('\n', pages.Select(page => $"{Convert.ToHexString(page.Start)} {page.Bits} {page.Length} {page.Digest}"));
 
-    /// <summary>As docs/states.md says it, without the code under test.</summary>
+    /// <summary>A reference implementation of the definition in docs/states.md.</summary>
     private static IEnumerable<Page> ByDefinition(KeyValuePair<byte[], byte[]>[] entries)
     {
         if (entries.Length == 0)

@@ -88,7 +88,7 @@ internal sealed class StateReplica(IStateDisk disk, ProtocolLimits limits) : IDi
         return Newest;
     }
 
-    /// <summary>Loses the last commits, which were not flushed. Snapshots stay.</summary>
+    /// <summary>Loses the last commits, which were not synced. Snapshots stay.</summary>
     public void LoseCommits(int blocks)
     {
         var (before, kept) = (Store, new MemoryStore(Chains.Chain));

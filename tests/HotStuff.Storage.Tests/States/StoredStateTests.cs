@@ -129,7 +129,7 @@ public sealed class StoredStateTests : IDisposable
         using var replica = new StateReplica(new MemoryDisk(), StateReplica.Paged);
         replica.Start(isOnDisk: true);
         replica.Checkpoint();
-        // A fault of the program, which batches have made durable.
+        // Simulates a bug in the application, whose effect write batches have made durable.
         replica.State.Stored!.Store.Put("wrong"u8, []);
         replica.Store.Snapshots.Remove(replica.Checkpoint().Digest);
         replica.Stored.Distrust();
@@ -203,7 +203,7 @@ public sealed class StoredStateTests : IDisposable
     {
         using var replica = new StateReplica(Rocks(), StateReplica.Paged);
         replica.Start(isOnDisk: true);
-        // The results make the progress so long that it has the first block of each table to itself.
+        // The results make the progress entry so long that it fills the first data block of each RocksDB table.
         replica.Commit(Enumerable.Repeat(KeyValueCommand.Increment("n"u8, 1), 3_000));
         replica.Checkpoint();
         replica.Dispose();

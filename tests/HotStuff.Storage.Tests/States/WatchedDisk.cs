@@ -8,7 +8,7 @@ internal sealed class WatchedDisk(IStateDisk disk) : IStateDisk
 {
     public Action Changes { get; set; } = () => { };
 
-    /// <summary>Gets the name of the database.</summary>
+    /// <summary>Called with the name of the database on each read.</summary>
     public Action<string> Reads { get; set; } = _ => { };
 
     public IReadOnlyList<string> Names => disk.Names;
