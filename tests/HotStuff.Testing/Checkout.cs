@@ -14,7 +14,7 @@ public static class Checkout
     /// <summary>The text of a file, by its path from the root.</summary>
     public static string Read(string path) => File.ReadAllText(Path.Combine(Root, path));
 
-    /// <summary>The folder of the programs that this build made of a project, by the project's path from the root.</summary>
+    /// <summary>The build output folder of a project, by the project's path from the root.</summary>
     public static string OutputOf(string project) => Path.Combine(Root, project, OutputFolder);
 
     private static string FindRoot()

@@ -28,7 +28,7 @@ public static class CommandLines
         where arguments is { Length: > 0 }
         select new DocumentedLine(code.Source, code.Text, arguments);
 
-    /// <summary>What stands between backquotes in the text.</summary>
+    /// <summary>The inline code between backquotes in the text.</summary>
     public static IEnumerable<(string Source, string Text)> InlineCode() =>
         from line in Lines()
         where !line.InCode

@@ -2,12 +2,12 @@ using System.Runtime.CompilerServices;
 
 namespace HotStuff.Testing;
 
-/// <summary>Waits for what other threads or processes do, and fails when it takes too long.</summary>
+/// <summary>Waits for other threads or processes, and fails after a timeout.</summary>
 public static class Eventually
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>How long anything may take on a busy machine.</summary>
+    /// <summary>The timeout for any operation, generous enough for a busy machine.</summary>
     public static TimeSpan Deadline { get; } = TimeSpan.FromMinutes(2);
 
     /// <summary>Waits until a condition holds; fails when it does not before the deadline.</summary>

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace HotStuff.Testing;
 
-/// <summary>Simulates a disk that reports an I/O error for every flush, with a seccomp filter on a temporary thread.</summary>
+/// <summary>Simulates a disk that reports an I/O error for every fsync, with a seccomp filter on a temporary thread.</summary>
 public static partial class FailingFsync
 {
     // From prctl(2), seccomp(2) and linux/filter.h.

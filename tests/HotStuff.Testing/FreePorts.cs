@@ -3,19 +3,19 @@ using System.Net.Sockets;
 
 namespace HotStuff.Testing;
 
-/// <summary>Chooses base ports, so that tests, also those of other processes, can run side by side.</summary>
+/// <summary>Chooses base ports, so that tests, also those of other processes, can run in parallel.</summary>
 public static class FreePorts
 {
-    // A base port moves a plan of five uses, each with a hundred ports. Ten plans share them, each with ten ports of every use.
+    // A port plan has five kinds of port, with a range of a hundred ports each. Ten plans share these ranges, with ten ports each.
     private const int Uses = 5;
     private const int Stride = 100;
     private const int Room = 10;
     private const int First = 11_000;
 
-    // Above are the ports that the system gives to outgoing connections.
+    // The ephemeral port range lies above.
     private const int Plans = (32_000 - First) / (Uses * Room);
 
-    // Longer than it takes until a plan's own ports are listened on.
+    // Enough for a reservation to last until its plan's own ports are in use.
     private const int MostReservations = 32;
 
     private static readonly Queue<Socket> Reservations = new();
@@ -52,7 +52,7 @@ public static class FreePorts
         return socket is not null;
     }
 
-    // Between the choice of a plan and its use, another process could choose the same one. Whoever listens on its last port has it.
+    // Another process could choose the same plan before it is used. Listening on the plan's last port reserves it.
     private static Socket? TryReserve(int basePort) => TryListen(basePort + Room - 1);
 
     private static Socket? TryListen(int port)
@@ -60,7 +60,7 @@ public static class FreePorts
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            // As a server binds: connections of an earlier run that linger do not count.
+            // Bind like a server, so that lingering connections of an earlier run do not count.
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
             socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
             socket.Listen(1);

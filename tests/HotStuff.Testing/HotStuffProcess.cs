@@ -10,10 +10,10 @@ public static class HotStuffProcess
     private static readonly TimeSpan DefaultBound = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan TidyBound = TimeSpan.FromSeconds(30);
 
-    /// <summary>Where the program is.</summary>
+    /// <summary>The folder that contains the program.</summary>
     public static string Folder { get; } = Checkout.OutputOf("src/HotStuff.Host");
 
-    /// <summary>Runs it to its end, and fails when that takes too long.</summary>
+    /// <summary>Runs the program to completion, and fails after the timeout.</summary>
     public static async Task<ProcessResult> RunAsync(TimeSpan bound, params string[] arguments)
     {
         using var process = Start(arguments);
@@ -36,7 +36,7 @@ public static class HotStuffProcess
         return new ProcessResult(process.ExitCode, await output, await error);
     }
 
-    /// <summary>Lets it take away what a killed program leaves: the disks that chaos mounts, for example.</summary>
+    /// <summary>Sends SIGTERM before killing, so that the program can clean up, for example the disks that chaos mounts.</summary>
     private static async Task EndAsync(TestProcess process)
     {
         if (!OperatingSystem.IsWindows())
@@ -45,10 +45,10 @@ public static class HotStuffProcess
         process.Kill(entireProcessTree: true);
     }
 
-    /// <summary>Runs it to its end, for a minute at most.</summary>
+    /// <summary>Runs the program to completion, for at most a minute.</summary>
     public static Task<ProcessResult> RunAsync(params string[] arguments) => RunAsync(DefaultBound, arguments);
 
-    /// <summary>Starts it, with pipes for its standard streams.</summary>
+    /// <summary>Starts the program, with pipes for its standard streams.</summary>
     public static TestProcess Start(params string[] arguments)
     {
         var name = OperatingSystem.IsWindows() ? "hotstuff.exe" : "hotstuff";
@@ -63,20 +63,20 @@ public static class HotStuffProcess
     }
 }
 
-/// <summary>How a process ended and what it wrote.</summary>
+/// <summary>A process's exit code and output.</summary>
 public sealed record ProcessResult(int ExitCode, string Output, string Error)
 {
-    /// <summary>The lines that it wrote to its standard error.</summary>
+    /// <summary>The lines of standard error.</summary>
     public IReadOnlyList<string> ErrorLines => Error.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-    /// <summary>Asserts that it ended with this exit code, and said why in exactly one line.</summary>
+    /// <summary>Asserts this exit code, and exactly one line with the reason.</summary>
     public string FailedWith(int exitCode)
     {
         Assert.True(ExitCode == exitCode, $"exit code {ExitCode}, expected {exitCode}; it wrote:\n{Output}\n{Error}");
         return Assert.Single(ErrorLines);
     }
 
-    /// <summary>Asserts that everything held.</summary>
+    /// <summary>Asserts that the process succeeded.</summary>
     public string Succeeded()
     {
         Assert.True(ExitCode == 0, $"exit code {ExitCode}; it wrote:\n{Output}\n{Error}");

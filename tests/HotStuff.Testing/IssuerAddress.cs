@@ -5,15 +5,15 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace HotStuff.Testing;
 
-/// <summary>An address on this machine that a stranger's certificate names for its issuer. Nobody may ask it.</summary>
+/// <summary>A local address that an untrusted certificate names for its issuer. No code may connect to it.</summary>
 public sealed class IssuerAddress : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, port: 0);
 
-    /// <summary>Listens there.</summary>
+    /// <summary>Starts listening at the address.</summary>
     public IssuerAddress() => _listener.Start();
 
-    /// <summary>Whether somebody connected.</summary>
+    /// <summary>Whether a connection has arrived.</summary>
     public bool WasAsked => _listener.Pending();
 
     /// <summary>A certificate of an unknown issuer, with its private key.</summary>

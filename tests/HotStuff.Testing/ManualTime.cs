@@ -1,10 +1,10 @@
 namespace HotStuff.Testing;
 
 /// <summary>Time that passes when a test says so, and fires its timers then.</summary>
-/// <param name="start">The time at first; that of Unix unless it is given.</param>
+/// <param name="start">The initial time; the Unix epoch by default.</param>
 public sealed class ManualTime(DateTimeOffset? start = null) : TimeProvider
 {
-    // Not 0, which many a class takes for never.
+    // Not 0, which many classes treat as "never".
     private const long FirstTimestamp = 1;
 
     private readonly long _start = (start ?? DateTimeOffset.UnixEpoch).UtcTicks - FirstTimestamp;
@@ -29,7 +29,7 @@ public sealed class ManualTime(DateTimeOffset? start = null) : TimeProvider
         return timer;
     }
 
-    /// <summary>Moves on, and runs what becomes due, in order.</summary>
+    /// <summary>Advances the time, and fires the due timers in order.</summary>
     public void Advance(TimeSpan duration)
     {
         var end = GetTimestamp() + duration.Ticks;

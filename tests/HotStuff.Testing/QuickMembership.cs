@@ -1,9 +1,9 @@
 namespace HotStuff.Testing;
 
-/// <summary>Settings of Akka with which members of a management cluster find each other in a moment, and not in seconds.</summary>
+/// <summary>Akka settings with which members of a management cluster find each other almost immediately, instead of in seconds.</summary>
 public static class QuickMembership
 {
-    /// <summary>A member that is silent is still waited for as long as in a real cluster.</summary>
+    /// <summary>The timeout for a silent member stays the same as in a real cluster.</summary>
     public const string Settings = """
         akka {
           scheduler.tick-duration = 10 ms
@@ -20,7 +20,7 @@ public static class QuickMembership
         }
         """;
 
-    /// <summary>The same where a member dies: others give it up after a second.</summary>
+    /// <summary>The same for tests in which a member crashes: the others give up on it after a second.</summary>
     public const string SettingsWithDeath = Settings + """
 
         akka.cluster.failure-detector {

@@ -8,7 +8,7 @@ public sealed class SampleProcess : IDisposable
 {
     private const int Interrupt = 2;
 
-    /// <summary>How long anything may take on a busy machine.</summary>
+    /// <summary>The timeout for any operation, generous enough for a busy machine.</summary>
     private static readonly TimeSpan Bound = TimeSpan.FromMinutes(2);
 
     private readonly TestProcess _process;
@@ -43,14 +43,14 @@ public sealed class SampleProcess : IDisposable
         return "";
     }
 
-    /// <summary>Presses Ctrl-C, and waits for the end.</summary>
+    /// <summary>Sends Ctrl-C, and waits for the program to exit.</summary>
     public async Task<SampleResult> InterruptAsync()
     {
         _process.Signal(Interrupt);
         return await EndAsync();
     }
 
-    /// <summary>Waits for the end.</summary>
+    /// <summary>Waits for the program to exit.</summary>
     public async Task<SampleResult> EndAsync()
     {
         using var timeout = new CancellationTokenSource(Bound);
@@ -59,9 +59,9 @@ public sealed class SampleProcess : IDisposable
         return new SampleResult(_process.ExitCode, _output.ToString(), await _errors);
     }
 
-    /// <summary>Kills it if it still runs.</summary>
+    /// <summary>Kills the program if it is still running.</summary>
     public void Dispose() => _process.Dispose();
 }
 
-/// <summary>How a sample ended, and what it wrote.</summary>
+/// <summary>A sample's exit code and output.</summary>
 public sealed record SampleResult(int ExitCode, string Output, string Errors);

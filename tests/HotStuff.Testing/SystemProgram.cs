@@ -6,7 +6,7 @@ namespace HotStuff.Testing;
 /// <summary>Programs of the operating system.</summary>
 public static class SystemProgram
 {
-    /// <summary>Runs one to its end: its exit code, or -1 where there is none of this name.</summary>
+    /// <summary>Runs a program to completion, and returns its exit code, or -1 if there is no such program.</summary>
     public static int Run(string name, params string[] arguments)
     {
         try

@@ -9,6 +9,6 @@ public sealed class TemporaryDirectory : IDisposable
     /// <summary>The path of a file in it.</summary>
     public string File(string name) => System.IO.Path.Combine(Path, name);
 
-    /// <summary>Deletes it with all that is in it.</summary>
+    /// <summary>Deletes the directory with its content.</summary>
     public void Dispose() => Directory.Delete(Path, recursive: true);
 }

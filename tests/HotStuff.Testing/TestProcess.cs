@@ -4,19 +4,18 @@ using System.Runtime.InteropServices;
 namespace HotStuff.Testing;
 
 /// <summary>
-/// A process that a test starts. It heeds signals that the tests themselves were told to ignore, and it does not outlive this object, nor
-/// does anything that it started.
+/// A process that a test starts. It reacts to signals that the test process ignores. Neither it nor its descendants outlive this object.
 /// </summary>
 public sealed partial class TestProcess : Process
 {
-    // As large as the system's structure, or larger. Zeros stand for the default.
+    // At least the size of the system's sigaction structure. All zeros select the default action.
     private const int ActionBytes = 256;
 
-    // SIGHUP, SIGINT and SIGQUIT: nohup, and a shell for what it starts in the background, have programs ignore some of them.
+    // SIGHUP, SIGINT and SIGQUIT. Programs ignore some of them when started by nohup, or in the background by a shell.
     private static readonly int[] Ignorable = [1, 2, 3];
 
-    // Hexadecimal: four seconds. The runtime compiles anew what is called often, which most programs under test are too short-lived for; it
-    // took them a quarter of the processor time of their start.
+    // Hexadecimal: four seconds. The runtime recompiles hot methods, but most programs under test exit too soon to benefit, and recompiling
+    // takes a quarter of their CPU time at startup.
     private const string CompileAnewAfterMs = "1000";
 
     private static readonly Lock StartLock = new();
@@ -32,7 +31,7 @@ public sealed partial class TestProcess : Process
     {
         info.Environment.TryAdd("DOTNET_TC_CallCountingDelayMs", CompileAnewAfterMs);
         var process = new TestProcess { StartInfo = info };
-        // A process begins with what its parent ignores at that moment.
+        // A child process inherits the signals that its parent ignores at that moment.
         lock (StartLock)
         {
             var before = OperatingSystem.IsWindows() ? [] : Array.ConvertAll(Ignorable, signal => Replace(signal, new byte[ActionBytes]));
@@ -50,7 +49,7 @@ public sealed partial class TestProcess : Process
         return process;
     }
 
-    /// <summary>Sends it a signal, by its number.</summary>
+    /// <summary>Sends the process a signal, by its number.</summary>
     public void Signal(int signal) => Assert.Equal(0, SendSignal(Id, signal));
 
     /// <inheritdoc/>
