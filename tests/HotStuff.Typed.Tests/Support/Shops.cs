@@ -9,7 +9,7 @@ public enum Problem
     NoSuchHold,
 }
 
-/// <summary>A program as it was released.</summary>
+/// <summary>The old version of an application.</summary>
 public static class Old
 {
     public enum Size
