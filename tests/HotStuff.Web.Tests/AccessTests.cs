@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace HotStuff.Web.Tests;
 
-/// <summary>Who may do what.</summary>
+/// <summary>Access control of the web server.</summary>
 public sealed class AccessTests
 {
     private const string Elsewhere = "192.0.2.7";
@@ -32,7 +32,7 @@ public sealed class AccessTests
     [Fact]
     public async Task Over_an_address_of_the_machine_that_is_not_loopback_it_is_the_same()
     {
-        // A machine without any has nobody elsewhere either: then its own address stands for a caller behind a proxy.
+        // If the machine has only loopback addresses, a request with a proxy header stands in for a remote caller.
         var address = Addresses().FirstOrDefault();
         await using var server = await ServerUnderTest.StartAsync(new FakeGateway(), address ?? "127.0.0.1", withToken: true);
         (string, string)[] headers = address is null ? [("X-Forwarded-For", Elsewhere)] : [];

@@ -6,7 +6,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Web.Tests;
 
-/// <summary>What is read of a node.</summary>
+/// <summary>The API for reading a node's state.</summary>
 public sealed class ApiTests
 {
     [Fact]

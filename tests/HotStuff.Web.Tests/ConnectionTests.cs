@@ -4,7 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Web.Tests;
 
-/// <summary>Callers that open connections and say nothing, or keep them busy.</summary>
+/// <summary>Callers that open connections and stay silent, or keep them busy.</summary>
 public sealed class ConnectionTests
 {
     [Fact]
@@ -77,7 +77,7 @@ public sealed class ConnectionTests
         private readonly TaskCompletionSource<CommandResult> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private int _waiting;
 
-        /// <summary>Completes when as many requests wait as may.</summary>
+        /// <summary>Completes when the maximum number of requests is pending.</summary>
         public Task Full => _full.Task;
 
         public void Answer() =>

@@ -9,10 +9,10 @@ internal class FakeGateway : IHotStuffClient
 {
     private readonly KeyValueStore _store = new();
 
-    /// <summary>How requests fail; none: they do not.</summary>
+    /// <summary>The failure with which requests end, if any.</summary>
     public ClientFailure Failure { get; set; }
 
-    /// <summary>What becomes of commands; those that are not executed have no result.</summary>
+    /// <summary>The status of all commands. Commands that are not executed have no result.</summary>
     public CommandStatus Status { get; set; }
 
     /// <summary>The last command or query.</summary>

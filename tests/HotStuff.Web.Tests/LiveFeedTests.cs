@@ -6,7 +6,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Web.Tests;
 
-/// <summary>What the live page watches.</summary>
+/// <summary>The event stream of the live page.</summary>
 public sealed class LiveFeedTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
@@ -38,7 +38,7 @@ public sealed class LiveFeedTests
         await using var watch = await Watch.StartAsync(server, bound.Token);
         await watch.NextAsync("blocks");
 
-        // The second "node" is a second later, in which unchanged blocks were not told again.
+        // The second "node" event comes a second later, and unchanged blocks must not be sent again in between.
         await watch.NextAsync("node");
         var between = await watch.NamesUntilAsync("node");
         server.Node.NewestBlocks = [SampleNode.Block(12, 11, 12, BlockState.Proposed), .. server.Node.NewestBlocks];

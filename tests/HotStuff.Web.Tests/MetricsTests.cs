@@ -4,14 +4,14 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Web.Tests;
 
-/// <summary>What dashboards collect.</summary>
+/// <summary>The metrics that dashboards collect.</summary>
 public sealed partial class MetricsTests
 {
     [Fact]
     public async Task Documentation_and_metrics_are_of_the_same_names_and_types()
     {
         await using var server = await ServerUnderTest.StartAsync();
-        // What is measured where it happens exists once it has happened.
+        // Metrics that are recorded at an event exist only after the first such event.
         NodeInstruments.CommitLatency.Record(0.01, NodeInstruments.Tag(server.Node.Self));
         NodeInstruments.BlockCommands.Record(4, NodeInstruments.Tag(server.Node.Self));
         server.Node.Expiries[Expiring.HttpCertificate] = () => DateTimeOffset.UnixEpoch;
@@ -92,7 +92,7 @@ public sealed partial class MetricsTests
         Assert.InRange(Value(metrics, "hotstuff_data_free_bytes"), 1, 1e18);
 
         server.Node.RemoveData();
-        // The same answer is given for a moment.
+        // The response is cached for a moment.
         await Eventually.Holds(async () =>
             !(await server.Client.GetStringAsync("/metrics")).Contains("\nhotstuff_data_", StringComparison.Ordinal));
     }

@@ -8,20 +8,20 @@ namespace HotStuff.Web.Tests;
 public sealed class ProbeTests
 {
     [Theory]
-    // HAProxy, unless it is told otherwise; and with http-check.
+    // HAProxy by default, and with http-check.
     [InlineData("OPTIONS {path} HTTP/1.0\n\n")]
     [InlineData("OPTIONS {path} HTTP/1.1\nHost: replicas\nConnection: close\n\n")]
     // F5 and others that speak HTTP/1.0, and name no host.
     [InlineData("GET {path} HTTP/1.0\n\n")]
     [InlineData("HEAD {path} HTTP/1.0\n\n")]
-    // Load balancers of clouds and kubelet: the host is an address.
+    // Cloud load balancers and kubelet: the host is an IP address.
     [InlineData("GET {path} HTTP/1.1\nHost: 10.0.0.7:8080\nConnection: close\n\n")]
     [InlineData("GET {path} HTTP/1.1\nHost: [fd00::7]:8080\nConnection: close\n\n")]
     // Varnish and F5 with HTTP/1.1: the host is empty.
     [InlineData("GET {path} HTTP/1.1\nHost: \nConnection: close\n\n")]
     // Envoy names its own cluster.
     [InlineData("GET {path} HTTP/1.1\nHost: hotstuff_replicas\nConnection: close\n\n")]
-    // Through a proxy: the whole address, and perhaps another host.
+    // Through a proxy: an absolute URL, and perhaps another host.
     [InlineData("GET http://10.0.0.7:8080{path} HTTP/1.1\nHost: 10.0.0.7:8080\nConnection: close\n\n")]
     [InlineData("GET http://replica.example{path} HTTP/1.1\nHost: balancer.example\nX-Forwarded-For: 192.0.2.7\nConnection: close\n\n")]
     [InlineData("GET {path}/?from=balancer HTTP/1.1\nHost: localhost\nConnection: close\n\n")]

@@ -9,7 +9,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Web.Tests;
 
-/// <summary>A whole replica behind the server: one that is a chain of its own.</summary>
+/// <summary>A real replica behind the server, in a chain of one.</summary>
 public sealed class RealNodeTests
 {
     [Fact]
@@ -68,7 +68,7 @@ public sealed class RealNodeTests
         byte[]? proof = null;
         while (proof is null)
         {
-            // It is one when it is on the disk.
+            // The checkpoint becomes available only when it is on the disk.
             using var read = await client.GetAsync("/kv/colour?read=proven", timeout.Token);
             if (read.StatusCode != HttpStatusCode.ServiceUnavailable)
                 proof = await read.Content.ReadAsByteArrayAsync();

@@ -6,10 +6,10 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Web.Tests;
 
-/// <summary>The figures of the node that the tests' server shows.</summary>
+/// <summary>The metrics of the node that the tests' server shows.</summary>
 internal static class SampleNode
 {
-    // Most tests only need one that has not ended.
+    // Most tests only need an ActorSystem that has not terminated.
     private static readonly ActorSystem Shared = FakeNode.CreateSystem();
 
     private static readonly Genesis Chain = KeyGenerator.Generate(

@@ -5,7 +5,7 @@ using HotStuff.Cluster;
 
 namespace HotStuff.Web.Tests;
 
-/// <summary>A server on this machine, a fake node behind it, and who asks it.</summary>
+/// <summary>A local server, a fake node behind it, and an HTTP client.</summary>
 internal sealed class ServerUnderTest : IAsyncDisposable
 {
     public const string Token = "correct-horse-battery-staple";
@@ -36,7 +36,7 @@ internal sealed class ServerUnderTest : IAsyncDisposable
         return new ServerUnderTest(server, node, file);
     }
 
-    /// <summary>A request of which every header can be said.</summary>
+    /// <summary>Sends a request with arbitrary headers.</summary>
     public Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, params (string Name, string Value)[] headers) => SendAsync(method, path, null, headers);
 
     public async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, byte[]? body, params (string Name, string Value)[] headers)
@@ -49,7 +49,7 @@ internal sealed class ServerUnderTest : IAsyncDisposable
         return await Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
     }
 
-    /// <summary>The answer to a request for what the node does not say, when the server has waited long enough for it.</summary>
+    /// <summary>Sends a request to which the node never responds, and returns the server's response after its timeout.</summary>
     public async Task<HttpResponseMessage> WaitInVainAsync(ManualTime time, HttpMethod method, string path)
     {
         var answer = SendAsync(method, path);
