@@ -25,7 +25,7 @@ public sealed class DecodingTests
     public void Valid_encodings_are_accepted_by_one_reader_each() => Assert.All(Valid, bytes => Assert.Equal(1, DecodingTarget.Read(bytes)));
 
     [Fact]
-    public void No_bytes_make_a_reader_throw_and_what_is_accepted_is_written_as_it_was() => Gen.OneOf(
+    public void Readers_never_throw_and_accepted_bytes_round_trip() => Gen.OneOf(
         Mutated, Gen.Byte.Array[0, 200], Gen.Byte.Array[96]).Sample(bytes => DecodingTarget.Read(bytes) <= 1, iter: 2000);
 
     private static byte[] Changed(byte[] bytes, int at, byte value) => [.. bytes[..at], value, .. bytes[(at + 1)..]];

@@ -76,7 +76,7 @@ public sealed class EncodingTests
     }
 
     [Fact]
-    public void What_the_bad_ones_were_made_of_is_good()
+    public void The_unmodified_encodings_are_accepted()
     {
         Assert.True(G1.TryReadCompressed(G1Compressed, out _));
         Assert.True(G1.TryReadUncompressed(G1Uncompressed, out _));
@@ -120,7 +120,7 @@ public sealed class EncodingTests
         iter: 20);
 
     [Fact]
-    public void Whatever_the_bytes_reading_does_not_throw_and_what_is_read_is_written_the_same() => Gen.OneOf(Random, Mutated).Sample(
+    public void Reading_arbitrary_bytes_never_throws_and_accepted_points_round_trip() => Gen.OneOf(Random, Mutated).Sample(
         bytes =>
         {
             var written = new byte[bytes.Length];

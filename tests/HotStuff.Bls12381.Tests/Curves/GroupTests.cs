@@ -126,7 +126,7 @@ public sealed class GroupTests
         });
 
     [Fact]
-    public void Sums_of_multiples_are_those_of_single_multiplications() => Gen.Select(Gen.Int[-1000, 1000], Gen.ULong, Numbers.BelowR).Sample(
+    public void A_multi_scalar_sum_matches_single_multiplications() => Gen.Select(Gen.Int[-1000, 1000], Gen.ULong, Numbers.BelowR).Sample(
         (small, large, scalar) =>
         {
             Point<Fp>.Double(P1, out var second);
@@ -144,7 +144,7 @@ public sealed class GroupTests
         iter: 30);
 
     [Fact]
-    public void Digits_are_the_number_they_came_from() => Gen.ULong.Array[4].Select(Gen.Bool).Sample(
+    public void Recoded_digits_sum_to_the_original_number() => Gen.ULong.Array[4].Select(Gen.Bool).Sample(
         (limbs, negative) =>
         {
             var digits = new sbyte[MultiScalar.DigitsOf(256)];

@@ -21,7 +21,7 @@ public sealed class FpTests
     }
 
     [Fact]
-    public void Products_are_those_of_whole_numbers() => Pairs.Sample(
+    public void Products_match_integer_arithmetic() => Pairs.Sample(
         pair =>
         {
             Fp.Mul(ToFp(pair.A), ToFp(pair.B), out var product);
@@ -30,7 +30,7 @@ public sealed class FpTests
         iter: 5000);
 
     [Fact]
-    public void Squares_are_those_of_whole_numbers() => BelowP.Sample(
+    public void Squares_match_integer_arithmetic() => BelowP.Sample(
         a =>
         {
             Fp.Sqr(ToFp(a), out var square);
@@ -39,7 +39,7 @@ public sealed class FpTests
         iter: 5000);
 
     [Fact]
-    public void Sums_and_differences_are_those_of_whole_numbers() => Pairs.Sample(
+    public void Sums_and_differences_match_integer_arithmetic() => Pairs.Sample(
         pair =>
         {
             var (a, b) = (ToFp(pair.A), ToFp(pair.B));
@@ -107,7 +107,7 @@ public sealed class FpTests
         iter: 200);
 
     [Fact]
-    public void The_fast_inverse_of_public_numbers_is_the_same() => BelowP.Where(a => !a.IsZero).Sample(
+    public void The_fast_inverse_for_public_numbers_is_correct() => BelowP.Where(a => !a.IsZero).Sample(
         a =>
         {
             Fp.InvertPublic(Repeated(ToFp(a), 3), out var inverse);
@@ -140,7 +140,7 @@ public sealed class FpTests
         iter: 200);
 
     [Fact]
-    public void Zero_and_equality_do_not_depend_on_the_form() => BelowP.Sample(
+    public void Zero_and_equality_do_not_depend_on_the_representation() => BelowP.Sample(
         a =>
         {
             var value = ToFp(a);

@@ -21,7 +21,7 @@ public sealed class FrTests
     }
 
     [Fact]
-    public void Arithmetic_is_that_of_whole_numbers() => Pairs.Sample(
+    public void Arithmetic_matches_integer_arithmetic() => Pairs.Sample(
         pair =>
         {
             var (a, b) = (ToFr(pair.A), ToFr(pair.B));
@@ -45,7 +45,7 @@ public sealed class FrTests
     public void Small_integers_keep_their_sign() => Gen.Int.Sample(number => Number(Fr.FromInt64(number)) == ((number % R) + R) % R);
 
     [Fact]
-    public void Limbs_are_the_number_from_below() => BelowR.Sample(
+    public void Limbs_are_written_least_significant_first() => BelowR.Sample(
         a =>
         {
             var limbs = new ulong[4];

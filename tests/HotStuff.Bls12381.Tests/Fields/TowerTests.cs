@@ -133,7 +133,7 @@ public sealed class TowerTests
         iter: 20);
 
     [Fact]
-    public void One_is_decompressed_too()
+    public void Decompression_works_for_the_element_one()
     {
         var (first, second) = (Fp12.One, Fp12.One);
         Fp12.CompressedSqr(first, ref first);

@@ -44,7 +44,7 @@ public sealed class HashToCurveTests
     }
 
     [Fact]
-    public void No_more_bytes_come_than_one_byte_can_count() =>
+    public void Expanding_to_more_than_255_blocks_throws() =>
         Assert.Throws<ArgumentOutOfRangeException>(() => ExpandMessage.Fill("message"u8, "tag"u8, new byte[8161]));
 
     private static byte[] Number(JsonElement element) => Convert.FromHexString(element.GetString()![2..]);

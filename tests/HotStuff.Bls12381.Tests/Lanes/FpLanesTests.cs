@@ -10,7 +10,7 @@ namespace HotStuff.Bls12381.Tests.Lanes;
 public sealed class FpLanesTests
 {
     [Fact]
-    public void Numbers_are_the_same_after_a_lane() => Gen.Select(BelowP, Gen.Int[0, FpLanes.Lanes - 1]).Sample(
+    public void Numbers_round_trip_through_a_lane() => Gen.Select(BelowP, Gen.Int[0, FpLanes.Lanes - 1]).Sample(
         (number, lane) =>
         {
             FpLanes lanes = default;
@@ -30,7 +30,7 @@ public sealed class FpLanesTests
         });
 
     [LanesFact]
-    public void Products_of_sums_are_those_of_whole_numbers_and_reduced() => Gen.Select(Limbs(2), Limbs(2)).Sample(
+    public void Products_of_sums_match_integer_arithmetic_and_are_reduced() => Gen.Select(Limbs(2), Limbs(2)).Sample(
         (a, b) => AssertProduct(ToLanes(a), ToLanes(b)),
         iter: 5000);
 

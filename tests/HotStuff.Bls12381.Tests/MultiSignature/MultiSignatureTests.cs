@@ -58,7 +58,7 @@ public sealed class MultiSignatureTests : IDisposable
     [InlineData(new[] { 0, 1, 2 })]
     [InlineData(new[] { 1, 2, 5 })]
     [InlineData(new[] { int.MinValue, 1, int.MaxValue })]
-    public void What_is_no_set_of_a_threshold_of_participants_verifies_nothing(int[] signers) =>
+    public void An_invalid_set_of_signers_never_verifies(int[] signers) =>
         Assert.False(_keys.Verify(Message, signers, Combined(_keys, Shares(_secrets)[..3])));
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class MultiSignatureTests : IDisposable
     }
 
     [Fact]
-    public void Who_may_choose_a_key_freely_signs_for_all_and_cannot_prove_its_possession()
+    public void A_rogue_key_can_sign_for_all_but_has_no_proof_of_possession()
     {
         // A rogue key: a known key minus the others' keys. Its owner knows the secret of the sum, but not that of the rogue key.
         using var known = BlsSecretKey.Generate();

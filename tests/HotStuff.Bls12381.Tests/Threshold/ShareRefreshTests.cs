@@ -23,7 +23,7 @@ public sealed class ShareRefreshTests
     }
 
     [Fact]
-    public void What_was_dealt_has_one_coefficient_less_than_the_group()
+    public void A_refresh_polynomial_must_have_one_coefficient_fewer_than_the_group()
     {
         using var group = ThresholdDealer.Deal(3, 4);
         using var polynomial = SecretPolynomial.Draw(3, 4);

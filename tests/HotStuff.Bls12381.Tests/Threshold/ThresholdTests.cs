@@ -83,7 +83,7 @@ public sealed class ThresholdTests
     }
 
     [Fact]
-    public void A_share_is_its_participants_only()
+    public void A_share_verifies_only_for_its_participant_and_message()
     {
         using var deal = ThresholdDealer.Deal(3, 4);
         var keys = deal.Keys();
@@ -136,7 +136,7 @@ public sealed class ThresholdTests
     }
 
     [Fact]
-    public void Bad_shares_that_cancel_each_other_are_found_when_the_sum_is_looked_into()
+    public void Bad_shares_that_cancel_each_other_are_found_in_another_combination()
     {
         // The Lagrange coefficients of participants 1, 2, 3 are 3, -3, 1, so adding d to the first two shares leaves the combination
         // unchanged, which is harmless. Combining another set of shares exposes them.
@@ -174,7 +174,7 @@ public sealed class ThresholdTests
     }
 
     [Fact]
-    public void Whoever_was_blamed_is_verified_first()
+    public void The_share_of_a_blamed_participant_is_verified_first()
     {
         using var deal = ThresholdDealer.Deal(3, 4);
         var keys = deal.Keys();
@@ -196,7 +196,7 @@ public sealed class ThresholdTests
     }
 
     [Fact]
-    public void Doubles_and_strangers_are_a_callers_mistake()
+    public void Duplicate_or_unknown_participants_throw()
     {
         using var deal = ThresholdDealer.Deal(3, 4);
         var keys = deal.Keys();
@@ -233,7 +233,7 @@ public sealed class ThresholdTests
     [InlineData(5, 4)]
     [InlineData(3, 256)]
     [InlineData(-1, -1)]
-    public void A_dealer_refuses_what_makes_no_group(int threshold, int participants) =>
+    public void A_dealer_rejects_an_invalid_threshold_or_group_size(int threshold, int participants) =>
         Assert.Throws<ArgumentOutOfRangeException>(() => ThresholdDealer.Deal(threshold, participants));
 
     [Fact]
@@ -333,7 +333,7 @@ public sealed class ThresholdTests
     }
 
     [Fact]
-    public void Coefficients_are_Lagranges_and_small() => Gen.Int[1, 12].Array[1, 12].Where(ids => ids.Distinct().Count() == ids.Length).Sample(
+    public void Lagrange_fractions_are_reduced() => Gen.Int[1, 12].Array[1, 12].Where(ids => ids.Distinct().Count() == ids.Length).Sample(
         ids =>
         {
             var (numerators, denominator) = LagrangeCoefficients.Fractions(ids);
