@@ -64,7 +64,7 @@ public sealed class CommandWindowTests
     }
 
     [Fact]
-    public void A_window_grows_with_what_is_under_way()
+    public void A_window_grows_with_the_commands_in_flight()
     {
         var window = new CommandWindow(1_000, 1);
         var sink = new Sink();
@@ -103,7 +103,7 @@ public sealed class CommandWindowTests
     [Theory]
     [InlineData(4)]
     [InlineData(3)]
-    public void Results_that_differ_are_called_so_once_all_have_answered_or_at_the_timeout(int answers)
+    public void Differing_results_are_reported_once_all_have_replied_or_at_the_timeout(int answers)
     {
         var window = new CommandWindow(Capacity, 2) { Replicas = 4 };
         var caller = new TaskCompletionSource<CommandResult>();

@@ -99,7 +99,7 @@ public abstract class ConnectTests(bool isSigned)
     }
 
     [Fact]
-    public async Task A_client_that_is_disposed_fails_what_is_under_way()
+    public async Task Disposing_a_client_fails_its_commands_in_flight()
     {
         await using var cluster = await StartAsync();
         cluster.Replicas.ForEach(replica => replica.Replies = false);

@@ -41,7 +41,7 @@ public sealed class EpochListenerTests
     }
 
     [Fact]
-    public async Task Proposals_without_meaning_are_answered_so_often_and_no_more()
+    public async Task Invalid_epoch_proposals_get_a_limited_number_of_responses()
     {
         await using var cluster = await FakeCluster.StartAsync();
         cluster[0].OnProposed = _ => throw new InvalidOperationException("nothing of this is an epoch");
@@ -92,7 +92,7 @@ public sealed class EpochListenerTests
     }
 
     [Fact]
-    public async Task Handovers_that_were_changed_anywhere_lead_nowhere()
+    public async Task A_modified_handover_is_rejected()
     {
         await using var cluster = await FakeCluster.StartAsync();
         var chain = EpochChain.Of(cluster.Genesis);

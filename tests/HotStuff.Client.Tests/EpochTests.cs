@@ -98,7 +98,7 @@ public abstract class EpochTests(bool isSigned)
     }
 
     [Fact]
-    public async Task A_replica_that_does_not_prove_its_epoch_holds_up_nobody()
+    public async Task A_replica_that_does_not_prove_its_epoch_does_not_block_the_client()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned);
         var next = await cluster.NextAsync(EpochChain.Of(cluster.Genesis), [0, 1, 2, 3]);
@@ -117,7 +117,7 @@ public abstract class EpochTests(bool isSigned)
     }
 
     [Fact]
-    public async Task Replicas_that_all_have_new_keys_and_places_are_found()
+    public async Task Replicas_that_all_have_new_keys_and_addresses_are_found()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned);
         var chain = await cluster.NextAsync(EpochChain.Of(cluster.Genesis), [0, 1, 2, 3], renewed: [0, 1, 2, 3]);
@@ -142,7 +142,7 @@ public abstract class EpochTests(bool isSigned)
     }
 
     [Fact]
-    public async Task Who_is_new_in_an_epoch_that_has_not_begun_says_how_far_it_has_followed()
+    public async Task A_new_member_of_a_pending_epoch_reports_how_far_it_has_followed()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned);
         var next = await cluster.NextAsync(EpochChain.Of(cluster.Genesis), [0, 1, 2, 4]);

@@ -24,7 +24,7 @@ public class FrameSenderTests
     }
 
     [Fact]
-    public void What_is_sent_before_there_is_a_connection_waits_for_it()
+    public void A_frame_sent_before_the_connection_exists_is_queued()
     {
         Assert.True(_sender.TrySend(FrameType.StatusRequest, Message));
         Assert.Equal(FrameSize, _sender.QueuedBytes);
@@ -52,7 +52,7 @@ public class FrameSenderTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task It_ends_when_it_is_cancelled_whether_something_is_on_its_way_or_not(bool isSending)
+    public async Task The_sender_stops_on_cancellation_with_or_without_a_write_in_flight(bool isSending)
     {
         using var cancellation = new CancellationTokenSource();
         var running = _sender.RunAsync(_connection, cancellation.Token);

@@ -56,7 +56,7 @@ public sealed class IdleSessionTests
     }
 
     [Fact]
-    public async Task While_a_command_is_under_way_its_session_stays()
+    public async Task A_session_is_kept_while_a_command_is_in_flight()
     {
         await using var cluster = await StartAsync();
         cluster.Replicas.ForEach(replica => replica.Replies = false);
@@ -85,7 +85,7 @@ public sealed class IdleSessionTests
     }
 
     [Fact]
-    public async Task A_replica_that_does_not_say_how_far_it_is_holds_nobody_up()
+    public async Task A_replica_that_does_not_report_its_height_does_not_block_the_client()
     {
         await using var cluster = await StartAsync();
         await using var client = await ConnectAsync(cluster);
@@ -96,7 +96,7 @@ public sealed class IdleSessionTests
     }
 
     [Fact]
-    public async Task A_command_after_a_pause_fails_in_its_time_when_too_few_replicas_answer()
+    public async Task A_command_after_a_pause_times_out_when_too_few_replicas_answer()
     {
         await using var cluster = await StartAsync();
         await using var client = await ConnectAsync(cluster);

@@ -65,7 +65,7 @@ public sealed class InMemoryClientTests
     }
 
     [Fact]
-    public async Task What_the_state_machine_throws_comes_out_of_the_command_and_fails_a_query()
+    public async Task A_state_machine_exception_propagates_from_a_command_and_fails_a_query()
     {
         await using var client = new InMemoryClient(new Machine((_, _) => throw new NotSupportedException("no")));
 
@@ -86,7 +86,7 @@ public sealed class InMemoryClientTests
     }
 
     [Fact]
-    public async Task After_its_end_nothing_is_executed()
+    public async Task Nothing_is_executed_after_the_client_is_disposed()
     {
         var client = new InMemoryClient(new KeyValueStore());
         await client.DisposeAsync();
@@ -96,7 +96,7 @@ public sealed class InMemoryClientTests
     }
 
     [Fact]
-    public async Task A_height_that_nobody_reaches_is_not_waited_for()
+    public async Task A_query_for_an_unreachable_height_fails_without_waiting()
     {
         await using var client = new InMemoryClient(new KeyValueStore());
 

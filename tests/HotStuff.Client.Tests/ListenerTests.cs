@@ -231,7 +231,7 @@ public sealed class ListenerTests
     }
 
     [Fact]
-    public async Task What_waits_for_all_clients_together_is_bounded_and_the_slowest_goes_first()
+    public async Task The_total_send_queue_is_bounded_and_the_slowest_client_is_disconnected_first()
     {
         const int Most = 16 * 1024 * 1024;
         await using var cluster = await FakeCluster.StartAsync(configure: options => options with { MaxQueuedBytesInAll = Most });

@@ -13,7 +13,7 @@ public sealed class ReceiptTests
     private static readonly byte[] Command = "put a 1"u8.ToArray();
 
     [Fact]
-    public async Task A_receipt_proves_a_command_to_whoever_has_the_genesis_file()
+    public async Task A_receipt_is_verifiable_with_only_the_genesis_file()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
         cluster.Replicas.ForEach(replica => replica.Apply = _ => "ok"u8.ToArray());
@@ -30,7 +30,7 @@ public sealed class ReceiptTests
     }
 
     [Fact]
-    public async Task Commands_that_are_under_way_do_not_show_in_a_receipt()
+    public async Task Other_commands_in_flight_do_not_appear_in_a_receipt()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
         await using var client = await cluster.ConnectToAllAsync();

@@ -8,7 +8,7 @@ public sealed class ReconnectingClientTests
     private static readonly byte[] Command = [5];
 
     [Fact]
-    public async Task It_connects_at_the_first_call_and_all_calls_share_the_session()
+    public async Task The_client_connects_at_the_first_call_and_all_calls_share_the_session()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
         await using var client = new ReconnectingClient(new ClientOptions { Genesis = cluster.Genesis });
@@ -56,7 +56,7 @@ public sealed class ReconnectingClientTests
     }
 
     [Fact]
-    public async Task Its_end_fails_what_is_under_way_and_all_later_calls()
+    public async Task Disposing_the_client_fails_calls_in_flight_and_all_later_calls()
     {
         await using var cluster = await FakeCluster.StartAsync();
         await cluster[0].DisposeAsync();

@@ -92,7 +92,7 @@ public abstract class ResendTests(bool isSigned)
     }
 
     [Fact]
-    public async Task A_client_shuns_a_silent_gateway_until_it_answers_again_and_then_waits_no_longer_for_it_than_before()
+    public async Task A_client_avoids_a_silent_gateway_until_it_responds_again_and_then_uses_the_usual_timeout()
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync();
@@ -117,7 +117,7 @@ public abstract class ResendTests(bool isSigned)
     }
 
     [Fact]
-    public async Task A_gateway_that_answers_but_drops_batches_loses_its_turn_for_eight_times_the_delay()
+    public async Task A_gateway_that_responds_but_drops_batches_is_skipped_for_eight_times_the_delay()
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync();
@@ -139,7 +139,7 @@ public abstract class ResendTests(bool isSigned)
     }
 
     [Fact]
-    public async Task A_gateway_that_delays_batches_for_less_than_the_timeout_loses_its_turn()
+    public async Task A_gateway_that_delays_batches_for_less_than_the_timeout_is_skipped()
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync();
@@ -161,7 +161,7 @@ public abstract class ResendTests(bool isSigned)
     }
 
     [Fact]
-    public async Task Gateways_that_are_all_slow_keep_their_turns()
+    public async Task Gateways_that_are_all_slow_are_all_still_used()
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync();
@@ -263,7 +263,7 @@ public abstract class ResendTests(bool isSigned)
     }
 
     [Fact]
-    public async Task What_is_sent_again_has_the_same_sequence_numbers()
+    public async Task A_retry_has_the_same_sequence_numbers()
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync();
@@ -384,7 +384,7 @@ public abstract class ResendTests(bool isSigned)
     [InlineData(1, 3)]
     [InlineData(4, 4)]
     [InlineData(4, -1)]
-    public async Task Commands_go_round_when_f_name_a_proposer_or_all_name_one_that_does_not_exist(int liars, int proposer)
+    public async Task Gateways_are_used_round_robin_when_f_name_a_proposer_or_all_name_one_that_does_not_exist(int liars, int proposer)
     {
         await using var cluster = await StartAsync();
         foreach (var liar in cluster.Replicas.TakeLast(liars))

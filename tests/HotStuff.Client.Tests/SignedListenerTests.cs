@@ -89,7 +89,7 @@ public sealed class SignedListenerTests
     [InlineData("another key")]
     [InlineData("another connection")]
     [InlineData("another replica")]
-    public async Task A_session_is_open_only_to_who_has_its_key(string what)
+    public async Task Opening_a_session_requires_its_key(string what)
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
         var chain = cluster.Genesis.ChainId;
@@ -129,7 +129,7 @@ public sealed class SignedListenerTests
     }
 
     [Fact]
-    public async Task The_bytes_of_a_released_client_are_welcome_on_a_released_chain()
+    public async Task The_hello_of_a_data_format_1_client_is_accepted_on_an_unsigned_chain()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: false);
         using var client = await RawClient.ConnectAsync(cluster[0].Listener);

@@ -11,7 +11,7 @@ public sealed class SignedSessionTests
     private static readonly byte[] Query = "get a"u8.ToArray();
 
     [Fact]
-    public async Task What_one_replica_says_of_other_commands_never_counts_and_what_two_say_is_a_loud_failure()
+    public async Task A_reply_about_other_commands_is_ignored_from_one_replica_and_fails_the_command_from_two()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
         cluster.Replicas.ForEach(replica => replica.Replies = false);
@@ -47,7 +47,7 @@ public sealed class SignedSessionTests
     }
 
     [Fact]
-    public async Task A_replica_that_forgot_a_result_does_not_take_back_what_it_said()
+    public async Task A_replica_that_forgot_a_result_does_not_retract_its_earlier_reply()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
         cluster.Replicas.ForEach(replica => replica.Replies = false);
@@ -65,7 +65,7 @@ public sealed class SignedSessionTests
     }
 
     [Fact]
-    public async Task A_client_whose_session_expired_goes_on_with_a_new_one()
+    public async Task A_client_whose_session_expired_continues_with_a_new_one()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
         cluster.Replicas.ForEach(replica => replica.Replies = false);
@@ -100,7 +100,7 @@ public sealed class SignedSessionTests
     }
 
     [Fact]
-    public async Task Commands_that_the_chain_has_passed_are_signed_anew_and_executed()
+    public async Task Expired_commands_are_signed_again_and_executed()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
         await using var client = await cluster.ConnectToAllAsync();
@@ -156,7 +156,7 @@ public sealed class SignedSessionTests
     }
 
     [Fact]
-    public async Task Reads_whose_results_are_too_long_together_all_have_them_in_the_end()
+    public async Task Reads_whose_combined_results_are_too_long_all_succeed_eventually()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
         cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, segment) =>

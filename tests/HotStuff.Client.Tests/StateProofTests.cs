@@ -11,7 +11,7 @@ namespace HotStuff.Client.Tests;
 public sealed class SignedStateProofTests() : StateProofTests(isSigned: true)
 {
     [Fact]
-    public async Task Replicas_that_are_behind_the_client_refuse_it_nothing()
+    public async Task A_proof_denied_by_replicas_that_are_behind_the_client_is_requested_again()
     {
         await using var cluster = await StartAsync(("b", "1"));
         await using var client = await cluster.ConnectToAllAsync();
@@ -39,7 +39,7 @@ public abstract class StateProofTests(bool isSigned)
     [InlineData("a", null)]
     [InlineData("e", null)]
     [InlineData("k", null)]
-    public async Task A_value_or_that_there_is_none_is_proven_to_whoever_has_the_genesis_file(string key, string? value)
+    public async Task The_presence_or_absence_of_a_value_is_verifiable_with_only_the_genesis_file(string key, string? value)
     {
         await using var cluster = await StartAsync(Entries);
         await using var client = await cluster.ConnectToAllAsync();
@@ -87,7 +87,7 @@ public abstract class StateProofTests(bool isSigned)
     }
 
     [Fact]
-    public async Task Only_the_entries_beside_a_key_show_that_it_has_no_value()
+    public async Task Only_the_entries_adjacent_to_a_key_prove_its_absence()
     {
         await using var cluster = await StartAsync(Entries);
         await using var client = await cluster.ConnectToAllAsync();
@@ -179,7 +179,7 @@ public abstract class StateProofTests(bool isSigned)
     [Theory]
     [InlineData(1, ClientFailure.NoCheckpoint, "no checkpoint yet")]
     [InlineData(2, ClientFailure.NoProof, "does not say which entries")]
-    public async Task What_a_quorum_cannot_prove_fails_at_once(int lack, ClientFailure reason, string expected)
+    public async Task A_proof_request_fails_at_once_if_a_quorum_cannot_serve_it(int lack, ClientFailure reason, string expected)
     {
         await using var cluster = await StartAsync(Entries);
         foreach (var replica in cluster.Replicas.Take(3))
