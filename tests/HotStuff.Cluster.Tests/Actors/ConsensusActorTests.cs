@@ -16,7 +16,7 @@ public sealed class ConsensusActorTests : ActorTests
     private readonly NodeCounters _counters = new();
 
     [Fact]
-    public void A_record_is_durable_before_what_was_signed_is_told_to_any_peer()
+    public void A_record_is_durable_before_signed_messages_are_sent()
     {
         // Replica 1 leads view 1: with a command it proposes, and votes to replica 2.
         var actor = Start(1, Store());
@@ -38,7 +38,7 @@ public sealed class ConsensusActorTests : ActorTests
     }
 
     [Fact]
-    public void An_orderly_stop_gives_a_reserved_view_back_so_that_its_leader_may_propose_after_the_next_start()
+    public void An_orderly_stop_releases_a_reserved_view_so_that_its_leader_may_propose_after_the_next_start()
     {
         var store = Store();
         var actor = Start(2, store);
@@ -66,7 +66,7 @@ public sealed class ConsensusActorTests : ActorTests
     }
 
     [Fact]
-    public void A_step_that_fails_gives_no_reserved_view_back()
+    public void A_failed_step_does_not_release_a_reserved_view()
     {
         var store = Store();
         var actor = Sys.ActorOf(ConsensusActor.Props(SetupOf(2, store)));
@@ -79,7 +79,7 @@ public sealed class ConsensusActorTests : ActorTests
     }
 
     [Fact]
-    public void While_the_disk_is_busy_the_protocol_goes_on_and_says_nothing_that_is_not_durable()
+    public void While_the_disk_is_busy_the_actor_continues_and_sends_nothing_that_is_not_durable()
     {
         var disk = CreateTestProbe();
         var actor = ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(1, Store()) with { Writer = disk }));
@@ -123,7 +123,7 @@ public sealed class ConsensusActorTests : ActorTests
     }
 
     [Fact]
-    public void A_checkpoint_of_a_later_epoch_waits_for_the_write_of_the_present_one()
+    public void A_checkpoint_of_a_later_epoch_waits_for_the_write_of_the_current_one()
     {
         var (genesis, signers) = (TestValidators.Four.Genesis, TestValidators.Four.Signers);
         var (store, disk) = (Store(), CreateTestProbe());
@@ -198,7 +198,7 @@ public sealed class ConsensusActorTests : ActorTests
     }
 
     [Fact]
-    public void A_proven_peer_gets_our_certificates_and_gets_them_again_when_its_token_changes()
+    public void An_authenticated_peer_gets_our_certificates_and_gets_them_again_when_its_token_changes()
     {
         var actor = Start(1, Store());
         actor.Tell(Changed(Peer(0) with { Proven = false }, Peer(2)));
@@ -239,7 +239,7 @@ public sealed class ConsensusActorTests : ActorTests
     }
 
     [Fact]
-    public void A_question_for_the_status_is_filled_in_and_handed_to_the_executor_for_the_asker()
+    public void A_status_request_is_filled_in_and_forwarded_to_the_executor_with_its_sender()
     {
         var executor = CreateTestProbe();
         var actor = ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(1, Store()) with { Executor = executor }));
@@ -252,7 +252,7 @@ public sealed class ConsensusActorTests : ActorTests
     }
 
     [Fact]
-    public void What_was_refused_is_counted_and_commands_beyond_the_bound_are_told_to_the_gateway()
+    public void Commands_beyond_the_mempool_bound_are_counted_and_returned_to_the_gateway()
     {
         var gateway = CreateTestProbe();
         var full = TestValidators.Four.CreateReplica(1, options: new ReplicaOptions { MempoolCommands = 1 });
@@ -265,7 +265,7 @@ public sealed class ConsensusActorTests : ActorTests
     }
 
     [Fact]
-    public void Blocks_that_were_fetched_are_acknowledged_to_whoever_fetched_them()
+    public void Fetched_blocks_are_acknowledged_to_their_sender()
     {
         var actor = Start(1, Store());
         var blocks = TestValidators.Four.Blocks(2);
@@ -287,7 +287,7 @@ public sealed class ConsensusActorTests : ActorTests
     }
 
     [Fact]
-    public void What_waits_goes_to_the_leader_again_when_a_connection_ended_and_after_a_pause_when_it_ended_meanwhile()
+    public void Pending_commands_are_forwarded_again_after_a_disconnect_also_one_during_a_pause()
     {
         var actor = Start(2, Store());
         var (leader, other) = (Peer(1), Peer(0));

@@ -25,7 +25,7 @@ public sealed class CryptoActorTests : ActorTests
     }
 
     [Fact]
-    public void What_proven_peers_say_rightly_is_passed_on_as_verified()
+    public void Valid_messages_of_authenticated_peers_are_passed_on_as_verified()
     {
         var (qc, vote, proposal) = (Validators.Certify(_block), Validators.Vote(1, _block), Validators.FirstProposal());
         Tell(Encoded(vote));
@@ -38,7 +38,7 @@ public sealed class CryptoActorTests : ActorTests
     }
 
     [Fact]
-    public void What_an_unproven_peer_says_does_not_count_and_is_counted()
+    public void Messages_of_an_unauthenticated_peer_are_dropped_and_counted()
     {
         var vote = Validators.Vote(3, _block);
         Tell(Encoded(vote));
@@ -155,7 +155,7 @@ public sealed class CryptoActorTests : ActorTests
     }
 
     [Fact]
-    public void Challenges_and_proofs_go_to_the_peers_actor_whoever_sends_them()
+    public void Challenges_and_proofs_go_to_the_peers_actor_regardless_of_their_sender()
     {
         var hello = new Hello(new ReplicaId(3), new ReplicaId(0), 1, 2, Hello.CurrentVersion, Signature.None);
         Tell(WireEncoder.Encode(hello));

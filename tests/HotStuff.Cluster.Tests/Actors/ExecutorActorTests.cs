@@ -21,7 +21,7 @@ public sealed class ExecutorActorTests : ActorTests
     public ExecutorActorTests() => _snapshots = CreateTestProbe();
 
     [Fact]
-    public void A_snapshot_is_written_while_blocks_are_executed_and_ends_for_one_of_higher_rank()
+    public void A_snapshot_is_written_while_blocks_are_executed_and_is_abandoned_for_one_of_higher_rank()
     {
         _limits = Samples.Limits with { SnapshotBlocks = 16 };
         var blocks = TestValidators.Four.Blocks(16 * 40, height => [Counting.Segment(7, height)]);
@@ -56,7 +56,7 @@ public sealed class ExecutorActorTests : ActorTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Far_behind_it_executes_every_block_once_and_reads_them_again_only_from_a_store_that_keeps_them(bool keepsBlocks)
+    public void A_lagging_executor_executes_every_block_once_and_reads_them_again_only_from_a_store_that_keeps_them(bool keepsBlocks)
     {
         _storeKeepsBlocks = keepsBlocks;
         var blocks = TestValidators.Four.Blocks(200, height => [Counting.Segment(7, height)]);
@@ -73,7 +73,7 @@ public sealed class ExecutorActorTests : ActorTests
     }
 
     [Fact]
-    public void A_start_restores_the_newest_whole_snapshot_and_executes_only_what_is_above_it()
+    public void A_start_restores_the_newest_complete_snapshot_and_executes_only_later_blocks()
     {
         var snapshot = SnapshotAt(3);
         _store.Commit([.. _blocks.Take(5)]);
@@ -98,7 +98,7 @@ public sealed class ExecutorActorTests : ActorTests
     }
 
     [Fact]
-    public void Without_the_state_it_has_a_snapshot_fetched_and_goes_on_with_the_blocks_of_the_store()
+    public void An_executor_without_state_fetches_a_snapshot_and_continues_with_the_stored_blocks()
     {
         var sync = CreateTestProbe();
         _hasPeers = true;
@@ -124,7 +124,7 @@ public sealed class ExecutorActorTests : ActorTests
     }
 
     [Fact]
-    public void With_neither_snapshot_nor_blocks_nor_others_it_stops()
+    public void An_executor_without_snapshot_blocks_or_peers_stops()
     {
         _store.Commit([.. _blocks.Take(5)]);
         _store.Prune(new Height(4));
@@ -143,7 +143,7 @@ public sealed class ExecutorActorTests : ActorTests
     }
 
     [Fact]
-    public void What_the_store_has_committed_is_executed_again_at_start_and_nobody_is_told()
+    public void Stored_blocks_are_executed_again_at_startup_without_sending_results()
     {
         _store.Commit([.. _blocks.Take(4)]);
         var actor = Start();
@@ -193,7 +193,7 @@ public sealed class ExecutorActorTests : ActorTests
     }
 
     [Fact]
-    public void The_highest_command_of_a_client_that_ran_is_told()
+    public void The_executor_reports_the_highest_executed_sequence_number_of_a_client()
     {
         var actor = Start();
         actor.Tell(new Effect.Commit([_blocks[0], _blocks[1]]));

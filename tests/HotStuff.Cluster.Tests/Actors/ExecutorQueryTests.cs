@@ -17,7 +17,7 @@ public sealed class ExecutorQueryTests : ActorTests
     private readonly IReadOnlyList<Block> _blocks = TestValidators.Four.Blocks(6, height => [Counting.Segment(7, height)]);
 
     [Fact]
-    public void A_query_that_throws_is_an_error_for_who_asked_and_nothing_else()
+    public void A_query_that_throws_fails_only_that_query()
     {
         var actor = Start();
         Watch(actor);

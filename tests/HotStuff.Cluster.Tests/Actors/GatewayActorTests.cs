@@ -224,7 +224,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_that_connects_anew_before_its_first_connection_is_gone_gets_its_results_on_the_new_one()
+    public async Task A_client_that_reconnects_before_its_first_connection_is_gone_gets_its_results_on_the_new_one()
     {
         var first = await ConnectAsync(1);
         await first.SendAsync(Segment(1, 1, count: 3));
@@ -253,7 +253,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_connection_beyond_the_most_of_one_client_gets_the_results_of_its_own_commands()
+    public async Task A_connection_beyond_the_per_client_limit_gets_the_results_of_its_own_commands()
     {
         for (var i = 0; i < 9; i++)
             await ConnectAsync(1, isNew: i == 0);
@@ -293,7 +293,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     }
 
     [Fact]
-    public async Task Before_it_is_known_what_of_a_client_has_run_everything_is_looked_up_and_what_did_not_run_is_ordered()
+    public async Task Until_the_highest_executed_number_of_a_client_is_known_its_commands_are_looked_up_before_ordering()
     {
         var client = await RawClient.GreetAsync(_listener, Genesis.ChainId, id: 1);
         _clients.Add(client);
@@ -304,7 +304,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     }
 
     [Fact]
-    public async Task Copies_of_a_pending_batch_are_ordered_again_but_only_twice_a_second_and_only_in_its_size()
+    public async Task Copies_of_a_pending_batch_are_ordered_again_but_only_twice_a_second_and_only_if_their_size_matches()
     {
         var client = await ConnectAsync(1);
         await client.SendAsync(Segment(1, 1, count: 3));

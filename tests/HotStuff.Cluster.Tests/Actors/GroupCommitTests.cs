@@ -17,7 +17,7 @@ public sealed class GroupCommitTests
     }
 
     [Fact]
-    public void What_comes_after_a_record_waits_until_the_record_is_written()
+    public void Effects_after_a_record_wait_until_the_record_is_written()
     {
         Assert.False(_group.MayDo(Record(1)));
         Assert.False(_group.MayDo(Other(1)));
@@ -27,7 +27,7 @@ public sealed class GroupCommitTests
     }
 
     [Fact]
-    public void What_promises_nothing_does_not_wait_for_the_disk()
+    public void Effects_that_need_no_durability_do_not_wait_for_the_disk()
     {
         var vote = TestValidators.Four.FirstProposal().Block;
         var certificate = Block.GenesisCertificate(TestValidators.Four.Genesis.ChainId);
@@ -39,7 +39,7 @@ public sealed class GroupCommitTests
     }
 
     [Fact]
-    public void A_vote_that_a_status_will_name_is_flushed_with_the_blocks_that_wait_before_it()
+    public void A_vote_that_a_status_will_name_is_synced_with_the_blocks_that_wait_before_it()
     {
         var proposal = TestValidators.Four.FirstProposal();
         var voted = new VotedBlock(new View(2), default, proposal.From, proposal.Signature);
@@ -51,7 +51,7 @@ public sealed class GroupCommitTests
     }
 
     [Fact]
-    public void One_write_serves_all_records_that_came_while_the_last_one_was_under_way()
+    public void One_write_serves_all_records_that_arrived_while_the_previous_write_was_in_flight()
     {
         var block = TestValidators.Four.FirstProposal().Block;
         _group.MayDo(Record(1));
@@ -69,7 +69,7 @@ public sealed class GroupCommitTests
     }
 
     [Fact]
-    public void What_came_during_a_write_without_a_record_of_its_own_is_done_when_that_write_ends()
+    public void Effects_without_a_record_of_their_own_run_when_the_write_in_flight_ends()
     {
         _group.MayDo(Record(1));
         _group.NextWrite();
@@ -82,7 +82,7 @@ public sealed class GroupCommitTests
     }
 
     [Fact]
-    public void In_whatever_way_writes_and_effects_mix_none_passes_its_record_none_is_lost_and_the_order_stays() =>
+    public void In_any_interleaving_no_effect_overtakes_its_record_or_is_lost_or_reordered() =>
         Gen.Int[0, 3].Array[0, 60].Sample(steps =>
         {
             var group = new GroupCommit();

@@ -60,7 +60,7 @@ public sealed class ProofActorTests : ActorTests
     }
 
     [Fact]
-    public void Replicas_sign_in_the_present_epoch()
+    public void Replicas_sign_in_the_current_epoch()
     {
         var actor = Start(_entries);
         Take(10);
@@ -86,7 +86,7 @@ public sealed class ProofActorTests : ActorTests
     }
 
     [Fact]
-    public void A_state_machine_that_throws_proves_nothing_and_the_replica_goes_on()
+    public void A_state_machine_that_throws_proves_nothing_and_the_replica_continues()
     {
         var actor = Start(new Throwing());
         Take(10);

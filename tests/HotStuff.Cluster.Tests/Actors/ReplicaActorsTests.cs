@@ -31,7 +31,7 @@ public sealed class ReplicaActorsTests : ActorTests
     }
 
     [Fact]
-    public void The_cluster_rests_when_there_is_nothing_to_order()
+    public void The_cluster_is_idle_when_there_is_nothing_to_order()
     {
         var cluster = new ReplicaActors(this, TestValidators.Four, 0, 1, 2, 3);
         cluster.Submit(0, Counting.Segment(7, 1));
@@ -91,7 +91,7 @@ public sealed class ReplicaActorsTests : ActorTests
     }
 
     [Fact]
-    public void Commits_go_on_with_one_replica_of_four_dead_from_the_start()
+    public void Commits_continue_with_one_replica_of_four_dead_from_the_start()
     {
         var cluster = new ReplicaActors(this, TestValidators.Four, 0, 1, 3);
         for (var i = 1; i <= 6; i++)
@@ -106,7 +106,7 @@ public sealed class ReplicaActorsTests : ActorTests
     }
 
     [Fact]
-    public void Fewer_than_a_quorum_commit_nothing_and_go_on_when_they_are_enough_again()
+    public void Fewer_than_a_quorum_commit_nothing_and_continue_when_the_quorum_is_back()
     {
         var cluster = new ReplicaActors(this, TestValidators.Four, 0, 1, 2, 3);
         cluster.CutOff(2);

@@ -9,7 +9,7 @@ public sealed class AddressAnnouncerTests
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(20);
 
     [Fact]
-    public async Task It_goes_on_and_ends_in_order_when_the_file_of_an_epoch_is_gone()
+    public async Task The_announcer_keeps_retrying_and_stops_cleanly_when_the_epoch_file_is_missing()
     {
         var (genesis, keys) = KeyGenerator.Generate("test", 4);
         using var attempts = new SemaphoreSlim(0);

@@ -122,7 +122,7 @@ public sealed class AddressShareTests
     }
 
     [Fact]
-    public void Retries_that_consensus_holds_back_block_no_first_copy()
+    public void Retries_that_consensus_delays_do_not_block_a_first_submission()
     {
         var expensive = new ExecutionTurns.Client();
         expensive.Measure(1, TimeSpan.FromSeconds(1));

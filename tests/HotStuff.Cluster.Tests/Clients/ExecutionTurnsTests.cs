@@ -40,7 +40,7 @@ public sealed class ExecutionTurnsTests
     }
 
     [Fact]
-    public void Clients_take_turns_by_what_their_commands_cost()
+    public void Clients_share_execution_time_by_the_cost_of_their_commands()
     {
         var (expensive, cheap) = (Submit(Client(cost: 200), id: 1, segments: 20), Submit(Client(cost: 50), id: 2, segments: 20));
         var all = expensive.Concat(cheap).ToList();
@@ -54,7 +54,7 @@ public sealed class ExecutionTurnsTests
     }
 
     [Fact]
-    public void Commands_that_come_again_are_ordered_again_only_if_they_had_their_turn()
+    public void Repeated_commands_are_ordered_again_only_if_they_were_already_admitted()
     {
         var turns = Submit(Client(cost: 300), id: 1, segments: 2);
         Assert.Single(_ordered);
@@ -88,7 +88,7 @@ public sealed class ExecutionTurnsTests
     }
 
     [Fact]
-    public void Commands_that_were_lost_on_their_way_do_not_hold_others_up_for_ever()
+    public void Lost_commands_do_not_block_others_permanently()
     {
         var lost = Submit(Client(cost: 300), id: 1, segments: 1).Single();
         Submit(Client(cost: 300), id: 2, segments: 2);

@@ -8,7 +8,7 @@ public sealed class FairTurnsTests
     private readonly FairTurns<string, int> _turns = new();
 
     [Fact]
-    public void Who_costs_three_times_as_much_has_a_third_of_the_turns()
+    public void A_client_that_costs_three_times_as_much_is_served_a_third_as_often()
     {
         for (var item = 0; item < 100; item++)
         {
@@ -21,7 +21,7 @@ public sealed class FairTurnsTests
     }
 
     [Fact]
-    public void Who_has_waited_for_nothing_is_next_and_does_not_make_up_for_its_absence()
+    public void A_new_client_is_served_next_and_gets_no_credit_for_its_idle_time()
     {
         for (var item = 0; item < 10; item++)
             _turns.Add("busy", item);
@@ -34,7 +34,7 @@ public sealed class FairTurnsTests
     }
 
     [Fact]
-    public void Who_asks_for_one_thing_at_a_time_pays_for_it_all_the_same()
+    public void A_client_with_one_request_at_a_time_is_still_charged_its_cost()
     {
         for (var item = 0; item < 100; item++)
             _turns.Add("cheap", item);

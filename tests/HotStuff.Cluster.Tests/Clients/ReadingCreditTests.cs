@@ -12,7 +12,7 @@ public sealed class ReadingCreditTests
     private readonly SharedCredit _shared = new(2 * MaxBytes);
 
     [Fact]
-    public void Answers_that_the_client_has_not_read_count_as_its_questions_do()
+    public void Unread_responses_use_credit_like_queries_do()
     {
         var unread = MaxBytes;
         var credit = Create(() => unread);
@@ -29,7 +29,7 @@ public sealed class ReadingCreditTests
     }
 
     [Fact]
-    public void When_all_together_have_too_much_under_way_each_has_one_frame_at_a_time()
+    public void When_the_shared_credit_is_used_up_each_connection_has_one_frame_in_flight()
     {
         var (greedy, modest) = (Create(), Create());
         greedy.Take(commands: 1, bytes: 2 * MaxBytes);
@@ -47,7 +47,7 @@ public sealed class ReadingCreditTests
     }
 
     [Fact]
-    public void What_a_connection_had_under_way_when_it_ended_takes_nothing_from_others()
+    public void A_closed_connection_releases_its_credit()
     {
         var (ended, other) = (Create(), Create());
         ended.Take(commands: 1, bytes: 2 * MaxBytes);

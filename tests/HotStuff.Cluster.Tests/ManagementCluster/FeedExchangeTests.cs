@@ -25,10 +25,10 @@ public sealed class FeedExchangeTests
     [InlineData("{" + Required + ",\"occurrences\":[null]}")]
     [InlineData("{" + Required + ",\"occurrences\":[{\"at\":1,\"kind\":null,\"view\":7}]}")]
     [InlineData("{" + Required + ",\"view\":1e99}")]
-    public void What_is_no_frame_is_not_read(string json) => Assert.Null(Read(json));
+    public void An_invalid_frame_is_rejected(string json) => Assert.Null(Read(json));
 
     [Fact]
-    public void A_frame_in_the_name_of_another_or_of_nobody_or_with_too_much_in_it_is_not_read()
+    public void A_frame_with_a_wrong_or_unknown_replica_or_too_many_occurrences_is_rejected()
     {
         var many = string.Join(',', Enumerable.Repeat("{\"at\":1,\"kind\":\"voted\",\"view\":7}", FeedFrame.MaxOccurrences + 1));
 

@@ -31,7 +31,7 @@ public sealed class MemberSecurityTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_has_neither_key_nor_secret_is_not_let_in()
+    public async Task A_caller_with_neither_key_nor_secret_is_rejected()
     {
         Assert.False(await MeetAsync(Seed(new MemberSecret("another-secret-of-16")), Replica(3, Secret)));
         Assert.False(await MeetAsync(Seed(null), Replica(3, Secret)));
@@ -41,7 +41,7 @@ public sealed class MemberSecurityTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_does_not_encrypt_is_let_in_only_from_this_machine()
+    public async Task Unencrypted_callers_are_accepted_only_from_this_machine()
     {
         var (calling, called) = await _sockets.ConnectAsync();
         await calling.SendAsync(new byte[] { 1, 2, 3, 4 });

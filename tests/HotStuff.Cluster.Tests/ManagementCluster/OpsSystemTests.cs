@@ -55,7 +55,7 @@ public sealed class OpsSystemTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_replicas_do_is_told_to_the_other_members()
+    public async Task Feed_frames_reach_the_other_members()
     {
         var (a, b) = await StartTwo();
         var received = new ConcurrentQueue<FeedFrame>();
@@ -89,7 +89,7 @@ public sealed class OpsSystemTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_a_member_says_of_itself_forges_no_line()
+    public async Task The_role_of_a_member_cannot_forge_an_output_line()
     {
         var a = Start("5 s", []);
         var cluster = Akka.Cluster.Cluster.Get(a.System);
@@ -141,7 +141,7 @@ public sealed class OpsSystemTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_changes_among_the_members_is_told_until_the_membership_is_over()
+    public async Task Membership_changes_are_reported_until_the_membership_ends()
     {
         var (a, b) = await StartTwo();
         var watch = a.Changes.WatchAsync(0).GetAsyncEnumerator();

@@ -10,7 +10,7 @@ public sealed class ClientTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_thousand_long_reads_under_way_at_once_all_have_their_results(bool signed)
+    public async Task A_thousand_concurrent_long_reads_all_get_their_results(bool signed)
     {
         await using var nodes = await StartAsync(signed);
         await using var client = await nodes.ConnectAsync();

@@ -69,7 +69,7 @@ public sealed class EpochTests
 
     [Fact]
     [Trait("Run", "long")]
-    public async Task When_all_but_one_forgot_everything_operators_let_the_chain_go_on_with_what_that_one_has()
+    public async Task When_all_replicas_but_one_lose_their_data_operators_salvage_the_chain_from_that_one()
     {
         await using var nodes = new TestNodes(4) { Tls = TlsMode.Required };
         for (var i = 0; i < 4; i++)
@@ -145,7 +145,7 @@ public sealed class EpochTests
     }
 
     [Fact]
-    public async Task A_replica_that_was_away_when_the_epoch_of_its_new_keys_began_comes_along()
+    public async Task A_replica_that_was_paused_when_the_epoch_of_its_new_keys_began_comes_along()
     {
         await using var nodes = new TestNodes(4) { Tls = TlsMode.Required };
         for (var i = 0; i < 4; i++)
@@ -167,7 +167,7 @@ public sealed class EpochTests
 
     [Fact]
     [Trait("Run", "long")]
-    public async Task A_replica_that_joined_later_and_lost_its_disk_comes_back_when_nobody_has_the_first_blocks_any_more()
+    public async Task A_replica_that_joined_later_and_lost_its_disk_comes_back_when_the_first_blocks_are_pruned()
     {
         await using var nodes = new TestNodes(4, Samples.Limits with { SnapshotBlocks = 16 }) { Tls = TlsMode.Required };
         for (var i = 0; i < 4; i++)
@@ -207,7 +207,7 @@ public sealed class EpochTests
     }
 
     [Fact]
-    public async Task A_node_approves_only_what_can_follow_and_what_it_can_take_part_in()
+    public async Task A_node_approves_only_a_valid_next_epoch_that_it_can_run()
     {
         await using var nodes = new TestNodes(1) { Tls = TlsMode.Required };
         await nodes.StartAsync(0, Settings);

@@ -24,7 +24,7 @@ public sealed class RelayTests
     [Theory]
     [InlineData(TlsMode.Required, false)]
     [InlineData(TlsMode.Off, true)]
-    public async Task Whoever_is_on_the_way_reads_values_only_where_connections_are_not_encrypted(TlsMode tls, bool isRead)
+    public async Task A_man_in_the_middle_reads_values_only_on_unencrypted_connections(TlsMode tls, bool isRead)
     {
         await using var nodes = new TestNodes(4) { Tls = tls };
         await using var toClients = Relay.Before(Hidden, nodes.Genesis.Validators[Bystander].Address.Ports.Client);
@@ -48,7 +48,7 @@ public sealed class RelayTests
     [Theory]
     [Trait("Run", "long")]
     [MemberData(nameof(Tamperings))]
-    public async Task Whoever_changes_drops_or_repeats_bytes_on_the_way_changes_no_answer(string kind, TlsMode tls)
+    public async Task A_man_in_the_middle_that_changes_drops_or_repeats_bytes_changes_no_response(string kind, TlsMode tls)
     {
         await using var nodes = new TestNodes(4) { Tls = tls };
         var address = nodes.Genesis.Validators[Bystander].Address;

@@ -44,7 +44,7 @@ public sealed class ReplicaNodeTests
     }
 
     [Fact]
-    public async Task A_node_that_starts_again_executes_its_store_again_and_goes_on()
+    public async Task A_restarted_node_replays_its_store_and_continues()
     {
         await using var nodes = new TestNodes(1);
         await nodes.StartAsync(0, durable: true);
@@ -80,7 +80,7 @@ public sealed class ReplicaNodeTests
     [InlineData("consensus.port = 1", "hotstuff.consensus.port is '1'; allowed: ")]
     [InlineData("consensus.bind-host = 192.0.2.1", "hotstuff.consensus.bind-host: 192.0.2.1:")]
     [InlineData("gateway.host = 192.0.2.1", "hotstuff.gateway.host: 192.0.2.1:")]
-    public async Task An_address_that_cannot_be_this_replicas_is_refused_with_its_key(string setting, string beginning)
+    public async Task An_invalid_own_address_is_rejected_with_its_setting_key(string setting, string beginning)
     {
         await using var nodes = new TestNodes(1);
 

@@ -58,7 +58,7 @@ public sealed class TraceTests
     }
 
     [Fact]
-    public void All_or_none_may_be_wanted()
+    public void The_sample_rate_can_select_all_commands_or_none()
     {
         var spans = new ConcurrentQueue<Activity>();
         using var listener = Listen(spans);

@@ -23,7 +23,7 @@ public sealed class CommitWatchTests
     }
 
     [Fact]
-    public void An_idle_replica_is_fine_however_long_and_also_when_each_look_meets_a_new_command()
+    public void An_idle_replica_reports_no_stall_even_if_each_check_finds_a_new_command()
     {
         Assert.Null(Look(commands: 7, oldest: null, after: 0));
         Assert.Null(Look(commands: 7, oldest: 1, after: 3600));

@@ -11,14 +11,14 @@ public sealed class FeedActorTests : ActorTests
     public FeedActorTests() => _actor = ActorOfAsTestActorRef<FeedActor>(FeedActor.Props(_feed, TestActor));
 
     [Fact]
-    public void Nobody_watches_and_no_frame_is_made()
+    public void No_frame_is_made_without_a_watcher()
     {
         Clock.Advance(Ms(10_000));
         ExpectNoMsg(TimeSpan.Zero);
     }
 
     [Fact]
-    public async Task Whoever_watches_here_sees_this_replicas_frames_and_the_others_learn_of_it()
+    public async Task A_local_watcher_sees_the_frames_of_this_replica_and_is_announced_to_the_others()
     {
         var exchange = CreateTestProbe();
         _actor.Tell(new FeedActor.ExchangeReady(exchange));
@@ -46,7 +46,7 @@ public sealed class FeedActorTests : ActorTests
     }
 
     [Fact]
-    public void Frames_go_to_the_others_as_long_as_somebody_watches_there()
+    public void Frames_go_to_other_members_as_long_as_they_have_a_watcher()
     {
         var exchange = CreateTestProbe();
         _actor.Tell(new FeedActor.ExchangeReady(exchange));

@@ -45,7 +45,7 @@ public sealed class OperatedNodeTests
     }
 
     [Fact]
-    public async Task Who_watches_at_one_node_sees_a_view_change_of_all_when_replicas_are_made_to_give_up()
+    public async Task A_watcher_at_one_node_sees_a_forced_view_change_on_all_replicas()
     {
         await using var nodes = new TestNodes(4);
         for (var i = 0; i < 4; i++)

@@ -8,7 +8,7 @@ public sealed class OperatedReplicaTests : ActorTests
     private const int Leader = 1;
 
     [Fact]
-    public void A_paused_replica_says_nothing_and_goes_on_with_its_timers_when_it_is_resumed()
+    public void A_paused_replica_sends_nothing_and_restarts_its_timers_when_resumed()
     {
         var replica = OneReplica.Busy(this, "chained", self: 0);
         replica.Operate(new OperatorRequest.Pause());
@@ -39,7 +39,7 @@ public sealed class OperatedReplicaTests : ActorTests
     }
 
     [Fact]
-    public void Frames_hold_what_happened_between_them_and_nothing_from_before_somebody_watched()
+    public void A_frame_holds_the_events_since_the_previous_one_and_none_from_before_the_watch()
     {
         var replica = OneReplica.Busy(this, "chained", self: 0);
         Assert.Empty(replica.TakeFrame(this).Occurrences);

@@ -27,7 +27,7 @@ public sealed class ReadinessLogTests : TestKit
     }
 
     [Fact]
-    public void Another_reason_is_another_line()
+    public void A_new_reason_is_logged_in_a_new_line()
     {
         Note(Slow, Slow);
         var lonely = new Readiness($"{1} peers have proven who they are, {2} are needed");
@@ -36,7 +36,7 @@ public sealed class ReadinessLogTests : TestKit
     }
 
     [Fact]
-    public void What_is_over_at_the_next_look_is_not_worth_a_line()
+    public void A_problem_that_is_over_at_the_next_check_is_not_logged()
     {
         EventFilter.Warning().Expect(0, Moment, () => Note(Slow, Readiness.Ready, Slow, Readiness.Ready));
         EventFilter.Info().Expect(0, Moment, () => Note(Readiness.Ready, Readiness.Ready));

@@ -43,14 +43,14 @@ public sealed class PeersActorTests : TestKit
     private TestScheduler Clock => (TestScheduler)Sys.Scheduler;
 
     [Fact]
-    public void Nobody_is_proven_at_first_and_everybody_is_challenged_with_a_nonce_of_his_own()
+    public void All_peers_start_unauthenticated_and_are_challenged_with_distinct_nonces()
     {
         Assert.All(Latest().Links, link => Assert.False(link.Proven));
         Assert.Equal(3, new[] { 1, 2, 3 }.Select(peer => Challenge(peer).Nonce).Distinct().Count());
     }
 
     [Fact]
-    public void A_peer_is_proven_after_a_right_proof()
+    public void A_peer_is_authenticated_after_a_valid_proof()
     {
         Latest();
         _actor.Tell(ProofOf(1, Challenge(1), token: 0x99));
@@ -75,7 +75,7 @@ public sealed class PeersActorTests : TestKit
     }
 
     [Fact]
-    public void A_proven_peer_whose_connection_ended_is_called_until_it_is_back()
+    public void A_disconnected_peer_is_challenged_until_it_authenticates_again()
     {
         _actor.Tell(ProofOf(1, Challenge(1)));
         _disconnected = _peers[1].Ref;
@@ -90,7 +90,7 @@ public sealed class PeersActorTests : TestKit
     }
 
     [Fact]
-    public void Subscribers_hear_at_once_that_the_connection_to_a_proven_peer_ended_and_when_it_is_back()
+    public void Subscribers_are_notified_at_once_when_an_authenticated_peer_disconnects_and_when_it_returns()
     {
         Latest();
         _actor.Tell(ProofOf(1, Challenge(1)));
@@ -123,7 +123,7 @@ public sealed class PeersActorTests : TestKit
     }
 
     [Fact]
-    public void A_peer_that_is_linked_again_is_told_to_ask_for_a_new_proof_because_the_token_is_another()
+    public void A_peer_that_is_linked_again_is_told_to_ask_for_a_new_proof_because_the_token_has_changed()
     {
         var first = Challenge(1);
         _actor.Tell(ProofOf(1, first));
@@ -205,7 +205,7 @@ public sealed class PeersActorTests : TestKit
     }
 
     [Fact]
-    public void Somebody_who_speaks_as_this_replica_is_refused()
+    public void A_handshake_in_the_name_of_this_replica_is_rejected()
     {
         _actor.Tell(HelloOf(0, 1, 2));
         _actor.Tell(new LinkProof(new ReplicaId(0), new ReplicaId(0), 1, 2, 3, Samples.Bytes(1)));
@@ -213,7 +213,7 @@ public sealed class PeersActorTests : TestKit
     }
 
     [Fact]
-    public void A_restarted_peer_is_challenged_anew_and_its_old_proof_stands_until_the_new_one()
+    public void A_restarted_peer_is_challenged_again_and_its_old_proof_stands_until_the_new_one()
     {
         var first = Challenge(1);
         _actor.Tell(ProofOf(1, first, token: 0x99));
@@ -229,7 +229,7 @@ public sealed class PeersActorTests : TestKit
     }
 
     [Fact]
-    public void A_hello_that_the_peer_did_not_sign_or_meant_for_somebody_else_is_refused()
+    public void A_hello_with_a_bad_signature_or_another_recipient_is_rejected()
     {
         _actor.Tell(HelloOf(1, 7, 5) with { Instance = 8 });
         Refused(LinkRefusal.BadSignature, 1);
@@ -260,7 +260,7 @@ public sealed class PeersActorTests : TestKit
     }
 
     [Fact]
-    public void A_proven_peer_that_asks_again_is_answered_and_not_challenged()
+    public void An_authenticated_peer_that_asks_again_is_answered_and_not_challenged()
     {
         _actor.Tell(ProofOf(1, Challenge(1)));
         _actor.Tell(HelloOf(1, Instance(1), 5));
@@ -270,7 +270,7 @@ public sealed class PeersActorTests : TestKit
     }
 
     [Fact]
-    public void Handshakes_that_somebody_else_signs_take_nothing_from_a_replica_and_end_their_connection()
+    public void Forged_handshakes_do_not_use_up_the_allowance_of_a_replica_and_end_their_connection()
     {
         Challenge(1);
         var source = new RecordedSource();
@@ -285,7 +285,7 @@ public sealed class PeersActorTests : TestKit
     }
 
     [Fact]
-    public void A_right_proof_is_said_of_the_connection_that_it_came_over()
+    public void A_valid_proof_marks_its_connection_as_authenticated()
     {
         var source = new RecordedSource();
         _actor.Tell(ProofOf(1, Challenge(1)) with { Source = source });
@@ -331,7 +331,7 @@ public sealed class PeersActorTests : TestKit
     }
 
     [Fact]
-    public void Messages_of_an_unproven_peer_do_not_count()
+    public void Messages_of_an_unauthenticated_peer_do_not_count()
     {
         var next = new InboundNextView(new(new NextView(new ReplicaId(1), Samples.Qc, null)));
         Assert.False(Latest().Accepts(next));

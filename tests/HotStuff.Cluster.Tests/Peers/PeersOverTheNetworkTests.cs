@@ -17,7 +17,7 @@ public sealed class PeersOverTheNetworkTests : IAsyncLifetime
     public Task DisposeAsync() => Task.WhenAll(_systems.Select(system => system.Terminate()));
 
     [Fact]
-    public async Task Both_are_proven_and_proven_anew_after_one_has_restarted()
+    public async Task Two_replicas_authenticate_each_other_and_do_so_again_after_a_restart()
     {
         var a = Start(0);
         var b = Start(1);
@@ -34,7 +34,7 @@ public sealed class PeersOverTheNetworkTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_replica_that_starts_is_let_in_while_somebody_speaks_in_its_name()
+    public async Task A_starting_replica_authenticates_during_a_flood_of_handshakes_forged_in_its_name()
     {
         var a = Start(0);
         a.Meet(_replicas[1]);

@@ -18,7 +18,7 @@ public sealed class ConsensusMailboxTests : TestKit
     }
 
     [Fact]
-    public void What_is_over_a_bound_is_dropped_and_counted_by_class()
+    public void Messages_over_a_bound_are_dropped_and_counted_by_class()
     {
         for (var i = 0; i < 10; i++)
             Enqueue(new PeerMessage(i), new ClientMessage(i));

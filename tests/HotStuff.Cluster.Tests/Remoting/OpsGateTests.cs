@@ -37,7 +37,7 @@ public sealed class OpsGateTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Strikes))]
-    public async Task What_no_member_sends_is_dropped_undecoded_and_soon_ends_the_connection(string attack, TransportRefusal reason)
+    public async Task Unexpected_messages_are_dropped_undecoded_and_soon_end_the_connection(string attack, TransportRefusal reason)
     {
         using var stranger = await MeetAsync();
         var frame = Frame(attack);

@@ -52,7 +52,7 @@ public sealed class HoconFileTests : IDisposable
     }
 
     [Fact]
-    public void What_others_write_with_the_same_format_is_read()
+    public void Common_HOCON_includes_and_substitutions_are_supported()
     {
         Write("common.conf", "hotstuff.log-level = debug");
         Write("paths.conf", "data-directory = /srv/r0\n log-file.path = ${data-directory}/node.log");
@@ -218,7 +218,7 @@ public sealed class HoconFileTests : IDisposable
 
     /// <summary>A node's akka section must be parsed as Akka parses it. Akka's own files are the largest samples available.</summary>
     [Fact]
-    public void Files_without_mistakes_mean_what_they_mean_to_Akka()
+    public void Valid_files_are_parsed_as_Akka_parses_them()
     {
         Type[] types = [typeof(ActorSystem), typeof(Akka.Remote.RemoteSettings), typeof(Akka.Cluster.Cluster), typeof(NodeSettings)];
         var texts = types.Select(type => type.Assembly).SelectMany(TextsIn).ToList();

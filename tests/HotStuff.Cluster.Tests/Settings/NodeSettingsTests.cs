@@ -83,7 +83,7 @@ public sealed class NodeSettingsTests : IDisposable
     [InlineData("ops.host = 0.0.0.0", null, "0.0.0.0")]
     [InlineData("ops { host = \"::\", bind-host = 10.0.0.1 }", null, "10.0.0.1")]
     [InlineData("ops { host = a.example, bind-host = 0.0.0.0 }", "a.example", "0.0.0.0")]
-    public void An_address_at_which_nobody_is_reached_is_one_to_listen_on(string written, string? host, string bindHost)
+    public void A_wildcard_address_is_used_only_for_binding(string written, string? host, string bindHost)
     {
         var ops = Read(written).Ops;
 
@@ -220,7 +220,7 @@ public sealed class NodeSettingsTests : IDisposable
     [InlineData("durabilty = os", "there is no section durabilty; allowed: hotstuff, akka, and names unlike these and their keys")]
     [InlineData("durability = os", "there is no section durability; allowed: hotstuff, akka, and names unlike these and their keys")]
     [InlineData("hotstuff = 3", "hotstuff is a value; allowed: a section hotstuff { }")]
-    public void What_stands_outside_the_sections_is_refused_rather_than_ignored(string text, string problem)
+    public void Keys_outside_the_sections_are_rejected_rather_than_ignored(string text, string problem)
     {
         var file = WriteFile(text);
         Assert.Equal($"{file}: {problem}", Assert.Throws<SettingsException>(() => NodeConfiguration.Load(file, new Hashtable())).Message);

@@ -31,7 +31,7 @@ public sealed class WrittenValueTests
     [InlineData("1 m 30 s", 90)]
     [InlineData("90_000", 90)]
     [InlineData("90 000 ms", 90)]
-    public void A_longer_duration_too(string text, int seconds) =>
+    public void A_longer_duration_has_many_spellings(string text, int seconds) =>
         Assert.Equal(TimeSpan.FromSeconds(seconds), Read("RECOVERY_TIMEOUT", text).Pacemaker.RecoveryTimeout);
 
     [Theory]
@@ -58,7 +58,7 @@ public sealed class WrittenValueTests
         Assert.Equal(100_000, Read("BOUNDS__MEMPOOL_COMMANDS", text).Bounds.MempoolCommands);
 
     [Fact]
-    public void Words_and_switches_have_any_case_and_levels_the_names_of_other_programs()
+    public void Words_and_switches_are_case_insensitive_and_log_levels_accept_common_aliases()
     {
         Assert.Equal(Durability.Memory, Read("DURABILITY", "Memory").Durability);
         Assert.Equal(Durability.Os, Read("DURABILITY", "\"OS\"").Durability);
@@ -97,7 +97,7 @@ public sealed class WrittenValueTests
     [InlineData("DATA_DIRECTORY", "/srv/r0;", ", whose semicolon would be part of the name; allowed: a path in full")]
     [InlineData("KEY_FILE", "C:\node", ", which has the control character \\n (\\\\ in quotes is a backslash); allowed: a path in full")]
     [InlineData("DATA_DIRECTORY", "/srv/caf\uFFFD", ", which is not UTF-8; allowed: a path in full")]
-    public void What_is_not_clear_is_refused_with_the_reason(string variable, string text, string reason)
+    public void An_unclear_value_is_rejected_with_the_reason(string variable, string text, string reason)
     {
         var refused = Assert.Throws<SettingsException>(() => Read(variable, text));
         Assert.Equal($"{NodeConfiguration.KeyOf($"HOTSTUFF__{variable}")} is '{text}'{reason}", refused.Message);
@@ -173,7 +173,7 @@ public sealed class WrittenValueTests
     }
 
     [Fact]
-    public void Variables_of_others_are_left_alone()
+    public void Unrelated_environment_variables_are_ignored()
     {
         // Kubernetes sets the first two for a service that is called hotstuff-gateway.
         var settings = NodeSettings.From(NodeConfiguration.Load(null, new Hashtable

@@ -135,7 +135,7 @@ public sealed class CatchUpPaceTests
     }
 
     [Fact]
-    public void A_liar_and_a_lagging_peer_that_lack_every_snapshot_do_not_restart_the_download_for_ever()
+    public void A_liar_and_a_lagging_peer_that_lack_every_snapshot_do_not_restart_the_download_endlessly()
     {
         var run = new CatchUpRun();
         run.Peers[1].CommittedHeight = run.Peers[2].CommittedHeight = Height.Genesis;

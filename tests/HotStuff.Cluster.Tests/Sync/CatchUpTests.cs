@@ -98,7 +98,7 @@ public sealed class CatchUpTests : ActorTests
     }
 
     [Fact]
-    public void Peers_that_do_not_answer_are_avoided_and_what_they_were_asked_is_asked_of_others()
+    public void Silent_peers_are_avoided_and_their_requests_go_to_others()
     {
         Start();
         for (var round = 0; round < 40 && Requests<RangeRequest>() is { Count: > 0 } asked; round++)
@@ -171,7 +171,7 @@ public sealed class CatchUpTests : ActorTests
     }
 
     [Fact]
-    public void A_checkpoint_that_nobody_certified_is_not_believed()
+    public void An_uncertified_checkpoint_is_rejected()
     {
         var (_, _, certificate) = Snapshot(350);
         _actor.Tell(new Effect.FetchBlocks(Chain[399].Id, Height.Genesis), TestActor);
@@ -183,7 +183,7 @@ public sealed class CatchUpTests : ActorTests
     }
 
     [Fact]
-    public void A_snapshot_of_which_nobody_has_the_pieces_is_given_up_and_asked_for_again_when_the_protocol_asks()
+    public void A_snapshot_that_no_peer_serves_is_abandoned_and_retried_when_the_protocol_asks_again()
     {
         var (_, _, certificate) = Snapshot(350);
         for (var attempt = 0; attempt < 2; attempt++)
@@ -200,7 +200,7 @@ public sealed class CatchUpTests : ActorTests
     }
 
     [Fact]
-    public void What_is_asked_for_by_height_is_handed_out_with_a_certificate_and_pieces_of_snapshots_as_they_are()
+    public void Block_ranges_are_served_with_a_certificate_and_snapshot_pieces_unchanged()
     {
         var (manifest, contents, certificate) = Snapshot(350);
         _store.Commit(Chain);
@@ -229,7 +229,7 @@ public sealed class CatchUpTests : ActorTests
     }
 
     [Fact]
-    public void A_snapshot_that_was_half_fetched_when_the_process_ended_goes_on_with_what_is_missing()
+    public void A_half_fetched_snapshot_resumes_after_a_restart_with_the_missing_pieces()
     {
         var (manifest, contents, certificate) = Snapshot(350);
         var directory = Directory.CreateTempSubdirectory("hotstuff-fetch-").FullName;

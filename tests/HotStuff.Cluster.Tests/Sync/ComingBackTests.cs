@@ -81,7 +81,7 @@ public sealed class ComingBackTests : ActorTests
     }
 
     [Fact]
-    public void Who_is_behind_by_less_than_is_forgotten_comes_back_without_a_snapshot()
+    public void A_replica_whose_missing_blocks_are_not_pruned_catches_up_without_a_snapshot()
     {
         var cluster = Started(0, 1, 2, 3);
         RunTo(cluster, height: 40);
@@ -113,7 +113,7 @@ public sealed class ComingBackTests : ActorTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Who_does_not_answer_does_not_keep_a_replica_from_coming_back(int silent)
+    public void A_silent_peer_does_not_keep_a_replica_from_coming_back(int silent)
     {
         var cluster = Started(0, 1, 2);
         RunTo(cluster, Forgetting);

@@ -41,7 +41,7 @@ public sealed class ServedCheckpointsTests
     }
 
     [Fact]
-    public void A_peer_that_asks_for_ever_keeps_about_as_many_bytes_of_blocks_as_the_state_has()
+    public void A_peer_that_keeps_asking_pins_about_as_many_bytes_of_blocks_as_the_state_has()
     {
         var served = new ServedCheckpoints(_time);
 

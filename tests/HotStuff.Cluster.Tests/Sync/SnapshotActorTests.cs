@@ -40,7 +40,7 @@ public sealed class SnapshotActorTests : ActorTests
     }
 
     [Fact]
-    public void A_snapshot_that_the_replicas_signer_refuses_is_kept_and_nobody_is_told()
+    public void A_snapshot_that_the_signer_rejects_is_kept_and_no_share_is_sent()
     {
         var actor = Start(signer: new Refusing());
         Take(10, actor);
@@ -51,7 +51,7 @@ public sealed class SnapshotActorTests : ActorTests
     }
 
     [Fact]
-    public void A_quorum_of_shares_makes_a_certificate_that_verifies_whoever_came_first()
+    public void A_quorum_of_shares_makes_a_valid_certificate_in_any_order_of_arrival()
     {
         _actor.Tell(ShareOf(1, 10));
         Take(10);
@@ -65,7 +65,7 @@ public sealed class SnapshotActorTests : ActorTests
     }
 
     [Fact]
-    public void Blocks_and_snapshots_before_the_checkpoint_before_are_forgotten()
+    public void Blocks_and_snapshots_below_the_previous_checkpoint_are_pruned()
     {
         foreach (var height in new[] { 20, 40, 60 })
         {
@@ -81,7 +81,7 @@ public sealed class SnapshotActorTests : ActorTests
     }
 
     [Fact]
-    public void The_own_share_is_said_again_until_there_is_a_certificate()
+    public void The_own_share_is_resent_until_there_is_a_certificate()
     {
         Take(10);
         Sent<InboundCheckpointShare>(_peers[1]);
@@ -94,7 +94,7 @@ public sealed class SnapshotActorTests : ActorTests
     }
 
     [Fact]
-    public void Who_still_collects_is_told_the_certificate_and_takes_it()
+    public void A_peer_that_still_collects_shares_is_sent_the_certificate_and_accepts_it()
     {
         Take(10);
         _actor.Tell(ShareOf(1, 10));
@@ -126,7 +126,7 @@ public sealed class SnapshotActorTests : ActorTests
     }
 
     [Fact]
-    public void One_replica_with_another_state_stops_nobody_and_is_not_counted()
+    public void One_replica_with_a_different_state_stops_no_node_and_its_share_is_not_counted()
     {
         Take(10);
         _actor.Tell(ShareOf(1, 10, contents: 2));
@@ -139,7 +139,7 @@ public sealed class SnapshotActorTests : ActorTests
     }
 
     [Fact]
-    public void When_no_quorum_has_the_same_state_the_log_says_so_and_the_snapshot_is_of_no_use()
+    public void When_no_quorum_has_the_same_state_an_error_is_logged_and_the_snapshot_is_discarded()
     {
         Sys.EventStream.SetLogLevel(LogLevel.WarningLevel);
         Sys.EventStream.Subscribe(TestActor, typeof(LogEvent));
@@ -181,7 +181,7 @@ public sealed class SnapshotActorTests : ActorTests
     }
 
     [Fact]
-    public void Who_collects_for_the_checkpoint_before_the_last_is_told_its_certificate_too()
+    public void A_peer_that_collects_shares_for_the_previous_checkpoint_is_sent_its_certificate_too()
     {
         foreach (var height in new[] { 20, 40 })
         {

@@ -25,7 +25,7 @@ public sealed class SyncActorTests : ActorTests
     }
 
     [Fact]
-    public void Blocks_are_handed_out_newest_first_within_the_bytes_asked_for_and_says_whether_there_are_more()
+    public void Blocks_are_served_newest_first_within_the_requested_bytes_with_a_flag_for_more()
     {
         _store.Put(_blocks);
         var size = _blocks[9].Encoded.Length;
@@ -47,7 +47,7 @@ public sealed class SyncActorTests : ActorTests
     }
 
     [Fact]
-    public void A_peer_that_asks_without_end_gets_so_many_answers_in_an_interval_and_so_much_of_the_rest_waits()
+    public void A_flooding_peer_gets_a_limited_number_of_responses_per_interval_and_a_bounded_queue()
     {
         _store.Put(_blocks);
         for (var i = 0; i < BlockServerActor.AnswersPerInterval + BlockServerActor.WaitingPerPeer + 5; i++)
@@ -182,7 +182,7 @@ public sealed class SyncActorTests : ActorTests
     }
 
     [Fact]
-    public void A_fetch_is_given_up_when_all_peers_were_asked_and_starts_anew_when_the_protocol_asks_again()
+    public void A_fetch_is_given_up_when_all_peers_were_asked_and_starts_again_when_the_protocol_asks_again()
     {
         Fetch(head: 5);
         foreach (var peer in new[] { 1, 2, 3 })
@@ -200,7 +200,7 @@ public sealed class SyncActorTests : ActorTests
     }
 
     [Fact]
-    public void A_fetch_without_proven_peers_is_given_up_at_once()
+    public void A_fetch_without_authenticated_peers_is_given_up_at_once()
     {
         _actor.Tell(Changed());
         Fetch(head: 5);
@@ -211,7 +211,7 @@ public sealed class SyncActorTests : ActorTests
     }
 
     [Fact]
-    public void Answers_that_nobody_asked_for_are_refused()
+    public void Unrequested_responses_are_rejected()
     {
         Answer(1, new BlockRequest(0, new ReplicaId(0), 0, default, default, 1), 5, 1);
         Fetch(head: 5);

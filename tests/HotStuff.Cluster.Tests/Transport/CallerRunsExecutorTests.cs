@@ -19,7 +19,7 @@ public sealed class CallerRunsExecutorTests : TestKit
     }
 
     [Fact]
-    public async Task A_turn_is_over_when_the_caller_goes_on_and_what_it_told_others_came_after_it()
+    public async Task An_actor_runs_on_the_calling_thread_and_its_messages_to_others_are_processed_after_it()
     {
         var last = await StartAsync("last", (_, _) => { });
         var middle = await StartAsync("middle", (_, message) => last.Tell(message));
@@ -36,7 +36,7 @@ public sealed class CallerRunsExecutorTests : TestKit
     }
 
     [Fact]
-    public async Task Each_actor_has_one_turn_at_a_time_however_many_threads_tell_it_something()
+    public async Task An_actor_runs_on_one_thread_at_a_time_however_many_threads_send_to_it()
     {
         var count = 0;
         var done = new TaskCompletionSource();

@@ -28,7 +28,7 @@ public sealed class FrameReaderTests
     }
 
     [Fact]
-    public void A_frame_stays_as_it_is_while_others_follow()
+    public void A_frame_is_not_overwritten_by_later_frames()
     {
         var reader = new FrameReader(SocketConnection.PrefixUpTo(MaxFrame));
         var first = Bytes(100_000, 1);
@@ -80,7 +80,7 @@ public sealed class FrameReaderTests
     }
 
     [Fact]
-    public void Memory_follows_what_has_arrived_and_not_what_is_claimed()
+    public void Memory_use_follows_the_received_bytes_and_not_the_claimed_length()
     {
         const int Claimed = 64 * 1024 * 1024;
         var reader = new FrameReader(SocketConnection.PrefixUpTo(Claimed));

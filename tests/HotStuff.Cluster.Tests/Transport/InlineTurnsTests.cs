@@ -11,7 +11,7 @@ public sealed class InlineTurnsTests
     private readonly ConcurrentQueue<int> _threads = new();
 
     [Fact]
-    public void A_thread_that_has_read_something_takes_the_turns_that_follow_from_it()
+    public void A_reader_thread_executes_the_actor_runs_that_its_read_causes()
     {
         InlineTurns.Read(() => InlineTurns.RunOnReader(Turn(2)));
 
@@ -19,7 +19,7 @@ public sealed class InlineTurnsTests
     }
 
     [Fact]
-    public void After_some_turns_it_reads_on_and_the_pool_takes_the_others()
+    public void After_some_actor_runs_the_reader_continues_and_the_pool_takes_the_rest()
     {
         const int Turns = 40;
         using var all = new CountdownEvent(Turns);
@@ -42,7 +42,7 @@ public sealed class InlineTurnsTests
     }
 
     [Fact]
-    public void Whoever_has_read_nothing_leaves_the_turns_to_the_pool()
+    public void A_thread_that_is_not_reading_leaves_actor_runs_to_the_pool()
     {
         using var ran = new ManualResetEventSlim();
         InlineTurns.RunOnReader(new ActionRunnable(() =>
@@ -56,7 +56,7 @@ public sealed class InlineTurnsTests
     }
 
     [Fact]
-    public void A_turn_that_may_wait_runs_on_the_reader_when_no_other_is_left()
+    public void An_actor_run_that_may_block_runs_last_on_the_reader()
     {
         var order = new ConcurrentQueue<string>();
         var writer = new Scheduling(() => InlineTurns.RunOnPoolOrLast(new ActionRunnable(() => order.Enqueue("write"))));
@@ -71,7 +71,7 @@ public sealed class InlineTurnsTests
     }
 
     [Fact]
-    public void A_reader_leaves_long_turns_to_the_pool()
+    public void A_reader_leaves_long_actor_runs_to_the_pool()
     {
         using var ran = new ManualResetEventSlim();
 

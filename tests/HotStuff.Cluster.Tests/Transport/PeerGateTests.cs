@@ -45,7 +45,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_sender_of_the_peers_own_and_an_idle_acknowledgement_are_let_through()
+    public async Task A_message_with_the_peer_as_sender_and_an_idle_acknowledgement_are_accepted()
     {
         using var peer = await MeetAsync();
         await peer.SendAsync(
@@ -106,7 +106,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_few_messages_that_turn_out_to_be_none_end_the_connection()
+    public async Task A_few_undecodable_messages_end_the_connection()
     {
         using var attacker = await MeetAsync();
         await attacker.SendAsync(AkkaBytes.Message(Victim));
@@ -119,7 +119,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_connection_of_nobody_known_carries_only_so_many_messages_at_a_time()
+    public async Task An_unauthenticated_connection_has_a_limit_on_messages_in_flight()
     {
         const int Surplus = 50;
         using var unproven = await MeetAsync();
@@ -137,7 +137,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Of_many_connections_in_a_replicas_name_the_oldest_that_proved_nothing_end()
+    public async Task Among_many_connections_in_the_name_of_one_replica_the_oldest_unauthenticated_ones_are_closed()
     {
         using var proven = await MeetAsync();
         await proven.SendAsync(AkkaBytes.Message(Victim));
@@ -173,7 +173,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Ends))]
-    public async Task What_Akka_does_not_send_there_ends_the_connection(string attack, TransportRefusal reason)
+    public async Task A_frame_that_Akka_would_not_send_ends_the_connection(string attack, TransportRefusal reason)
     {
         using var attacker = await MeetAsync();
         await attacker.SendAsync(Frame(attack), AkkaBytes.Message(Victim));
@@ -193,7 +193,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_handshake_as_nobody_of_the_validators_ends_the_connection()
+    public async Task A_handshake_from_a_non_validator_ends_the_connection()
     {
         byte[][] handshakes =
         [
@@ -231,7 +231,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_says_nothing_is_sent_away_and_who_has_met_hears_that_we_are_there()
+    public async Task Silent_connections_are_closed_and_associated_ones_get_heartbeats()
     {
         var port = TestPorts.Next();
         var quick = Start(Victim with { Port = port }, _received.Writer, """
@@ -251,7 +251,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
     [InlineData("another name", TransportRefusal.NotAPeer)]
     [InlineData("a message", TransportRefusal.OutOfPlace)]
     [InlineData("garbage", TransportRefusal.Malformed)]
-    public async Task Who_answers_our_call_otherwise_than_a_peer_does_is_not_spoken_to(string answer, TransportRefusal reason)
+    public async Task An_outbound_connection_is_closed_if_the_response_is_not_that_of_the_peer(string answer, TransportRefusal reason)
     {
         using var listening = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listening.Bind(new IPEndPoint(IPAddress.Loopback, Peer.Port));
@@ -271,7 +271,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nobody_but_a_validator_is_called()
+    public async Task Outbound_connections_go_only_to_validators()
     {
         using var listening = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         var stranger = Stranger;

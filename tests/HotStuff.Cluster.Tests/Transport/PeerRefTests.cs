@@ -19,7 +19,7 @@ public sealed class PeerRefTests : TestKit
     private long Unsent => TransportCounters.Of(Sys).Unsent;
 
     [Fact]
-    public void Before_there_is_a_connection_so_much_is_handed_on_and_the_rest_is_counted()
+    public void Before_there_is_a_connection_bytes_are_bounded_and_dropped_frames_are_counted()
     {
         for (var i = 0; i < 10; i++)
             Tell(3_000);

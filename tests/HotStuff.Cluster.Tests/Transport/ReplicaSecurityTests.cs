@@ -17,7 +17,7 @@ public sealed class ReplicaSecurityTests : IDisposable
     public void Dispose() => _sockets.Dispose();
 
     [Fact]
-    public async Task Replicas_find_out_who_is_at_the_other_end()
+    public async Task Replicas_identify_each_other()
     {
         var (near, far) = await MeetAsync(Of(0, TlsMode.Required, peer: 1), Of(1, TlsMode.Required));
         Assert.Equal((new ReplicaId(1), new ReplicaId(0)), (near.Peer, far.Peer));
@@ -43,7 +43,7 @@ public sealed class ReplicaSecurityTests : IDisposable
     [InlineData(TlsMode.Auto, true)]
     [InlineData(TlsMode.Off, true)]
     [InlineData(TlsMode.Required, false)]
-    public async Task Who_does_not_encrypt_is_let_in_unless_it_is_required(TlsMode mode, bool isLetIn)
+    public async Task An_unencrypted_caller_is_accepted_unless_TLS_is_required(TlsMode mode, bool isLetIn)
     {
         var (_, far) = await MeetAsync(Of(0, TlsMode.Off, peer: 1), Of(1, mode));
         Assert.Equal(isLetIn, far.Stream is not null);
@@ -52,7 +52,7 @@ public sealed class ReplicaSecurityTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_is_let_in_unencrypted_loses_none_of_the_bytes_that_told_so()
+    public async Task An_unencrypted_connection_keeps_the_bytes_that_were_read_to_detect_TLS()
     {
         var (near, far) = await MeetAsync(Of(0, TlsMode.Off, peer: 1), Of(1, TlsMode.Auto));
         await near.Stream!.WriteAsync(new byte[] { 4, 5 });
@@ -78,7 +78,7 @@ public sealed class ReplicaSecurityTests : IDisposable
     }
 
     [Fact]
-    public async Task A_program_that_knows_no_tls_is_spoken_to_without_for_a_minute_on_chains_that_may_have_one()
+    public async Task A_peer_without_TLS_gets_plaintext_for_a_minute_on_chains_that_allow_such_peers()
     {
         var time = new ManualTime();
         var security = Of(0, TlsMode.Auto, peer: 1, time, isElsewhere: true, mayKnowNoTls: true);

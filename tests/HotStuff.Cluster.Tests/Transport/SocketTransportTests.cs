@@ -54,7 +54,7 @@ public sealed class SocketTransportTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_is_sent_and_received_is_counted_with_its_headers()
+    public async Task Sent_and_received_bytes_are_counted_with_their_headers()
     {
         var (one, other) = (await _transports.StartAsync(), await _transports.StartAsync());
         var (mine, theirs) = await one.MeetAsync(other);
@@ -67,7 +67,7 @@ public sealed class SocketTransportTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_delay_holds_frames_back_in_their_order()
+    public async Task Delayed_frames_keep_their_order()
     {
         var (slow, other) = (await _transports.StartAsync(delayMs: 80), await _transports.StartAsync());
         var (mine, theirs) = await slow.MeetAsync(other);
@@ -98,7 +98,7 @@ public sealed class SocketTransportTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_waits_for_a_peer_that_does_not_read_is_bounded_and_the_rest_is_counted()
+    public async Task The_queue_for_a_peer_that_does_not_read_is_bounded_and_dropped_frames_are_counted()
     {
         var listening = await _transports.StartAsync();
         using var peer = await LoopbackTransports.ConnectAsync(listening.Address);
@@ -163,7 +163,7 @@ public sealed class SocketTransportTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Above_the_bound_the_oldest_connection_of_nobody_known_ends_and_new_ones_are_refused_when_all_are_known()
+    public async Task Above_the_bound_the_oldest_unauthenticated_connection_is_closed_and_new_ones_are_refused_if_there_is_none()
     {
         var listening = await _transports.StartAsync();
         var sockets = new List<Socket>();

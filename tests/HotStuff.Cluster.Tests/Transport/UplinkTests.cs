@@ -101,7 +101,7 @@ public sealed class UplinkTests : IDisposable
     }
 
     [Fact]
-    public void What_waits_for_a_slow_link_is_bounded_and_the_rest_is_counted()
+    public void The_queue_for_a_slow_link_is_bounded_and_dropped_frames_are_counted()
     {
         var queue = Connect(_arrived);
         for (var i = 0; i < 5; i++)

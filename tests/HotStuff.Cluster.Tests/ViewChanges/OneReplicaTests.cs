@@ -35,7 +35,7 @@ public sealed class OneReplicaTests : ActorTests
 
     [Theory]
     [MemberData(nameof(Locking))]
-    public void A_complaint_that_brings_nothing_is_sent_again_to_one_more_of_the_coming_leaders_each_time(string protocol)
+    public void An_unanswered_complaint_is_sent_again_to_one_more_of_the_coming_leaders_each_time(string protocol)
     {
         var replica = Busy(protocol, self: 0);
         Clock.Advance(Settings.BaseTimeout);
@@ -88,7 +88,7 @@ public sealed class OneReplicaTests : ActorTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void One_complaint_of_another_is_not_enough_to_complain_too_and_two_are(string protocol)
+    public void A_replica_joins_a_complaint_after_two_others_and_not_after_one(string protocol)
     {
         // The replica is idle, so its own timer does not run.
         var replica = new OneReplica(this, TestValidators.ThatBear(1, protocol), protocol, self: 3);
@@ -100,7 +100,7 @@ public sealed class OneReplicaTests : ActorTests
 
     [Theory]
     [MemberData(nameof(Locking))]
-    public void When_the_next_leader_is_silent_too_a_later_one_that_got_the_complaints_shows_everybody_the_way(string protocol)
+    public void When_the_next_leader_is_silent_too_a_later_one_that_got_the_complaints_broadcasts_the_timeout_certificate(string protocol)
     {
         var replica = Busy(protocol, self: 3);
         Clock.Advance(Settings.BaseTimeout);
@@ -182,7 +182,7 @@ public sealed class OneReplicaTests : ActorTests
 
     [Theory]
     [MemberData(nameof(Locking))]
-    public void Whoever_is_behind_and_complains_is_shown_the_way(string protocol)
+    public void A_lagging_replica_that_complains_is_sent_the_latest_timeout_certificate(string protocol)
     {
         var replica = new OneReplica(this, TestValidators.ThatBear(1, protocol), protocol, self: 0);
         GiveUp(replica, 41);

@@ -74,7 +74,7 @@ public sealed class OneRoundTests : ActorTests
     }
 
     [Fact]
-    public void A_parent_that_comes_after_its_child_is_stored_before_the_vote_for_the_child_is_flushed()
+    public void A_parent_that_comes_after_its_child_is_stored_before_the_vote_for_the_child_is_synced()
     {
         var validators = TestValidators.ThatBear(1, Fast);
         Action flushed = () => { };

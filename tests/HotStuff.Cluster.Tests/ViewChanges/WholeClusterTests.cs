@@ -29,7 +29,7 @@ public sealed class WholeClusterTests : ActorTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void A_leader_that_reaches_too_few_is_replaced_and_comes_along(string protocol)
+    public void A_leader_that_reaches_too_few_is_replaced_and_catches_up(string protocol)
     {
         var cluster = Four(protocol);
         cluster.Delivers = (from, to, _) => (from, to) is not ((1, 2) or (1, 3) or (2, 1) or (3, 1));

@@ -100,7 +100,7 @@ public sealed class GoldenBytesTests
 
     [Theory]
     [MemberData(nameof(Golden))]
-    public void The_encoding_of_each_manifest_is_what_it_has_always_been(string manifest, string hex)
+    public void The_encoding_of_each_manifest_is_stable(string manifest, string hex)
     {
         var frame = Samples.Frames.Single(frame => frame.Manifest == manifest);
         Assert.Equal(hex, Convert.ToHexStringLower(frame.Bytes));

@@ -42,7 +42,7 @@ public sealed class WireTests
         Gen.Select(Replicas, Qcs, Tcs, (sender, qc, tc) => (ConsensusMessage)new NextView(sender, qc, tc)));
 
     [Fact]
-    public void What_is_decoded_is_what_was_encoded() => Messages.Sample(message =>
+    public void Messages_round_trip() => Messages.Sample(message =>
     {
         object? decoded = Samples.Decode(WireEncoder.Encode(message, 0x77)) switch
         {
