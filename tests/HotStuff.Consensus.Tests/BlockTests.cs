@@ -93,7 +93,7 @@ public class BlockTests
 
     /// <summary>The digests were computed independently of this code, from the encoding that <see cref="Block"/> documents.</summary>
     [Fact]
-    public void The_id_of_a_block_is_this_for_ever()
+    public void The_id_of_a_block_is_stable()
     {
         var justify = new QuorumCertificate(
             new VoteStatement(new Epoch(2), new View(6), new BlockId(Digest.Of("parent"u8)), Phase.Generic), new Signature("signature"u8.ToArray()));

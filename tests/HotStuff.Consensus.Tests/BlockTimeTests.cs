@@ -11,7 +11,7 @@ public class BlockTimeTests
     private readonly Inputs _inputs = new();
 
     [Fact]
-    public void A_leader_says_what_its_clock_shows_but_never_a_time_before_its_parents()
+    public void A_leader_uses_its_clock_for_the_block_time_but_never_goes_below_the_parent()
     {
         var first = Timed(_inputs.Genesis, 1, Noon);
 
@@ -20,7 +20,7 @@ public class BlockTimeTests
     }
 
     [Fact]
-    public void Nobody_votes_for_a_block_far_ahead_of_its_own_clock()
+    public void No_replica_votes_for_a_block_far_ahead_of_its_own_clock()
     {
         var limit = Noon + Options.ClockTolerance;
         Assert.Single(Receive(Timed(_inputs.Genesis, 1, limit)).Votes());
@@ -35,7 +35,7 @@ public class BlockTimeTests
     }
 
     [Fact]
-    public void When_all_clocks_are_set_back_the_chain_goes_on_at_the_time_that_it_has()
+    public void When_all_clocks_are_set_back_the_chain_continues_at_its_latest_block_time()
     {
         var later = Noon.AddHours(1);
         var first = Timed(_inputs.Genesis, 1, later);
@@ -75,7 +75,7 @@ public class BlockTimeTests
     [InlineData(-1)]
     [InlineData(253_402_300_800_000)]
     [InlineData(long.MaxValue)]
-    public void A_time_that_is_none_is_refused(long milliseconds)
+    public void An_invalid_block_time_is_rejected(long milliseconds)
     {
         var bytes = Timed(_inputs.Genesis, 1, Noon).Encoded.ToArray();
         System.Buffers.Binary.BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(1 + 8 + 8 + 8), milliseconds);

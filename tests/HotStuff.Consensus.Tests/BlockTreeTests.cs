@@ -54,7 +54,7 @@ public class BlockTreeTests
     }
 
     [Fact]
-    public void What_does_not_descend_from_the_root_commits_nothing()
+    public void A_block_that_does_not_descend_from_the_root_commits_nothing()
     {
         var chain = Add(_inputs.Chain(_inputs.Genesis, 1, 2));
         var stranger = _inputs.Chain(_inputs.Chain(_inputs.Genesis, 7)[0], 8);

@@ -21,7 +21,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void Commands_that_a_checkpoint_may_have_executed_do_not_wait_for_ever()
+    public void Commands_that_a_checkpoint_may_have_executed_do_not_wait_indefinitely()
     {
         var chain = _inputs.Chain(_inputs.Genesis, 1, 2, 3, 4, 5, 6);
         var replica = _inputs.Started(0);
@@ -58,7 +58,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void What_is_linked_to_the_checkpoint_stays_and_what_is_not_goes()
+    public void A_restart_from_a_checkpoint_keeps_only_its_descendants()
     {
         var chain = _inputs.Chain(_inputs.Genesis, 1, 2, 3, 4);
         var other = _inputs.Child(chain[0], 5, first: 9);

@@ -49,7 +49,7 @@ public class CommandSegmentTests
         });
 
     [Fact]
-    public void Bytes_of_any_kind_are_read_without_an_exception_and_only_as_what_they_say() =>
+    public void Arbitrary_bytes_never_throw_and_an_accepted_segment_round_trips() =>
         Gen.Select(GenCommands, Gen.Int[0, 60], Gen.Byte.Array[1, 12]).Sample((commands, at, noise) =>
         {
             var bytes = Create(1, 1, commands).Encoded.ToArray();
@@ -75,7 +75,7 @@ public class CommandSegmentTests
     [InlineData(1, 1, 2)]
     [InlineData(1, 1, -1)]
     [InlineData(1, 1, int.MaxValue)]
-    public void A_header_that_claims_what_the_body_does_not_hold_is_refused(int count, long first, int bodyLength)
+    public void A_header_that_does_not_match_the_body_is_rejected(int count, long first, int bodyLength)
     {
         var bytes = new byte[CommandSegment.HeaderSize + 1];
         CommandSegment.WriteHeader(bytes, new ClientId(1), first, count, bodyLength);

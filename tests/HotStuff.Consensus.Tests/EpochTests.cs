@@ -13,7 +13,7 @@ public sealed class EpochTests
     private static readonly TimeSpan Later = TimeSpan.FromSeconds(1);
 
     [Fact]
-    public void The_next_epoch_opens_with_a_block_that_everybody_makes_alike_from_the_closing_block()
+    public void The_next_epoch_opens_with_a_block_that_all_replicas_derive_from_the_closing_block()
     {
         var chain = Committee.Chain;
         var time = DateTimeOffset.UnixEpoch.AddYears(60);
@@ -42,7 +42,7 @@ public sealed class EpochTests
     }
 
     [Fact]
-    public void Who_is_in_an_older_epoch_is_told_how_it_ended_once_in_a_while()
+    public void A_replica_in_an_older_epoch_is_sent_the_end_of_that_epoch_at_a_limited_rate()
     {
         var succession = new Succession(Self);
         succession.Note(End);
@@ -57,7 +57,7 @@ public sealed class EpochTests
     }
 
     [Fact]
-    public void Who_hears_of_a_later_epoch_from_one_honest_replica_asks_for_it()
+    public void A_replica_asks_for_a_later_epoch_once_an_honest_replica_is_in_it()
     {
         var succession = new Succession(Self);
 
@@ -68,7 +68,7 @@ public sealed class EpochTests
     }
 
     [Fact]
-    public void Who_forwards_a_change_of_an_epoch_that_is_over_is_told_how_it_ended()
+    public void Forwarding_a_change_of_an_ended_epoch_is_answered_with_the_end_of_that_epoch()
     {
         var succession = new Succession(Self);
         succession.Note(End);
@@ -117,7 +117,7 @@ public sealed class EpochTests
     /// it, and no epoch begins.
     /// </summary>
     [Fact]
-    public void Who_has_committed_a_change_follows_a_quorum_that_goes_on_above_it()
+    public void A_replica_that_committed_a_change_follows_a_quorum_that_continues_above_it()
     {
         var cluster = new SimulatedCluster(4) { Inquires = false, Deliver = _ => false };
         var committee = cluster.Keys.Committee;

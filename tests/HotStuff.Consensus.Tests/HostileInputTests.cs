@@ -11,7 +11,7 @@ public class HostileInputTests
     public HostileInputTests() => _replica = _inputs.Started(3);
 
     [Fact]
-    public void A_resting_replica_that_an_honest_one_has_left_behind_watches_its_view()
+    public void An_idle_replica_starts_its_view_timer_once_an_honest_replica_is_ahead()
     {
         var resting = _inputs.Started(2);
         var blocks = _inputs.Chain(_inputs.Genesis, 1, 2);
@@ -37,7 +37,7 @@ public class HostileInputTests
     }
 
     [Fact]
-    public void A_leader_writes_block_proposal_and_vote_down_before_it_proposes()
+    public void A_leader_persists_block_proposal_and_vote_before_it_proposes()
     {
         var leader = _inputs.Started(1);
         var effects = leader.Advance(new ReplicaEvent.CommandsArrived([Commands(client: 1, first: 1)], PassedOn: false));
@@ -53,7 +53,7 @@ public class HostileInputTests
     }
 
     [Fact]
-    public void A_complaint_leaves_after_it_is_written_down()
+    public void A_complaint_is_persisted_before_it_is_sent()
     {
         _replica.Advance(new ReplicaEvent.CommandsArrived([Commands(client: 1, first: 1)], PassedOn: true));
         var effects = _replica.Advance(Fired(TimerKind.View, 1));
@@ -67,7 +67,7 @@ public class HostileInputTests
     }
 
     [Fact]
-    public void Who_enters_a_view_by_a_timeout_certificate_without_a_complaint_tells_its_leader_the_vote_that_nobody_certified()
+    public void A_replica_that_enters_a_view_by_timeout_without_complaining_sends_its_uncertified_vote_to_the_leader()
     {
         var block = _inputs.Child(_inputs.Genesis, view: 1);
         var vote = Assert.Single(_replica.Take(_inputs, _inputs.Propose(block)).Votes());
@@ -79,7 +79,7 @@ public class HostileInputTests
     }
 
     [Fact]
-    public void A_complaint_repeats_the_votes_before_the_last_that_nobody_certified()
+    public void A_complaint_resends_earlier_uncertified_votes()
     {
         var first = Assert.Single(_replica.Take(_inputs, _inputs.Propose(_inputs.Child(_inputs.Genesis, view: 1))).Votes());
         var last = Assert.Single(_replica.Take(_inputs, _inputs.Propose(_inputs.Child(_inputs.Genesis, view: 4, first: 1), _inputs.GiveUp(3))).Votes(), vote => vote.Statement.View.Number == 4);
@@ -92,7 +92,7 @@ public class HostileInputTests
     }
 
     [Fact]
-    public void Votes_of_a_view_that_is_over_make_its_certificate_still()
+    public void Votes_of_a_past_view_still_form_its_certificate()
     {
         var block = _inputs.Child(_inputs.Genesis, view: 1);
         _replica.Take(_inputs, _inputs.Propose(block));
@@ -144,7 +144,7 @@ public class HostileInputTests
     }
 
     [Fact]
-    public void A_proposal_of_somebody_who_does_not_lead_the_view_is_not_voted_for()
+    public void A_proposal_from_a_non_leader_is_not_voted_for()
     {
         var effects = _replica.Take(_inputs, _inputs.Propose(_inputs.Child(_inputs.Genesis, view: 1, proposer: new ReplicaId(2))));
 
@@ -241,7 +241,7 @@ public class HostileInputTests
     }
 
     [Fact]
-    public void Blocks_that_nobody_asked_for_harm_nothing()
+    public void Unrequested_blocks_are_harmless()
     {
         var chain = _inputs.Chain(_inputs.Genesis, 1, 2, 3, 4, 5);
         foreach (var block in chain)
@@ -307,7 +307,7 @@ public class HostileInputTests
     }
 
     [Fact]
-    public void One_complaint_makes_nobody_join_and_as_many_as_include_an_honest_one_do()
+    public void A_replica_joins_a_complaint_after_f_plus_1_others_and_not_after_one()
     {
         Assert.Empty(_replica.Take(_inputs, _inputs.ComplainAbout(0, 1)).Messages());
         Assert.Empty(_replica.Take(_inputs, _inputs.ComplainAbout(0, 1)).Messages());
@@ -320,7 +320,7 @@ public class HostileInputTests
     }
 
     [Fact]
-    public void One_who_is_behind_is_answered_with_one_message()
+    public void A_lagging_replica_is_answered_with_one_message()
     {
         _replica.Take(_inputs, new NextView(new ReplicaId(0), _inputs.GenesisQc, _inputs.GiveUp(7)));
         var effects = _replica.Take(_inputs, _inputs.ComplainAbout(1, 1));
@@ -415,7 +415,7 @@ public class HostileInputTests
     }
 
     [Fact]
-    public void A_full_block_without_any_own_command_lets_the_oldest_ones_go_to_the_next_leader()
+    public void A_full_block_without_own_commands_makes_a_replica_forward_its_oldest_ones_to_the_next_leader()
     {
         var (oldest, other) = (Commands(client: 2, first: 1), Commands(client: 3, first: 1));
         var small = _inputs.Started(3, new ReplicaOptions { BatchCommands = 1 });
@@ -458,7 +458,7 @@ public class HostileInputTests
     }
 
     [Fact]
-    public void Blocks_of_leaders_that_fork_for_ever_are_kept_in_bounded_number()
+    public void Blocks_of_leaders_that_keep_forking_are_kept_in_bounded_number()
     {
         var options = new ReplicaOptions { UncommittedBlocks = 20 };
         var replica = _inputs.Started(3, options);

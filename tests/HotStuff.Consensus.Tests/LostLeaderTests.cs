@@ -21,7 +21,7 @@ public sealed class LostLeaderTests
     }
 
     [Fact]
-    public void A_leader_that_comes_and_goes_does_not_make_its_view_last_for_ever()
+    public void A_leader_that_keeps_reconnecting_cannot_extend_its_view_indefinitely()
     {
         var replica = _inputs.Started(3);
         replica.Advance(Commands());
@@ -45,7 +45,7 @@ public sealed class LostLeaderTests
     }
 
     [Fact]
-    public void Commands_that_may_have_gone_to_a_lost_replica_go_to_the_next_leader()
+    public void Commands_that_may_have_gone_to_a_disconnected_replica_go_to_the_next_leader()
     {
         var replica = _inputs.Started(3);
         replica.Advance(Commands());
@@ -55,7 +55,7 @@ public sealed class LostLeaderTests
     }
 
     [Fact]
-    public void Votes_that_wait_at_a_lost_leader_cost_an_eighth_of_the_timeout_and_its_deputy_has_the_whole()
+    public void A_disconnected_leader_gets_an_eighth_of_the_timeout_and_its_deputy_gets_the_full_timeout()
     {
         var leaders = new Shuffled(_inputs.Committee);
         var block = _inputs.Child(_inputs.Genesis, view: 1, first: 1, proposer: leaders.LeaderAfter(_inputs.Genesis));

@@ -24,7 +24,7 @@ public class MempoolSharesTests
     }
 
     [Fact]
-    public void A_block_takes_turns_between_origins()
+    public void A_block_alternates_between_origins()
     {
         var greedy = Enumerable.Range(1, 8).Select(i => Commands(client: 100, first: i)).ToList();
         var own = Commands(client: 1, first: 1);
@@ -48,7 +48,7 @@ public class MempoolSharesTests
     }
 
     [Fact]
-    public void Segments_as_large_as_a_block_have_precedence_in_one_block_of_four_and_each_origin_in_its_turn()
+    public void Segments_as_large_as_a_block_have_precedence_in_one_block_of_four_and_origins_alternate()
     {
         var large = Commands(client: 100, first: 1, count: 4);
         var small = Enumerable.Range(1, 8).Select(i => Commands(client: 1, first: i)).ToList();
@@ -61,7 +61,7 @@ public class MempoolSharesTests
     }
 
     [Fact]
-    public void A_look_at_the_same_turn_gives_the_same_segments()
+    public void Picking_twice_for_the_same_block_gives_the_same_segments()
     {
         _mempool.Add(Commands(client: 100, first: 1, count: 4), Greedy);
         _mempool.Add(Commands(client: 1, first: 1, count: 4), forwardedBy: null);

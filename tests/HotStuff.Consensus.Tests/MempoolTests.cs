@@ -9,7 +9,7 @@ public class MempoolTests
     private readonly Mempool _mempool = new(maxCommands: 10, maxBytes: 10_000);
 
     [Fact]
-    public void What_is_over_a_bound_is_refused_and_there_is_room_again_after_a_commit()
+    public void Commands_over_the_bound_are_rejected_until_a_commit_frees_capacity()
     {
         var first = Commands(client: 1, first: 1, count: 6);
 
@@ -79,7 +79,7 @@ public class MempoolTests
     }
 
     [Fact]
-    public void A_segment_larger_than_this_replica_wants_its_blocks_goes_alone_and_blocks_nobody_behind_it()
+    public void A_segment_above_the_preferred_block_size_goes_alone_and_does_not_block_later_ones()
     {
         var large = Commands(client: 1, first: 1, count: 5);
         var small = Commands(client: 2, first: 1);
@@ -120,7 +120,7 @@ public class MempoolTests
     }
 
     [Fact]
-    public void Not_more_is_overdue_at_a_time_than_fits_a_block_and_the_rest_comes_next()
+    public void At_most_one_block_of_commands_is_overdue_at_a_time_and_the_rest_follows()
     {
         var segments = Enumerable.Range(1, 5).Select(i => Commands(client: i, first: 1, count: 2)).ToList();
         segments.ForEach(segment => _mempool.Add(segment, own: true));

@@ -28,7 +28,7 @@ public class PacemakerTests
     }
 
     [Fact]
-    public void A_leader_that_failed_has_an_eighth_of_the_timeout_and_the_whole_in_rounds_that_all_replicas_know()
+    public void A_failed_leader_gets_an_eighth_of_the_timeout_except_in_rounds_that_all_replicas_agree_on()
     {
         var (leaders, dead) = (new FailedLeaders(), new ReplicaId(2));
         leaders.Add(dead);
@@ -59,7 +59,7 @@ public class PacemakerTests
     }
 
     [Fact]
-    public void A_commit_of_several_blocks_takes_several_steps_back()
+    public void A_commit_of_several_blocks_shortens_the_timeout_by_several_steps()
     {
         var timeout = new ViewTimeout(Base, Cap, Steps: 3);
 
@@ -185,7 +185,7 @@ public class PacemakerTests
     [InlineData(16, 0, 3)]
     [InlineData(16, 1, 4)]
     [InlineData(16, 5, 6)]
-    public void Three_timeouts_and_one_for_each_dead_replica_up_to_f_and_one_lengthen_no_view_but_further_ones_do(
+    public void Views_lengthen_only_after_three_timeouts_plus_one_per_dead_replica_up_to_f_plus_1(
         int replicas, int dead, int tolerated)
     {
         var pacemaker = Create(replicas);
@@ -232,7 +232,7 @@ public class PacemakerTests
     }
 
     [Fact]
-    public void One_replica_alone_complains_to_itself()
+    public void A_single_replica_complains_without_sending_a_message()
     {
         var pacemaker = Create(1);
         pacemaker.Enter(new View(1), EntryReason.Start);

@@ -20,7 +20,7 @@ public class ProposerTests
     }
 
     [Fact]
-    public void Who_told_the_proposer_shows_the_certificate_that_comes_of_it_to_the_next_leader()
+    public void A_voter_forwards_the_certificate_from_the_proposer_to_the_next_leader()
     {
         var voter = _inputs.Started(3);
         var first = _inputs.Child(_inputs.Genesis, view: 1, first: 1);

@@ -7,7 +7,7 @@ public class ProtocolTests
 {
     [Theory]
     [MemberData(nameof(Scenario.Variants), MemberType = typeof(Scenario))]
-    public void The_leader_commits_in_isolation(string protocol, string leaders)
+    public void A_cluster_of_one_replica_commits(string protocol, string leaders)
     {
         var cluster = Cluster(1, protocol, leaders);
         cluster.Start();
@@ -81,7 +81,7 @@ public class ProtocolTests
 
     [Theory]
     [MemberData(nameof(Scenario.Variants), MemberType = typeof(Scenario))]
-    public void An_idle_cluster_rests_and_the_first_command_wakes_it_without_a_timeout(string protocol, string leaders)
+    public void An_idle_cluster_sends_nothing_and_the_first_command_wakes_it_without_a_timeout(string protocol, string leaders)
     {
         var cluster = Cluster(4, protocol, leaders);
         cluster.Start();

@@ -21,7 +21,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void It_votes_for_nothing_before_all_have_answered_and_then_for_what_came_meanwhile()
+    public void A_starting_replica_votes_only_after_all_have_responded_and_then_for_the_pending_proposal()
     {
         var (replica, _) = Start(3);
         var block = _inputs.Child(_inputs.Genesis, 1, first: 1);
@@ -33,7 +33,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void It_complains_meanwhile_so_that_views_change_and_then_does_not_vote_in_the_view_that_it_gave_up()
+    public void A_recovering_replica_may_complain_and_then_does_not_vote_in_that_view()
     {
         var (replica, _) = Start(3);
         replica.Take(_inputs, _inputs.Propose(_inputs.Child(_inputs.Genesis, 1, first: 1)));
@@ -48,7 +48,7 @@ public sealed class RecoveryTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_quorum_with_itself_is_enough_when_the_others_have_been_asked_for_long(bool waitsForOneMore)
+    public void A_quorum_including_the_replica_is_enough_after_the_recovery_timeout(bool waitsForOneMore)
     {
         var (replica, started) = Start(3);
         Assert.Equal(new PacemakerSettings().RecoveryTimeout, TimeToRecover(started));
@@ -66,14 +66,14 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void After_a_clean_stop_the_others_are_not_asked_for_long()
+    public void After_a_clean_stop_the_recovery_timeout_is_short()
     {
         var (_, started) = Start(3, stoppedCleanly: true);
         Assert.Equal(new PacemakerSettings().ComplaintRetry, TimeToRecover(started));
     }
 
     [Fact]
-    public void An_answer_that_comes_after_the_record_was_trusted_counts_when_it_shows_more()
+    public void A_late_recovery_response_counts_if_it_shows_an_unknown_signature()
     {
         var (replica, _) = Start(3);
         replica.Take(_inputs, Answer(0));
@@ -90,7 +90,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void A_leader_that_starts_does_not_propose_before()
+    public void A_starting_leader_does_not_propose_before_it_has_recovered()
     {
         var (replica, _) = Start(1);
         Assert.Empty(replica.Advance(new ReplicaEvent.CommandsArrived([Scenario.Commands(1, 1)], PassedOn: false)).OfType<Effect.Broadcast>());
@@ -100,7 +100,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void Answers_to_another_start_about_another_replica_or_said_twice_do_not_count()
+    public void Duplicate_responses_and_those_for_another_start_or_replica_do_not_count()
     {
         var (replica, _) = Start(3);
         replica.Take(_inputs, _inputs.Propose(_inputs.Child(_inputs.Genesis, 1, first: 1)));
@@ -113,7 +113,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void One_that_is_asked_shows_the_latest_of_each_kind_that_it_holds()
+    public void A_recovery_response_has_the_latest_signature_of_each_kind()
     {
         var replica = _inputs.Started(2);
         var blocks = _inputs.Chain(_inputs.Genesis, 1, 2);
@@ -151,7 +151,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void What_its_record_knows_is_no_news()
+    public void Signatures_that_the_record_already_has_do_not_mark_it_as_stale()
     {
         var blocks = _inputs.Chain(_inputs.Genesis, 1, 2);
         var record = SafetyRecord.Initial(_inputs.GenesisQc) with
@@ -171,7 +171,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void With_a_floor_it_votes_only_above_it_and_only_for_what_is_justified_above_it()
+    public void A_replica_votes_only_for_blocks_whose_view_and_justify_are_above_its_floor()
     {
         var blocks = _inputs.Chain(_inputs.Genesis, 1, 2, 3, 7, 8, 9);
         var floor = _inputs.Safety(0, SafetyRecord.Initial(_inputs.GenesisQc) with { Floor = new View(6) });
@@ -186,7 +186,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void Who_forgot_votes_asks_the_others_to_go_on_until_there_is_a_certificate_above_its_floor()
+    public void A_replica_that_lost_votes_asks_the_others_to_continue_until_a_certificate_is_above_its_floor()
     {
         var blocks = _inputs.Chain(_inputs.Genesis, 1, 2, 3, 4);
         var (replica, floor) = Forgetful(blocks[0]);
@@ -198,7 +198,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void A_leader_at_rest_proposes_empty_blocks_for_who_forgot_votes_and_writes_its_certificates_down_before_it_answers()
+    public void An_idle_leader_proposes_empty_blocks_for_a_replica_that_lost_votes_and_persists_its_certificates_before_responding()
     {
         var replica = _inputs.Started(1);
         Assert.Empty(replica.Take(_inputs, new Inquiry(new ReplicaId(3), Number)).OfType<Effect.Broadcast>());
@@ -212,7 +212,7 @@ public sealed class RecoveryTests
     [InlineData(0, true)]
     [InlineData(1, true)]
     [InlineData(2, false)]
-    public void When_all_others_have_left_its_floor_behind_it_votes_for_what_the_highest_of_their_certificates_justifies(int forgetful, bool votes)
+    public void When_all_others_are_past_its_floor_a_replica_votes_for_a_block_justified_by_their_highest_certificate(int forgetful, bool votes)
     {
         var blocks = _inputs.Chain(_inputs.Genesis, 1, 2, 6);
         var (replica, _) = Forgetful(blocks[0]);
@@ -231,7 +231,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void What_stood_for_a_lost_lock_does_not_stand_for_one_that_is_lost_later()
+    public void The_replacement_of_a_lost_lock_does_not_apply_to_a_later_loss()
     {
         var blocks = _inputs.Chain(_inputs.Genesis, 1, 9);
         var tree = new BlockTree(_inputs.Genesis);
@@ -248,7 +248,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void A_fetched_block_of_its_own_that_it_does_not_know_makes_it_ask_once_more()
+    public void Fetching_an_unknown_block_of_its_own_makes_a_replica_repeat_its_recovery()
     {
         var (replica, _) = Start(2);
         replica.Take(_inputs, Answer(0, about: 2));
@@ -264,7 +264,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void Nobody_can_make_a_replica_silent_by_inventing_its_signature()
+    public void A_forged_signature_cannot_silence_a_replica()
     {
         var block = _inputs.Child(_inputs.Genesis, 1, first: 1);
         var forged = _inputs.VoteOf(0, block);
@@ -287,7 +287,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void Alone_it_asks_nobody()
+    public void A_single_replica_needs_no_recovery_responses()
     {
         var inputs = new Inputs(1);
         var replica = inputs.Replica(0, recovered: RecoveredState.Fresh(inputs.Committee.Chain) with { Inquiry = Number });

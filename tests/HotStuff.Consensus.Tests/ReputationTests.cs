@@ -22,7 +22,7 @@ public class ReputationTests
     }
 
     [Fact]
-    public void Who_should_have_led_a_view_that_was_skipped_does_not_lead_for_a_while_and_longer_the_next_time()
+    public void The_leader_of_a_skipped_view_is_suspended_and_for_longer_the_next_time()
     {
         var block = Extend(Leaders, Extend(Leaders, _inputs.Genesis, 1), 3);
         var suspension = Assert.Single(block.Suspensions);

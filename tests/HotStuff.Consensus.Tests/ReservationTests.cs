@@ -13,7 +13,7 @@ public class ReservationTests
     public ReservationTests() => _first = _inputs.Child(_inputs.Genesis, view: 1, first: 1);
 
     [Fact]
-    public void Who_votes_before_its_turn_reserves_it_and_proposes_without_waiting_for_the_disk()
+    public void The_next_leader_reserves_its_view_when_it_votes_and_proposes_without_waiting_for_the_disk()
     {
         var leader = _inputs.Started(2);
         var reserved = Written(leader.Take(_inputs, _inputs.Propose(_first)));
@@ -26,7 +26,7 @@ public class ReservationTests
     }
 
     [Fact]
-    public void Who_does_not_lead_the_next_view_reserves_nothing()
+    public void A_replica_that_does_not_lead_the_next_view_reserves_nothing()
     {
         var effects = _inputs.Started(3).Take(_inputs, _inputs.Propose(_first));
         Assert.Null(Assert.Single(effects.OfType<Effect.Persist>()).Record.LastProposal);

@@ -48,7 +48,7 @@ public class SafetyRulesTests
     }
 
     [Fact]
-    public void Of_the_votes_above_the_highest_certificate_the_latest_f_plus_1_are_known()
+    public void The_latest_f_plus_1_uncertified_votes_are_remembered()
     {
         var (one, two, three) = (InTree(view: 1), InTree(view: 2), InTree(view: 3));
         foreach (var block in (Block[])[one, two, three])
@@ -74,7 +74,7 @@ public class SafetyRulesTests
     }
 
     [Fact]
-    public void A_complaint_says_the_same_again_and_carries_what_others_lack()
+    public void A_complaint_is_repeatable_and_carries_the_last_vote_and_certificates()
     {
         var voted = InTree(view: 2);
         _safety.SignVote(voted, _tree, out var vote);
@@ -105,7 +105,7 @@ public class SafetyRulesTests
     }
 
     [Fact]
-    public void The_lock_is_the_parent_of_what_is_certified_and_never_falls()
+    public void The_lock_is_the_parent_of_the_certified_block_and_never_falls()
     {
         var chain = Lock(on: 2);
         var fork = Add(_inputs.Child(_inputs.Genesis, view: 7));
@@ -147,7 +147,7 @@ public class SafetyRulesTests
     }
 
     [Fact]
-    public void What_the_signer_of_the_replica_refuses_is_not_said_and_leaves_no_trace()
+    public void A_statement_that_the_signer_rejects_is_not_sent_and_leaves_the_record_unchanged()
     {
         var safety = new SafetyRules(_inputs.Committee, new ChainedRules(), new Refusing(), SafetyRecord.Initial(_inputs.GenesisQc));
         var before = safety.Record;

@@ -23,7 +23,7 @@ public class ShareCollectorTests
     }
 
     [Fact]
-    public void A_signer_who_says_two_things_about_a_view_counts_for_the_first()
+    public void Only_the_first_share_of_an_equivocating_signer_counts()
     {
         Add(0, 1, 'a');
 
@@ -47,7 +47,7 @@ public class ShareCollectorTests
     }
 
     [Fact]
-    public void A_flood_of_views_and_blocks_keeps_what_it_holds_bounded_and_leaves_others_alone() =>
+    public void A_flood_of_views_and_blocks_keeps_the_collector_bounded_and_leaves_others_alone() =>
         Gen.Select(Gen.Int[0, 3], Gen.Long[1, 100], Gen.Char['a', 'd']).List[0, 500].Sample(said =>
         {
             var collector = new ShareCollector<VoteStatement>(3, StepsPerSigner, statement => statement.Step);
@@ -75,7 +75,7 @@ public class ShareCollectorTests
     }
 
     [Fact]
-    public void When_more_than_a_quorum_was_there_the_rest_are_one_at_once()
+    public void Surplus_shares_form_a_quorum_at_once_when_a_share_turns_out_bad()
     {
         for (var signer = 0; signer < 4; signer++)
             Add(signer, 1, 'a');

@@ -59,7 +59,7 @@ public class ShuffledTests
     }
 
     [Fact]
-    public void A_deputy_that_builds_on_the_view_before_shows_that_the_regular_leader_kept_its_certificate_back()
+    public void A_deputy_that_builds_on_the_view_before_shows_that_the_regular_leader_withheld_its_certificate()
     {
         var parent = Extend(Leaders, _inputs.Genesis, 1, Leaders.LeaderAfter(_inputs.Genesis));
         var regular = Leaders.LeaderAfter(parent);
@@ -133,7 +133,7 @@ public class ShuffledTests
     }
 
     [Fact]
-    public void Never_more_than_f_are_suspended_and_who_failed_last_is_among_them()
+    public void Never_more_than_f_are_suspended_and_the_last_leader_that_failed_is_among_them()
     {
         Gen.Select(Gen.Int[4, 10], Gen.Select(Gen.Int[1, 4], Gen.Bool, Gen.Bool).Array[1, 100]).Sample((size, steps) =>
         {

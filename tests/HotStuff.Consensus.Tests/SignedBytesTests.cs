@@ -13,7 +13,7 @@ public class SignedBytesTests
     /// Every signed message is a length-prefixed tag, the chain id and the fields. The expected bytes are spelled out here.
     /// </summary>
     [Fact]
-    public void What_is_signed_are_these_bytes_for_ever()
+    public void The_signed_bytes_are_stable()
     {
         var chain = Hex(Chain.Hash);
         var epoch = "0000000000000002";

@@ -25,7 +25,7 @@ public class SignedSegmentTests
     }
 
     [Fact]
-    public void Whoever_lays_out_the_body_gets_the_same_segment()
+    public void Signing_a_prepared_body_in_place_gives_the_same_segment()
     {
         var encoded = Signed.Encoded.ToArray();
         encoded.AsSpan(0, CommandSegment.HeaderSize + SegmentProof.Size).Clear();

@@ -43,7 +43,7 @@ public class ViewChangeTests
 
     [Theory]
     [MemberData(nameof(VariantsAnd), new int[] { 0, 1, 2, 3 })]
-    public void With_four_replicas_and_one_dead_from_the_start_commits_go_on(string protocol, string leaders, int dead)
+    public void With_four_replicas_and_one_dead_from_the_start_commits_continue(string protocol, string leaders, int dead)
     {
         var cluster = Cluster(4, protocol, leaders);
         foreach (var replica in cluster.Replicas.Where(replica => replica.Id.Index != dead))

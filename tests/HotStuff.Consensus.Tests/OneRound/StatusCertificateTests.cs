@@ -19,7 +19,7 @@ public sealed class StatusCertificateTests
     }
 
     [Fact]
-    public void What_is_cut_off_or_says_more_or_has_a_signer_twice_is_no_certificate()
+    public void A_truncated_or_extended_certificate_or_one_with_a_duplicate_signer_is_rejected()
     {
         var encoded = new StatusCertificate(new View(6), [Status(0, 5), Status(1, 5), Status(2, null)]).Justify(Voted).Signature.Bytes;
         for (var length = 0; length < encoded.Length; length++)
