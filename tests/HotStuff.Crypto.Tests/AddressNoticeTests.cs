@@ -24,7 +24,7 @@ public sealed class AddressNoticeTests
     }
 
     [Fact]
-    public void Bytes_that_are_no_notice_are_none()
+    public void Invalid_bytes_do_not_decode_as_a_notice()
     {
         var encoded = Say(2, 7).Encode();
         Assert.All(Enumerable.Range(0, encoded.Length), length => Assert.Null(AddressNotice.TryDecode(encoded.AsMemory(0, length))));

@@ -47,7 +47,7 @@ public sealed class AdoptedKeyFileTests : IDisposable
     }
 
     [Fact]
-    public void A_process_that_died_in_between_is_followed_by_one_that_goes_on()
+    public void An_adoption_that_a_crash_interrupted_is_completed_by_the_next_process()
     {
         var old = File.ReadAllBytes(KeyFile);
         File.WriteAllText($"{Retired}.tmp", "half a cop");
@@ -61,7 +61,7 @@ public sealed class AdoptedKeyFileTests : IDisposable
     }
 
     [Fact]
-    public void Who_renamed_the_file_by_hand_has_nothing_left_to_do()
+    public void A_manually_renamed_key_file_needs_no_further_action()
     {
         File.Move(Next, KeyFile, overwrite: true);
 
@@ -83,7 +83,7 @@ public sealed class AdoptedKeyFileTests : IDisposable
     }
 
     [Fact]
-    public void Keys_that_are_no_older_stay_where_they_are()
+    public void Key_files_stay_in_place_if_the_old_keys_have_no_last_epoch()
     {
         Assert.NotNull(Find(_renewed, last: null));
 
@@ -92,7 +92,7 @@ public sealed class AdoptedKeyFileTests : IDisposable
     }
 
     [Fact]
-    public void No_file_is_overwritten_and_the_replica_goes_on_with_both()
+    public void No_file_is_overwritten_and_the_replica_continues_with_both_key_files()
     {
         File.WriteAllText(Retired, "keys of another chain");
 
@@ -136,7 +136,7 @@ public sealed class AdoptedKeyFileTests : IDisposable
     }
 
     [Fact]
-    public void In_a_folder_that_is_read_only_the_replica_goes_on_with_both()
+    public void In_a_folder_that_is_read_only_the_replica_continues_with_both_key_files()
     {
         var mount = _directory.File("mount");
         Directory.CreateDirectory(mount);

@@ -33,7 +33,7 @@ public class BlsThresholdSchemeTests
     }
 
     [Fact]
-    public void Bytes_that_are_no_point_are_blamed_like_any_bad_share()
+    public void Bytes_that_are_not_a_point_are_blamed_like_any_bad_share()
     {
         var garbage = new SignatureShare(new ReplicaId(3), new Signature(new byte[BlsSignature.UncompressedSize]));
 
@@ -43,7 +43,7 @@ public class BlsThresholdSchemeTests
     }
 
     [Fact]
-    public void Combining_is_for_who_may_be_kept_busy() => Assert.False(new MessageVerifier(Group.Genesis).CombinesAtOnce);
+    public void Threshold_shares_are_not_combined_inline() => Assert.False(new MessageVerifier(Group.Genesis).CombinesAtOnce);
 
     [Fact]
     public void Commitments_that_do_not_fit_are_refused()

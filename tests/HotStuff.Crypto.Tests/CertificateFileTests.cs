@@ -88,7 +88,7 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Fact]
-    public void Each_mistake_is_told_with_what_to_do()
+    public void Each_mistake_is_reported_with_its_remedy()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var other = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -128,7 +128,7 @@ public sealed class CertificateFileTests : IDisposable
     [InlineData(-5, 1, "expires on 2026-01-02 00:00 UTC")]
     [InlineData(-5, -1, "expired on 2025-12-31 00:00 UTC")]
     [InlineData(1, 5, "is not valid before 2026-01-02 00:00 UTC, or the clock is wrong")]
-    public void A_certificate_that_is_not_valid_or_soon_not_is_told(int from, int until, string? problem)
+    public void An_invalid_or_soon_expiring_certificate_is_reported(int from, int until, string? problem)
     {
         var now = new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
@@ -136,7 +136,7 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Fact]
-    public async Task Operators_are_told_at_the_start_when_it_changes_and_once_a_day()
+    public async Task A_certificate_problem_is_logged_at_startup_on_change_and_once_a_day()
     {
         string? problem = null;
         var log = new List<string>();
@@ -153,7 +153,7 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Fact]
-    public void A_renewed_file_that_cannot_be_used_is_told_when_it_stays_so()
+    public void A_renewed_file_that_stays_unusable_is_reported()
     {
         var time = new ManualTime(Now);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

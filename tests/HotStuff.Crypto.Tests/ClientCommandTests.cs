@@ -20,7 +20,7 @@ public sealed class ClientCommandTests : IDisposable
     }
 
     [Fact]
-    public void What_a_client_signed_verifies_and_every_change_of_it_is_refused()
+    public void A_signed_segment_verifies_and_every_change_of_it_is_refused()
     {
         var segment = Give("pay alice");
         Assert.Null(Refusal(segment));
@@ -37,7 +37,7 @@ public sealed class ClientCommandTests : IDisposable
     }
 
     [Fact]
-    public void Nobody_signs_in_the_name_of_another_session()
+    public void A_client_cannot_sign_for_another_session()
     {
         var forged = CommandSegment.Create(Id, new Impostor(_stranger, _client.Client), 1, new Height(100), ["pay mallory"u8.ToArray()]);
 
@@ -46,7 +46,7 @@ public sealed class ClientCommandTests : IDisposable
     }
 
     [Fact]
-    public void Commands_for_one_chain_are_none_for_another()
+    public void Commands_for_one_chain_are_invalid_on_another()
     {
         var elsewhere = new MessageVerifier(KeyGenerator.Generate("clients", 4).Genesis);
 

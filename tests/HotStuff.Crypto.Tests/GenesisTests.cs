@@ -76,7 +76,7 @@ public sealed class GenesisTests : IDisposable
     [InlineData("0:0:0:0:0:0:0:1", "[::1]:6053")]
     [InlineData("127.0.0.1", "127.0.0.1:6053")]
     [InlineData("replica_0.example.", "replica_0.example.:6053")]
-    public void An_address_with_its_port_is_as_in_the_web(string host, string expected)
+    public void An_address_with_its_port_is_formatted_as_in_a_URL(string host, string expected)
     {
         var address = AddressAt(host);
 
@@ -293,7 +293,7 @@ public sealed class GenesisTests : IDisposable
     }
 
     [Fact]
-    public void Generating_checks_what_it_is_asked_for()
+    public void Key_generation_validates_its_arguments()
     {
         Assert.Throws<ConfigurationProblemException>(() => KeyGenerator.Generate("test", 0));
         Assert.Throws<ConfigurationProblemException>(() => KeyGenerator.Generate("test", Committee.MaxSize + 1));

@@ -7,7 +7,7 @@ public sealed class MemberChangesTests
         KeyGenerator.Generate("test", 4, i => new ReplicaAddress($"h{i}", PortPlan.Default.Of(0))).Genesis);
 
     [Fact]
-    public void New_replicas_have_numbers_that_nobody_had_and_ports_of_their_own_on_a_shared_host()
+    public void New_replicas_have_unused_numbers_and_ports_of_their_own_on_a_shared_host()
     {
         var drafted = new MemberChanges { Replaced = "3", Added = 1, Removed = "0", Hosts = "h1,h1" }.Make(Present);
 

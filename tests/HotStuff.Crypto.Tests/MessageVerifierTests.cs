@@ -110,7 +110,7 @@ public sealed class MessageVerifierTests
     }
 
     [Fact]
-    public void A_signature_of_one_kind_is_none_of_another()
+    public void A_signature_of_one_kind_is_invalid_as_another()
     {
         var statement = TestChain.Statement(5);
         var share = _chain.Share(2, TestChain.Giving(5));

@@ -80,7 +80,7 @@ public sealed class NextEpochTests
     }
 
     [Fact]
-    public void What_is_ordered_is_what_was_approved()
+    public void The_ordered_change_is_the_approved_one()
     {
         var next = Approve(Replace(3), 0, 1, 2);
 
@@ -115,7 +115,7 @@ public sealed class NextEpochTests
     }
 
     [Fact]
-    public void What_operators_decide_over_the_heads_of_the_replicas_is_approved_with_the_rest_and_then_proposed()
+    public void A_salvage_is_approved_with_the_next_epoch_and_then_proposed()
     {
         var certified = new VoteStatement(Epoch.Genesis, new View(7), new BlockId(Digest.Of([1])), Phase.Generic);
         var shares = First.Keys.Take(3).Select(key => new SignatureShare(key.Replica, key.CreateSigner().SignShare(SignedBytes.Vote(Current.ChainId, certified)))).ToList();
@@ -147,7 +147,7 @@ public sealed class NextEpochTests
     }
 
     [Fact]
-    public void What_may_not_follow_is_refused_with_the_reason()
+    public void An_invalid_next_epoch_is_rejected_with_the_reason()
     {
         Assert.StartsWith("it is for epoch 2,", With(terms => terms with { Epoch = new Epoch(2) }).Problem(Current), StringComparison.Ordinal);
         Assert.StartsWith("it is for the chain test (", With(terms => terms with { ChainId = default }).Problem(Current), StringComparison.Ordinal);
@@ -167,7 +167,7 @@ public sealed class NextEpochTests
     }
 
     [Fact]
-    public void Who_leaves_a_chain_with_a_group_key_does_not_keep_a_share_of_it()
+    public void A_replica_that_leaves_a_chain_keeps_no_share_of_the_group_key()
     {
         var seven = EpochConfiguration.Of(KeyGenerator.Generate("test", 7, signatures: "bls").Genesis);
 
@@ -211,7 +211,7 @@ public sealed class NextEpochTests
 
     [Theory]
     [MemberData(nameof(Suites))]
-    public void Who_knows_the_genesis_file_follows_from_epoch_to_epoch(string signatures)
+    public void All_epochs_can_be_verified_from_the_genesis_file(string signatures)
     {
         var (genesis, keys) = KeyGenerator.Generate("test", 4, signatures: signatures);
         var chain = EpochChain.Of(genesis);

@@ -26,7 +26,7 @@ public sealed class RenewedKeyFileTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void Its_identity_key_and_the_dealers_share_make_the_new_key_file()
+    public void The_identity_key_and_the_dealt_share_make_the_new_key_file()
     {
         _members.Shares[1].Save(ShareFile);
 
@@ -62,7 +62,7 @@ public sealed class RenewedKeyFileTests : IDisposable
     }
 
     [Fact]
-    public void New_replicas_and_those_that_leave_have_all_that_they_need()
+    public void New_and_leaving_replicas_need_no_renewed_key_file()
     {
         ReplicaKeyFile.Save(_directory.File("replica-4.key"), Assert.Single(_members.Keys));
         ReplicaKeyFile.Save(_directory.File("replica-3.key"), _keys[3]);

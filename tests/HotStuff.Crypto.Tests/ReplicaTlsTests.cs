@@ -30,7 +30,7 @@ public sealed class ReplicaTlsTests
 
     /// <summary>.NET on macOS and on older Windows supports only TLS 1.2.</summary>
     [Fact]
-    public async Task Who_knows_only_TLS_1_2_is_served_as_a_client_and_not_as_a_replica()
+    public async Task A_TLS_1_2_caller_is_accepted_as_a_client_and_not_as_a_replica()
     {
         Assert.Equal(SslProtocols.Tls12, await SpeakAsync(null));
         await Assert.ThrowsAnyAsync<Exception>(() => SpeakAsync(Check()));
@@ -98,7 +98,7 @@ public sealed class ReplicaTlsTests
     }
 
     [Fact]
-    public async Task Who_signed_with_an_unknown_key_is_a_stranger_and_no_replica()
+    public async Task A_certificate_signed_with_an_unknown_key_identifies_no_replica()
     {
         var check = Check(expected: Expected);
         var impostor = new Impostor(Expected, Chain.Signers[3]);

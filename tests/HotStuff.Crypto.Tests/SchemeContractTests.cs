@@ -105,7 +105,7 @@ public sealed class SchemeContractTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void What_does_not_look_like_a_share_is_not_counted(string signatures)
+    public void A_share_with_an_unknown_signer_or_a_wrong_length_does_not_verify(string signatures)
     {
         var group = SchemeGroup.Of(signatures);
         var scheme = group.Genesis.CreateScheme();

@@ -25,7 +25,7 @@ public sealed class VerifyChainTests
     }
 
     [Fact]
-    public void What_is_not_the_chain_below_the_head_is_refused()
+    public void Blocks_that_are_not_the_chain_below_the_head_are_rejected()
     {
         Assert.Null(MessageVerifier.VerifyChain(_third.Id, []));
         Assert.Null(MessageVerifier.VerifyChain(_third.Id, [_second, _first]));

@@ -14,7 +14,7 @@ public sealed class CeremonyTests
 
     [Fact]
     [Trait("Run", "long")]
-    public void Seven_operators_do_too() => AssertMakeGroup(7);
+    public void Seven_honest_operators_make_one_group() => AssertMakeGroup(7);
 
     private static void AssertMakeGroup(int replicas)
     {
@@ -35,7 +35,7 @@ public sealed class CeremonyTests
     }
 
     [Fact]
-    public void Keys_and_genesis_are_what_a_replica_loads()
+    public void A_replica_can_load_the_resulting_keys_and_genesis()
     {
         using var directory = new TestDirectory();
         var finish = new TestCeremony(4).Finish()[2];
@@ -125,7 +125,7 @@ public sealed class CeremonyTests
     [Theory]
     [Trait("Run", "long")]
     [MemberData(nameof(BadDeals))]
-    public void A_dealer_whose_deal_is_none_is_disqualified_at_once_and_gets_its_key_nevertheless(string fault, string reason)
+    public void A_dealer_with_an_invalid_deal_is_disqualified_at_once_and_gets_its_key_nevertheless(string fault, string reason)
     {
         var ceremony = new TestCeremony(4);
         ceremony.Corrupt<CeremonyBody.Deal>(3, deal => fault switch
@@ -148,7 +148,7 @@ public sealed class CeremonyTests
     }
 
     [Fact]
-    public void A_dealer_that_commits_to_what_another_committed_to_cannot_deal_it()
+    public void A_dealer_that_copies_the_commitment_and_deal_of_another_is_disqualified()
     {
         var ceremony = new TestCeremony(4);
         ceremony.Corrupt<CeremonyBody.Commitment>(3, _ => ceremony.Message(CeremonyRound.Commit, 0).Body);
@@ -203,7 +203,7 @@ public sealed class CeremonyTests
     }
 
     [Fact]
-    public void A_dealer_that_shows_different_deals_is_found_out_and_the_others_go_on_without_it()
+    public void A_dealer_that_shows_different_deals_is_found_out_and_the_others_continue_without_it()
     {
         var ceremony = new TestCeremony(4);
         ceremony.Run(before: CeremonyRound.Complain);
@@ -219,7 +219,7 @@ public sealed class CeremonyTests
     }
 
     [Fact]
-    public void A_message_that_changes_after_this_operator_went_on_is_noticed()
+    public void A_message_that_changes_after_this_operator_has_advanced_is_noticed()
     {
         var ceremony = new TestCeremony(4).Silence(3, CeremonyRound.Complain);
         ceremony.Run();
@@ -233,7 +233,7 @@ public sealed class CeremonyTests
     }
 
     [Fact]
-    public void Keys_that_a_quorum_does_not_confirm_are_none()
+    public void The_ceremony_fails_unless_a_quorum_confirms_the_keys()
     {
         var one = new TestCeremony(4).Corrupt<CeremonyBody.Confirmation>(3, other => other with { Genesis = new string('0', 64) });
         one.Finish(faulty: 3);
@@ -245,7 +245,7 @@ public sealed class CeremonyTests
     }
 
     [Fact]
-    public void Too_many_are_not_left_out_and_nobody_is_once_keys_are_confirmed()
+    public void Leaving_out_dealers_fails_if_too_few_remain_or_the_keys_are_confirmed()
     {
         var ceremony = new TestCeremony(4).Silence(2, CeremonyRound.Confirm).Silence(3, CeremonyRound.Confirm);
         Assert.Equal("without r2, r3 there are 2 of 4 dealers; 3 are needed", Assert.Throws<ConfigurationProblemException>(() =>

@@ -32,7 +32,7 @@ public sealed class EpochCeremonyTests : IDisposable
     }
 
     [Fact]
-    public void Shares_of_the_present_epoch_make_no_certificate_of_the_next()
+    public void Shares_of_the_current_epoch_make_no_certificate_of_the_next()
     {
         var scheme = Replaced.Value[0].Next.Configuration.CreateScheme();
 
@@ -58,7 +58,7 @@ public sealed class EpochCeremonyTests : IDisposable
 
     [Fact]
     [Trait("Run", "long")]
-    public void A_refresh_with_a_dealer_that_deals_no_good_shares_goes_on_without_it()
+    public void A_refresh_with_a_dealer_that_deals_no_good_shares_continues_without_it()
     {
         var ceremony = new TestCeremony(Begin(Refresh))
             .Corrupt<CeremonyBody.Deal>(1, deal => deal with { Shares = deal.Shares.SetItem(2, "not a share") })
@@ -81,7 +81,7 @@ public sealed class EpochCeremonyTests : IDisposable
     }
 
     [Fact]
-    public void Nobody_takes_part_for_a_replica_of_the_chain_without_its_identity_key()
+    public void Taking_part_for_an_existing_replica_requires_its_identity_key()
     {
         var impostor = KeyGenerator.Generate("test", 4, signatures: "bls").Keys[1];
         Assert.Equal(
@@ -126,7 +126,7 @@ public sealed class EpochCeremonyTests : IDisposable
     }
 
     [Fact]
-    public void An_operator_goes_on_from_its_state_file()
+    public void An_operator_resumes_from_its_state_file()
     {
         var ceremony = new TestCeremony(Begin(Refresh));
         ceremony.Run(before: CeremonyRound.Deal);

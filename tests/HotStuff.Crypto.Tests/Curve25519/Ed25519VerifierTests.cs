@@ -79,7 +79,7 @@ public sealed class Ed25519VerifierTests
         iter: 100);
 
     [Fact]
-    public void S_and_multiples_of_L_more_is_refused()
+    public void S_plus_a_multiple_of_L_is_rejected()
     {
         using var key = Import(new byte[32]);
         var signature = SignatureAlgorithm.Ed25519.Sign(key, Message);

@@ -13,7 +13,7 @@ public sealed class FieldElementTests
     private const ulong Reduced = (1UL << 51) + (1UL << 18);
 
     [Fact]
-    public void Products_are_those_of_whole_numbers_and_reduced() => Gen.Select(Elements(Largest), Elements(Largest)).Sample(
+    public void Products_match_integer_arithmetic_and_are_reduced() => Gen.Select(Elements(Largest), Elements(Largest)).Sample(
         (a, b) =>
         {
             FieldElement.Mul(a, b, out var product);
@@ -23,7 +23,7 @@ public sealed class FieldElementTests
         iter: 5000);
 
     [Fact]
-    public void Squares_are_those_of_whole_numbers_and_reduced() => Elements(Largest).Sample(
+    public void Squares_match_integer_arithmetic_and_are_reduced() => Elements(Largest).Sample(
         a =>
         {
             FieldElement.Sqr(a, out var square);
@@ -47,7 +47,7 @@ public sealed class FieldElementTests
     }
 
     [Fact]
-    public void Sums_and_differences_are_those_of_whole_numbers() => Gen.Select(Elements(Subtrahend), Elements(Subtrahend)).Sample(
+    public void Sums_and_differences_match_integer_arithmetic() => Gen.Select(Elements(Subtrahend), Elements(Subtrahend)).Sample(
         (a, b) =>
         {
             FieldElement.Add(a, b, out var sum);
@@ -112,7 +112,7 @@ public sealed class FieldElementTests
         iter: 5000);
 
     [Fact]
-    public void Many_inverses_are_those_of_each() => Elements(Reduced).Where(a => !Number(a).IsZero).Array[0, 9].Sample(
+    public void Batch_inversion_inverts_each_element() => Elements(Reduced).Where(a => !Number(a).IsZero).Array[0, 9].Sample(
         numbers =>
         {
             var inverses = new FieldElement[numbers.Length];
@@ -134,7 +134,7 @@ public sealed class FieldElementTests
         iter: 200);
 
     [Fact]
-    public void Constants_are_what_they_are_called()
+    public void Constants_match_their_definitions()
     {
         Assert.Equal((P - 121665) * BigInteger.ModPow(121666, P - 2, P) % P, Number(FieldElement.D));
         Assert.Equal(2 * Number(FieldElement.D) % P, Number(FieldElement.TwoD));

@@ -12,7 +12,7 @@ public sealed class FieldLanesTests
     private const double Reduced = (1L << 50) + (1L << 14);
 
     [LanesFact]
-    public void Products_are_those_of_whole_numbers_and_reduced() => Gen.Select(Limbs(1L << 51), Limbs((1L << 52) - 1)).Sample(
+    public void Products_match_integer_arithmetic_and_are_reduced() => Gen.Select(Limbs(1L << 51), Limbs((1L << 52) - 1)).Sample(
         (a, b) =>
         {
             var product = Mul(FromLimbs(a), FromLimbs(b));

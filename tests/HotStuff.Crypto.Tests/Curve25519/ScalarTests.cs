@@ -10,7 +10,7 @@ public sealed class ScalarTests
     private static readonly BigInteger Wide = BigInteger.Pow(2, 512);
 
     [Fact]
-    public void Sixty_four_bytes_are_reduced_as_whole_numbers_are() => Gen.Byte.Array[Scalar.WideSize].Sample(
+    public void Sixty_four_bytes_are_reduced_as_in_integer_arithmetic() => Gen.Byte.Array[Scalar.WideSize].Sample(
         bytes => AssertReduced(OfBytes(bytes)), iter: 5000);
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class WindowTableTests
     }
 
     [LanesFact]
-    public void All_kinds_of_sum_go_on_where_others_ended() => Gen.Select(Scalars, Scalars).Sample(
+    public void All_sum_implementations_agree_when_accumulating_from_several_tables() => Gen.Select(Scalars, Scalars).Sample(
         (a, b) =>
         {
             var (spaced, dense) = (new WindowTable(Multiply(77, EdwardsPoint.Base), 4, 2), new WindowTable(EdwardsPoint.Base, 4, 1));

@@ -29,7 +29,7 @@ public sealed class SignerServerTests : IDisposable
     }
 
     [Fact]
-    public async Task It_signs_as_the_key_file_does_for_many_threads_at_a_time()
+    public async Task The_signer_signs_like_the_key_file_for_many_concurrent_threads()
     {
         await ConnectAsync();
 
@@ -64,7 +64,7 @@ public sealed class SignerServerTests : IDisposable
     }
 
     [Fact]
-    public async Task What_it_does_not_know_or_is_not_for_nodes_is_refused()
+    public async Task Unknown_statements_and_those_reserved_for_operators_are_rejected()
     {
         await ConnectAsync();
         var refusals = new List<SigningRefusal>();
@@ -184,7 +184,7 @@ public sealed class SignerServerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_caller_that_sends_something_else_loses_its_connection_and_nobody_else_does()
+    public async Task A_caller_that_sends_garbage_loses_only_its_own_connection()
     {
         _server = Serve(Local);
         byte[][] garbage = [[0, 0], [255, 255, 1], [0, 6, 99, 0, 0, 0, 1, 5], [0, 5, 3, 0, 0, 0, 1], [0, 5, 1, 0, 0, 0, 0]];
@@ -217,7 +217,7 @@ public sealed class SignerServerTests : IDisposable
     }
 
     [Fact]
-    public async Task What_answers_a_node_with_something_else_is_left_for_one_that_signs()
+    public async Task A_node_reconnects_to_the_real_signer_after_an_invalid_response()
     {
         var path = ((SignerAddress.Local)Local).Path;
         using var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
@@ -242,7 +242,7 @@ public sealed class SignerServerTests : IDisposable
     }
 
     [Fact]
-    public void Only_its_owner_may_use_a_local_socket_and_what_a_killed_process_left_is_replaced()
+    public void Only_its_owner_may_use_a_local_socket_and_a_stale_socket_file_is_replaced()
     {
         if (OperatingSystem.IsWindows())
             return;
@@ -278,7 +278,7 @@ public sealed class SignerServerTests : IDisposable
     }
 
     [Fact]
-    public async Task On_a_port_of_its_machine_it_serves_who_can_read_the_token_beside_its_key()
+    public async Task On_a_local_port_the_signer_requires_the_token_next_to_its_key()
     {
         var address = FreePort();
         _server = Serve(address);
@@ -303,7 +303,7 @@ public sealed class SignerServerTests : IDisposable
 
     /// <summary>A key in a read-only directory is common in containers, and existing command lines must keep working.</summary>
     [Fact]
-    public async Task Where_it_cannot_write_a_token_it_goes_on_without_one_and_warns()
+    public async Task A_signer_that_cannot_write_a_token_continues_without_one_and_warns()
     {
         var address = FreePort();
         Directory.CreateDirectory(_directory.File($"signer-{address.Port}.token"));
@@ -329,7 +329,7 @@ public sealed class SignerServerTests : IDisposable
     }
 
     [Fact]
-    public async Task Callers_that_say_nothing_keep_no_node_out()
+    public async Task Silent_callers_do_not_lock_out_a_node()
     {
         var (address, token) = (FreePort(), WriteToken("signer.token"));
         _server = Serve(address, token);
@@ -364,7 +364,7 @@ public sealed class SignerServerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_damaged_file_with_the_next_keys_is_logged_and_the_present_keys_go_on_signing()
+    public async Task A_damaged_file_with_the_next_keys_is_logged_and_the_current_keys_keep_signing()
     {
         await ConnectAsync();
         var epoch = EpochConfiguration.Of(_chain.Genesis);

@@ -38,7 +38,7 @@ public sealed class SigningDeskTests : IDisposable
     }
 
     [Fact]
-    public async Task What_needs_no_record_does_not_wait_for_it_and_what_waits_shares_one_write()
+    public async Task Requests_that_need_no_record_do_not_wait_and_waiting_ones_share_one_write()
     {
         using var isAnswering = new ManualResetEventSlim();
         using var mayGoOn = new ManualResetEventSlim();

@@ -14,7 +14,7 @@ public sealed class SigningRecordFileTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void What_was_written_last_is_read_by_the_next_process()
+    public void The_last_record_is_read_by_the_next_process()
     {
         var record = SigningRecord.Empty;
         foreach (var statement in Statements())

@@ -96,7 +96,7 @@ public sealed class SigningRecordTests
     }
 
     [Fact]
-    public void In_a_later_epoch_all_begins_anew_and_the_earlier_one_is_over()
+    public void A_later_epoch_resets_the_record_and_closes_the_earlier_epoch()
     {
         Signed(Vote(view: 5));
         Signed(Proposal(view: 6));
@@ -124,7 +124,7 @@ public sealed class SigningRecordTests
     }
 
     [Fact]
-    public void Below_the_checkpoints_that_the_record_still_has_none_is_signed()
+    public void No_checkpoint_is_signed_below_those_that_the_record_still_has()
     {
         for (var height = 1; height <= SigningRecord.MaxCheckpoints + 1; height++)
             Signed(Checkpoint(height));
