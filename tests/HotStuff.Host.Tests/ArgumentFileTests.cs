@@ -45,7 +45,7 @@ public sealed class ArgumentFileTests : IDisposable
     [InlineData("@@@alice", "@@alice")]
     [InlineData("@", "@")]
     [InlineData("a@b", "a@b")]
-    public void A_second_sign_makes_it_a_text(string word, string value)
+    public void A_doubled_at_sign_makes_an_argument_literal(string word, string value)
     {
         var parsed = Program.CommandLine.Parse(["kv", "put", word, word, "--dir", word]);
 
@@ -54,12 +54,12 @@ public sealed class ArgumentFileTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_meant_a_text_is_told_how_to_write_it() => Assert.Equal(
+    public async Task An_unreadable_argument_file_is_reported_with_how_to_escape_the_at_sign() => Assert.Equal(
         "hotstuff: '@alice' takes arguments from the file alice, which cannot be read; for the text itself write '@@alice'",
         (await HotStuffProcess.RunAsync("kv", "put", "owner", "@alice")).FailedWith(2));
 
     [Fact]
-    public async Task An_option_behind_the_dashes_is_said_to_be_a_value() => Assert.Equal(
+    public async Task An_option_after_a_double_dash_is_reported_as_a_surplus_value() => Assert.Equal(
         "hotstuff: '--dir' is one value too many for 'put': behind -- everything is a value, so write options before it",
         (await HotStuffProcess.RunAsync("kv", "put", "owner", "--", "--alice", "--dir", "local")).FailedWith(2));
 }

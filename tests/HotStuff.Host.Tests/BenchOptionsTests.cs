@@ -27,7 +27,7 @@ public sealed class BenchOptionsTests
     }
 
     [Fact]
-    public void With_a_rate_the_loop_is_open_and_the_window_of_a_client_has_room_for_all_that_may_be_under_way()
+    public void A_rate_selects_an_open_loop_and_the_client_window_fits_all_commands_in_flight()
     {
         var spec = Read("--rate", "0.5", "--arrivals", "poisson", "--max-outstanding", "50000", "--clients", "2");
 
@@ -45,7 +45,7 @@ public sealed class BenchOptionsTests
     }
 
     [Fact]
-    public void Commands_are_spread_above_what_a_capped_link_sends_in_eight_milliseconds() => Assert.Contains(
+    public void Commands_are_disseminated_above_the_bytes_that_a_capped_link_sends_in_eight_milliseconds() => Assert.Contains(
         "spread-above = 80000", Read("--bandwidth", "10000000").Cluster.NodeConfiguration(), StringComparison.Ordinal);
 
     private static BenchSpec Read(params string[] arguments)

@@ -7,7 +7,7 @@ namespace HotStuff.Host.Tests;
 public sealed class CommandLineTests
 {
     [Fact]
-    public async Task A_build_without_the_laboratory_says_of_its_commands_where_they_are()
+    public async Task A_build_without_the_test_tools_explains_their_missing_commands()
     {
         Assert.Equal(LaboratoryCommands.All.Select(command => command.Name), OperatingCommands.Others);
 
@@ -72,7 +72,7 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public async Task A_grant_that_is_over_before_it_begins_is_refused()
+    public async Task A_grant_that_has_already_expired_is_rejected()
     {
         const string Key = "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a";
         var result = await InProcess.RunAsync("grant", Key, "--authority", "x", "--name", "alice", "--until", "2020-01-01");
@@ -102,7 +102,7 @@ public sealed class CommandLineTests
     [Theory]
     [InlineData("4", "leader", "7 or more (or --kill none)")]
     [InlineData("3", "none", "4 or more")]
-    public async Task More_faults_than_the_cluster_bears_are_refused(string replicas, string victim, string allowed)
+    public async Task More_faults_than_the_cluster_tolerates_are_refused(string replicas, string victim, string allowed)
     {
         var result = await InProcess.RunAsync("demo", "--replicas", replicas, "--kill", victim, "--misbehave", "equivocate");
 

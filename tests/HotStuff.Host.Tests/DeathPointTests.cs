@@ -8,7 +8,7 @@ public sealed class DeathPointTests
     private static readonly ChainId Chain = new(Digest.Of([1]));
 
     [Fact]
-    public void A_store_dies_at_the_write_that_was_said_once_and_with_everything_done_that_comes_before_it()
+    public void A_store_crashes_once_at_the_chosen_write_with_all_earlier_writes_done()
     {
         foreach (var point in Enum.GetValues<PersistencePoint>().Where(point => point < PersistencePoint.BeforeBatch))
         {

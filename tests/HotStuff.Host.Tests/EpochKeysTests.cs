@@ -41,7 +41,7 @@ public sealed class EpochKeysTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_cannot_be_is_one_line()
+    public async Task Invalid_options_fail_with_one_line()
     {
         Fails("--key is missing; r1 stays, and its new key file goes beside the present one", await KeygenAsync(1, "--replica", "1"));
         Fails("--key is missing; --epoch needs the key file of a replica that stays, or --replica with", await KeygenAsync(1));

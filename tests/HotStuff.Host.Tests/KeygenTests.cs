@@ -63,7 +63,7 @@ public sealed class KeygenTests
     }
 
     [Fact]
-    public async Task Hosts_must_be_as_many_as_replicas()
+    public async Task The_number_of_hosts_must_match_the_number_of_replicas()
     {
         using var directory = new TemporaryDirectory();
 

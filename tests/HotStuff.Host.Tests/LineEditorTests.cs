@@ -39,7 +39,7 @@ public sealed class LineEditorTests
     }
 
     [Fact]
-    public async Task Up_and_down_recall_lines_and_what_was_being_written()
+    public async Task Up_and_down_recall_lines_and_the_unfinished_input()
     {
         foreach (var line in (string[])["one", "two", "two", "  "])
             await TypeAsync(line);
@@ -57,7 +57,7 @@ public sealed class LineEditorTests
     }
 
     [Fact]
-    public async Task Of_a_long_line_what_is_around_the_cursor_is_shown()
+    public async Task A_long_line_is_shown_around_the_cursor()
     {
         var line = await TypeAsync(new string('a', 50) + "z<Left>");
 

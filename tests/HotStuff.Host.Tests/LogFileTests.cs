@@ -20,7 +20,7 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void A_line_stands_at_the_end_of_a_file_that_was_truncated()
+    public void Logging_continues_at_the_end_of_a_truncated_file()
     {
         using var log = new LogFile(_path, new LogFileSettings());
         log.WriteLine("before");
@@ -32,7 +32,7 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void A_line_stands_in_the_file_that_has_the_name()
+    public void Logging_follows_the_file_name_after_a_rename_or_deletion()
     {
         using var log = new LogFile(_path, new LogFileSettings());
         log.WriteLine("one");
@@ -50,7 +50,7 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void What_is_there_already_stays()
+    public void An_existing_file_is_appended_to()
     {
         File.WriteAllText(_path, "of yesterday\n");
 
@@ -61,7 +61,7 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_is_full_is_followed_by_another_and_the_oldest_is_removed()
+    public void A_full_file_is_rotated_and_the_oldest_is_removed()
     {
         using var log = new LogFile(_path, new LogFileSettings(MaxBytes: 10, MaxFiles: 3));
         for (var i = 1; i <= 9; i++)
@@ -74,7 +74,7 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void A_single_file_begins_anew()
+    public void A_single_file_starts_over_when_it_is_full()
     {
         using var log = new LogFile(_path, new LogFileSettings(MaxBytes: 10));
         for (var i = 1; i <= 3; i++)

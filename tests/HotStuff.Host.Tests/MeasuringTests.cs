@@ -64,7 +64,7 @@ public sealed class MeasuringTests
     }
 
     [Fact]
-    public void What_a_replica_used_is_taken_between_the_bounds_of_the_measured_time_for_each_command()
+    public void Resource_use_is_measured_over_the_measurement_window_and_per_command()
     {
         var from = Used(uptime: 10, executed: 1000, user: 1, cpu: 1.5, view: 100, bytes: 0, flushes: 0);
         var to = Used(uptime: 12, executed: 3000, user: 2, cpu: 3, view: 300, bytes: 4000, flushes: 50);
@@ -88,7 +88,7 @@ public sealed class MeasuringTests
     }
 
     [Fact]
-    public void A_replica_that_did_not_answer_at_the_bounds_is_looked_at_over_the_whole_run()
+    public void A_replica_that_did_not_respond_at_the_window_bounds_is_measured_over_the_whole_run()
     {
         var (before, after) = (Used(10, 0, 0, 0, 0, 0, 0), Used(20, 1000, 1, 1, 500, 0, 0));
 
@@ -98,7 +98,7 @@ public sealed class MeasuringTests
     }
 
     [Fact]
-    public void A_replica_that_answered_late_at_a_bound_is_looked_at_over_the_whole_run()
+    public void A_replica_that_responded_late_at_a_window_bound_is_measured_over_the_whole_run()
     {
         var (before, late) = (Used(10, 0, 0, 0, 0, 0, 0), Used(13, 300, 1, 1, 400, 0, 0));
         var (to, after) = (Used(14, 400, 1, 1, 450, 0, 0), Used(15, 500, 1, 1, 500, 0, 0));
@@ -131,7 +131,7 @@ public sealed class MeasuringTests
     }
 
     [Fact]
-    public void A_replica_that_was_started_again_in_the_measured_time_has_no_figures_of_it()
+    public void A_replica_that_restarted_in_the_measurement_window_has_no_metrics_for_it()
     {
         // The second process has a longer uptime at the end than the first had at the start.
         var (from, to) = (Used(10, 9000, 9, 9, 100, 9000, 900), Used(40, 1000, 1, 1, 500, 1000, 100));
@@ -142,7 +142,7 @@ public sealed class MeasuringTests
     }
 
     [Fact]
-    public void What_a_process_uses_that_replicas_and_clients_share_is_nobodys_alone()
+    public void Resource_use_of_a_shared_process_is_not_attributed_to_a_replica()
     {
         var (before, after) = (Used(10, 0, 0, 0, 0, 0, 0), Used(20, 1000, 1, 1, 500, 1000, 0));
 

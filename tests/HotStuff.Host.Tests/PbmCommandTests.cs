@@ -52,7 +52,7 @@ public sealed class PbmCommandTests
     }
 
     [Fact]
-    public async Task The_log_is_seen_by_who_watches_at_the_level_that_was_set_last()
+    public async Task The_log_tail_follows_the_level_that_was_set_last()
     {
         var control = new LogControl("warning");
         using var directory = new TemporaryDirectory();

@@ -21,7 +21,7 @@ public sealed class PidFileTests : IDisposable
     }
 
     [Fact]
-    public void The_first_release_understands_the_file()
+    public void A_binary_of_data_format_1_can_read_the_file()
     {
         using var self = Process.GetCurrentProcess();
         PidFile.Write(_directory.File("pid"), self);
@@ -37,7 +37,7 @@ public sealed class PidFileTests : IDisposable
     [Theory]
     [InlineData("")]
     [InlineData(" 6f2a1c9e-0000-4000-8000-2b1d5e7f9a3c/1234567")]
-    public void A_replica_is_found_by_the_files_of_both_releases_also_when_the_clock_was_set_since(string birth)
+    public void A_replica_is_found_by_pid_files_of_data_formats_1_and_2_also_after_a_clock_change(string birth)
     {
         if (!OperatingSystem.IsLinux())
             return;
@@ -78,7 +78,7 @@ public sealed class PidFileTests : IDisposable
     }
 
     [Fact]
-    public async Task A_process_that_was_killed_and_that_nobody_has_waited_for_is_not_found()
+    public async Task A_zombie_process_is_not_found()
     {
         // The parent becomes a program that never reaps its children.
         using var parent = TestProcess.Start(

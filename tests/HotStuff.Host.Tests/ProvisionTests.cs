@@ -174,7 +174,7 @@ public sealed class ProvisionTests : IDisposable
     }
 
     [Fact]
-    public async Task The_manifest_has_only_fields_that_Kubernetes_knows_and_Secrets_that_are_made()
+    public async Task The_manifest_has_only_fields_that_Kubernetes_knows_and_Secrets_that_are_generated()
     {
         string[] hosts = ["h-0", "h-1", "h-2", "h-3.payments.svc"];
         var result = await InProcess.RunAsync("provision", "--hosts", string.Join(',', hosts), "--out", Out, "--signers", "--kubernetes");

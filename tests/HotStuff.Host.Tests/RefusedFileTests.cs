@@ -29,7 +29,7 @@ public sealed class RefusedFileTests : IDisposable
     [InlineData("durability = paper", "hotstuff.durability is 'paper'; allowed: fsync, os, memory")]
     [InlineData("http.certificate-file = a", "hotstuff.http.certificate-key-file is empty; allowed: both or none")]
     [InlineData("commands.host = 10.0.0.1", "hotstuff.commands.host is '10.0.0.1'; allowed: 127.0.0.1, or any with ")]
-    public async Task So_is_a_wrong_setting(string setting, string problem)
+    public async Task A_wrong_setting_is_the_last_line_of_the_log(string setting, string problem)
     {
         var refusal = await RefusalAsync("node", setting);
 
@@ -38,7 +38,7 @@ public sealed class RefusedFileTests : IDisposable
     }
 
     [Fact]
-    public async Task A_directory_in_the_place_of_a_file_is_called_one() => Assert.Equal(
+    public async Task A_directory_in_place_of_a_file_is_reported_as_a_directory() => Assert.Equal(
         $"{_directory.Path}: cannot read the file: it is a directory; allowed: a file",
         await RefusalAsync("node", $"genesis-file = \"{_directory.Path}\""));
 

@@ -54,7 +54,7 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void What_was_refused_in_an_open_loop_is_no_failure_and_what_was_never_answered_is()
+    public void In_an_open_loop_rejected_commands_are_no_failure_and_unanswered_ones_are()
     {
         var open = Bench() with { OfferedRps = 1000, Outstanding = null, Committed = 4, Rejected = 6 };
 

@@ -12,7 +12,7 @@ public sealed class SimulateTwinsTests
     [InlineData("the exhaustive set has no scenario 157499; allowed are 1 to 157498", "--seeds", "9..157499")]
     [InlineData("the exhaustive set has no scenario 0; allowed are 1 to 157498", "--seed", "0")]
     [InlineData("--trace, --mermaid and --page show one run; they need --seed or --scenario", "--trace")]
-    public async Task What_does_not_go_with_twins_is_one_line(string line, params string[] arguments) =>
+    public async Task Options_that_conflict_with_twins_fail_with_one_line(string line, params string[] arguments) =>
         Assert.Equal($"hotstuff: {line}", (await InProcess.RunAsync(["simulate", "--twins", .. arguments])).FailedWith(2));
 
     [Fact]

@@ -41,6 +41,6 @@ public sealed class WrittenOptionTests
         "status --genesis=$HOME/genesis.json",
         "--genesis is '$HOME/genesis.json', whose variable only a shell replaces; allowed is a path in full")]
     [InlineData("simulate --faults loss,fire", "--faults has 'fire'; allowed are all, none, or some of ")]
-    public void What_is_not_clear_is_refused_with_the_reason(string line, string problem) =>
+    public void An_unclear_value_is_rejected_with_the_reason(string line, string problem) =>
         Assert.StartsWith(problem, Assert.Single(Program.CommandLine.Create().Parse(line.Split(' ')).Errors).Message, StringComparison.Ordinal);
 }

@@ -42,7 +42,7 @@ public sealed class ChaosScheduleTests
     }
 
     [Fact]
-    public void Every_kind_of_action_comes_and_every_replica_has_its_turn()
+    public void Every_kind_of_action_occurs_and_every_replica_is_killed()
     {
         var actions = Actions(3, 7);
 
@@ -57,7 +57,7 @@ public sealed class ChaosScheduleTests
     }
 
     [Fact]
-    public void Only_what_is_asked_for_comes()
+    public void Only_the_requested_faults_occur()
     {
         var schedule = new ChaosSchedule(5, Committee(4), ["die", "fill"]);
 

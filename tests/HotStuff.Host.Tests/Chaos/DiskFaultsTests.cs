@@ -18,7 +18,7 @@ public sealed class DiskFaultsTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void Flips_meet_the_end_of_the_newest_log_that_has_anything_in_it()
+    public void Bit_flips_hit_the_tail_of_the_newest_non_empty_log()
     {
         for (var seed = 0UL; seed < 50; seed++)
         {
@@ -35,7 +35,7 @@ public sealed class DiskFaultsTests : IDisposable
     }
 
     [Fact]
-    public void A_cut_takes_something_of_the_end_and_not_more_than_there_is()
+    public void A_cut_truncates_the_log_by_at_most_its_length()
     {
         File.WriteAllBytes(_directory.File("000100.log"), new byte[3]);
 
@@ -45,7 +45,7 @@ public sealed class DiskFaultsTests : IDisposable
     }
 
     [Fact]
-    public void Flips_meet_a_snapshot_if_there_is_one()
+    public void Bit_flips_hit_a_snapshot_if_there_is_one()
     {
         Assert.Null(DiskFaults.Do(_directory.Path, DiskDamage.FlipSnapshot, new Dice(1)));
         Directory.CreateDirectory(_directory.File("snapshots"));

@@ -3,7 +3,7 @@ namespace HotStuff.Host.Tests.Chaos;
 public sealed class NetworkConditionsTests
 {
     [Fact]
-    public void A_cut_parts_two_sides_in_both_directions_and_nobody_on_neither()
+    public void A_cut_separates_two_sides_in_both_directions_and_spares_other_nodes()
     {
         // 4 is on neither side.
         var cut = NetworkConditions.Cut([new(0), new(2)], ports: 4);

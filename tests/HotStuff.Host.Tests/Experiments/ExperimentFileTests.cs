@@ -30,7 +30,7 @@ public sealed class ExperimentFileTests
     [InlineData("""{ "name": "a", "description": "", "charts": [{ "kind": "cpu", "file": "p", "title": "", "series": ["rate"] }] }""", "a.json: chart p: series is 'rate'; allowed are nothing")]
     [InlineData("""{ "name": "a", "description": "", "charts": [{ "kind": "lines", "file": "p", "title": "", "x": "p50_ms", "y": "joy" }] }""", "a.json: chart p: y is 'joy'; allowed are offered_rps, ")]
     [InlineData("""{ "name": "a", "description": "", "figures": ["joy"] }""", "a.json: figures has 'joy'; allowed are offered_rps, ")]
-    public void What_is_not_a_definition_is_refused_in_one_line(string text, string line)
+    public void An_invalid_definition_is_rejected_in_one_line(string text, string line)
     {
         var refused = Assert.Throws<ProblemException>(() => ExperimentFile.Parse(text, "a.json"));
 

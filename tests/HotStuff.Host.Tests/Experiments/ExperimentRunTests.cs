@@ -13,7 +13,7 @@ public sealed class ExperimentRunTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task A_run_that_fails_is_noted_with_its_reason_and_the_others_go_on()
+    public async Task A_run_that_fails_is_recorded_with_its_reason_and_the_others_continue()
     {
         _definition = TestExperiments.Definition;
 
@@ -29,7 +29,7 @@ public sealed class ExperimentRunTests : IDisposable
     }
 
     [Fact]
-    public async Task A_run_whose_checks_fail_keeps_its_figures_and_does_not_count()
+    public async Task A_run_whose_checks_fail_keeps_its_results_and_does_not_count()
     {
         _definition = TestExperiments.Definition;
         var outcome = TestExperiments.Outcome(50);
@@ -42,7 +42,7 @@ public sealed class ExperimentRunTests : IDisposable
     }
 
     [Fact]
-    public async Task What_every_run_would_meet_ends_the_experiment_and_is_not_noted()
+    public async Task An_error_that_would_affect_every_run_ends_the_experiment_and_is_not_recorded()
     {
         var problem = await Assert.ThrowsAsync<ProblemException>(() => RunAsync(bench: _ => throw ProblemException.Usage("port 4053 is in use")));
 
@@ -51,7 +51,7 @@ public sealed class ExperimentRunTests : IDisposable
     }
 
     [Fact]
-    public async Task The_summary_has_the_median_the_least_and_the_most_of_the_repeats()
+    public async Task The_summary_has_the_median_the_minimum_and_the_maximum_of_the_repeats()
     {
         var throughput = 0;
         await RunAsync(repeats: 3, bench: _ => TestExperiments.Outcome(throughput += 100), seed: 0, only: "leaders=reputation,load=low");

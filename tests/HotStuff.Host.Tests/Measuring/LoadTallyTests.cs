@@ -25,7 +25,7 @@ public sealed class LoadTallyTests
     }
 
     [Fact]
-    public void Outcomes_of_one_call_are_counted_by_what_became_of_them()
+    public void Outcomes_of_one_call_are_counted_by_kind()
     {
         var tally = new LoadTally(Window(2));
         tally.Submit(4);
@@ -40,7 +40,7 @@ public sealed class LoadTallyTests
     }
 
     [Fact]
-    public void What_several_processes_collected_adds_up_after_its_way_through_a_pipe()
+    public void Results_of_several_processes_add_up_after_serialization()
     {
         var one = new LoadTally(Window(1));
         var other = new LoadTally(Window(1));

@@ -42,7 +42,7 @@ public sealed class OpenLoopClientTests
     }
 
     [Fact]
-    public void Above_the_most_under_way_commands_are_counted_and_not_sent()
+    public void Commands_above_the_in_flight_limit_are_counted_and_not_sent()
     {
         var client = Client(maxOutstanding: 3);
         SubmitAt(client, 0.5);
@@ -56,7 +56,7 @@ public sealed class OpenLoopClientTests
     }
 
     [Fact]
-    public async Task A_session_that_ends_is_said_at_once()
+    public async Task A_session_that_ends_is_reported_at_once()
     {
         var client = Client(submit: (_, _) => ValueTask.FromException(new HotStuffClientException(ClientFailure.Closed, "gone")));
         _time.MoveTo(0.5);

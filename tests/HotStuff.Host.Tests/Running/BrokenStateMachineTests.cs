@@ -19,7 +19,7 @@ public sealed class BrokenStateMachineTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_log_says_where_a_state_machine_threw_what_also_when_the_node_meets_the_command_again(bool isSerilog)
+    public async Task The_log_has_the_exception_and_stack_trace_of_a_state_machine_also_on_replay(bool isSerilog)
     {
         var (genesis, keys) = KeyGenerator.Generate("broken", 1, PortPlan.From(FreePorts.BasePort(1)).Local, new ProtocolLimits());
         using var signer = keys[0].CreateSigner();

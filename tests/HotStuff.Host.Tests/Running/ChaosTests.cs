@@ -10,7 +10,7 @@ public sealed class ChaosTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task A_cluster_bears_everything_that_a_schedule_does_to_it()
+    public async Task A_cluster_survives_every_fault_of_a_schedule()
     {
         // A freeze, a full disk, two crashes at a write, an emptied disk, a kill, and all killed at once.
         var result = await ChaosAsync("--seed", "129", "--rounds", "7", "--state", "alternating");
@@ -62,7 +62,7 @@ public sealed class ChaosTests : IDisposable
     }
 
     [NetworkFact]
-    public async Task A_cluster_bears_cuts_delays_and_losses_and_nothing_is_left_of_its_network()
+    public async Task A_cluster_survives_partitions_delays_and_losses_and_nothing_is_left_of_its_network()
     {
         // All three kinds of fault, including a partition and an isolated replica.
         var output = (await ChaosAsync("--network", "--seed", "0", "--faults", "isolate,split,weather", "--rounds", "4")).Succeeded();

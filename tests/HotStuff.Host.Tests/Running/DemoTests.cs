@@ -48,7 +48,7 @@ public sealed class DemoTests : IDisposable
     }
 
     [Fact]
-    public async Task A_demo_bears_a_leader_that_equivocates()
+    public async Task A_demo_tolerates_a_leader_that_equivocates()
     {
         var result = await HotStuffProcess.RunAsync(
             RunningCluster.Bound, "demo", "--misbehave", "equivocate", "--requests", "600", "--base-port", $"{FreePorts.BasePort()}");
@@ -60,7 +60,7 @@ public sealed class DemoTests : IDisposable
     }
 
     [Fact]
-    public async Task A_demo_of_one_replica_needs_nobody_else()
+    public async Task A_demo_runs_with_a_single_replica()
     {
         var result = await HotStuffProcess.RunAsync(
             RunningCluster.Bound, "demo", "--replicas", "1", "--kill", "none", "--requests", "100", "--base-port", $"{FreePorts.BasePort(1)}");

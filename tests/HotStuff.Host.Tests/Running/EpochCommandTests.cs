@@ -18,7 +18,7 @@ public sealed class EpochCommandTests
 
     [Fact]
     [Trait("Run", "long")]
-    public async Task Of_two_changes_of_an_epoch_only_the_one_that_began_is_said_to_have_begun()
+    public async Task Of_two_competing_epoch_changes_only_the_applied_one_is_reported_as_begun()
     {
         var cluster = new PlainClusterUnderTest { Replicas = 1 };
         await cluster.InitializeAsync();
@@ -47,7 +47,7 @@ public sealed class EpochCommandTests
 
     [Fact]
     [Trait("Run", "long")]
-    public async Task A_forced_epoch_without_a_quorum_is_said_to_have_begun_and_to_stand()
+    public async Task A_forced_epoch_without_a_quorum_is_reported_as_begun_and_halted()
     {
         var cluster = new PlainClusterUnderTest();
         await cluster.InitializeAsync();

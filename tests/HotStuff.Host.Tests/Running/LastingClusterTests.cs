@@ -35,7 +35,7 @@ public sealed class LastingClusterTests(PlainClusterUnderTest cluster) : IClassF
     }
 
     [Fact]
-    public async Task Up_again_starts_only_what_does_not_run_and_that_catches_up()
+    public async Task A_second_up_starts_only_stopped_replicas_and_they_catch_up()
     {
         (await cluster.UpAsync()).Succeeded();
         Assert.DoesNotContain("started", (await cluster.UpAsync()).Succeeded(), StringComparison.Ordinal);

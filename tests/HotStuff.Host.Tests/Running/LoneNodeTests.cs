@@ -22,7 +22,7 @@ public sealed class LoneNodeTests : IAsyncLifetime
     [InlineData("TERM")]
     [InlineData("INT")]
     [InlineData("HUP")]
-    public async Task It_stops_cleanly_on_a_signal(string signal)
+    public async Task A_node_stops_cleanly_on_a_signal(string signal)
     {
         if (OperatingSystem.IsWindows())
             return;
@@ -37,7 +37,7 @@ public sealed class LoneNodeTests : IAsyncLifetime
     }
 
     [PidNamespaceFact]
-    public async Task It_can_be_killed_where_it_is_the_first_process_as_in_a_container()
+    public async Task A_node_can_be_killed_when_it_is_pid_1_as_in_a_container()
     {
         using var node = PidNamespaceFactAttribute.Start([Path.Combine(HotStuffProcess.Folder, "hotstuff"), .. Arguments])!;
         Assert.Contains("pid 1,", await Processes.LineWithAsync(node.StandardOutput, "ready"), StringComparison.Ordinal);
@@ -51,7 +51,7 @@ public sealed class LoneNodeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Its_key_can_come_through_a_pipe_and_still_sign_in_the_next_epoch()
+    public async Task The_key_of_a_node_can_come_through_a_pipe_and_still_sign_in_the_next_epoch()
     {
         if (OperatingSystem.IsWindows())
             return;

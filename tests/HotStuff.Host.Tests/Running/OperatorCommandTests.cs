@@ -10,7 +10,7 @@ namespace HotStuff.Host.Tests.Running;
 public sealed class OperatorCommandTests(ClusterUnderTest cluster)
 {
     [Fact]
-    public async Task A_node_is_looked_at_with_one_command_after_another()
+    public async Task A_script_of_commands_inspects_a_node()
     {
         await HasMembersAsync(2, 4);
         var script = await LinesAsync(
@@ -27,7 +27,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
     }
 
     [Fact]
-    public async Task What_cannot_be_done_is_one_line_and_an_exit_code()
+    public async Task A_failed_command_prints_one_line_and_sets_the_exit_code()
     {
         Assert.Equal("hotstuff: r1 is not paused", (await RunAsync(1, "hotstuff", "resume")).FailedWith(1));
         Assert.Equal("hotstuff: -n is '0'; allowed is a whole number from 1 to 1000", (await RunAsync(1, "hotstuff", "blocks", "-n", "0")).FailedWith(2));
@@ -37,7 +37,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
     }
 
     [Fact]
-    public async Task The_log_is_watched_and_tells_what_operators_do()
+    public async Task The_log_tail_shows_operator_commands()
     {
         using var tail = HotStuffProcess.Start("pbm", Address(3), "log", "tail", "-n", "0");
         var seen = Processes.LineWithAsync(tail.StandardOutput, "log level info");
@@ -103,7 +103,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
 
     [Fact]
     [Trait("Run", "long")]
-    public async Task A_node_leaves_the_operators_cluster_under_load_and_nobody_notices()
+    public async Task A_node_leaves_the_operators_cluster_under_load_without_affecting_clients()
     {
         await HasMembersAsync(3, 4);
         var load = HotStuffProcess.RunAsync(
@@ -120,7 +120,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
     }
 
     [Fact]
-    public async Task The_leader_is_killed_at_once_and_the_others_go_on()
+    public async Task The_leader_is_killed_at_once_and_the_others_continue()
     {
         (await cluster.RunAsync("kv", "put", "first", "x")).Succeeded();
         var leader = int.Parse(JsonDocument.Parse(await PbmAsync(0, "hotstuff", "leader", "--json")).RootElement.GetProperty("leader").GetString()![1..], CultureInfo.InvariantCulture);

@@ -9,7 +9,7 @@ public class ProcessorShareTests
     [InlineData(0b1011_0100, 2, "10100 10100000")]
     [InlineData(0b100, 3, "100 100 100")]
     [InlineData(0b11_1111, 4, "1 10 100 1000")]
-    public void Each_replica_has_as_many_processors_as_any_other_and_as_few_share_one_as_possible(byte all, int replicas, string expected)
+    public void Replicas_get_equal_numbers_of_CPUs_with_as_little_sharing_as_possible(byte all, int replicas, string expected)
     {
         var shares = Enumerable.Range(0, replicas).Select(index => ProcessorShare.ShareOf([all, 0], index, replicas)).ToList();
 
@@ -21,7 +21,7 @@ public class ProcessorShareTests
     [InlineData(0b01, 1.23)]
     [InlineData(0b10, 4.56)]
     [InlineData(0b11, 5.79)]
-    public void Only_the_work_of_programs_on_allowed_processors_counts_as_busy(byte allowed, double seconds)
+    public void Only_the_work_of_programs_on_allowed_CPUs_counts_as_busy(byte allowed, double seconds)
     {
         string[] lines =
         [

@@ -55,7 +55,7 @@ public sealed class ReceiptTests(ReceiptFiles files) : IClassFixture<ReceiptFile
     }
 
     [NodeFact]
-    public async Task The_program_for_node_says_the_same_as_verify()
+    public async Task The_JavaScript_verifier_agrees_with_verify()
     {
         foreach (var file in new[] { files.First, files.Later })
         {
@@ -85,14 +85,14 @@ public sealed class ReceiptTests(ReceiptFiles files) : IClassFixture<ReceiptFile
     }
 
     [NodeFact]
-    public async Task The_program_for_node_knows_chains_with_authorities()
+    public async Task The_JavaScript_verifier_supports_chains_with_authorities()
     {
         var keys = Genesis.Load(files.Genesis).Validators.Take(2).Select(validator => validator.IdentityKey);
         await AssertNeedsTwoAsync("--authorities", string.Join(',', keys));
     }
 
     [NodeFact]
-    public Task The_program_for_node_knows_how_many_may_be_faulty_when_blocks_commit_in_one_round() =>
+    public Task The_JavaScript_verifier_knows_the_fault_threshold_of_the_one_round_protocol() =>
         AssertNeedsTwoAsync("--protocol", "fast", "--replicas", "7");
 
     private async Task AssertNeedsTwoAsync(params string[] options)

@@ -45,7 +45,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
     }
 
     [Fact]
-    public async Task What_a_receipt_says_is_proven_without_the_cluster()
+    public async Task A_receipt_is_verified_without_the_cluster()
     {
         var receipt = cluster.File("receipt.json");
         (await cluster.RunAsync("kv", "put", "proven", "yes", "--receipt", receipt)).Succeeded();
@@ -56,7 +56,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
     }
 
     [Fact]
-    public async Task What_cannot_be_done_is_one_line_and_exit_code_1()
+    public async Task A_failed_command_prints_one_line_and_exits_with_1()
     {
         Assert.Equal("hotstuff: the key has no value", (await cluster.TryAsync("kv", "get", "nothing")).FailedWith(1));
         Assert.Equal("hotstuff: the key has no value", (await cluster.TryAsync("kv", "get", "nothing", "--read", "stale")).FailedWith(1));
@@ -77,7 +77,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
     }
 
     [Fact]
-    public async Task A_command_that_is_too_long_is_one_line_and_the_cluster_goes_on()
+    public async Task A_command_that_is_too_long_fails_with_one_line_and_the_cluster_continues()
     {
         var result = await cluster.TryAsync("kv", "put", "long", new string('x', 70_000));
 

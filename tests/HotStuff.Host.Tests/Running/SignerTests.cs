@@ -35,7 +35,7 @@ public sealed class SignerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Signers_and_nodes_are_killed_and_commands_go_on()
+    public async Task Signers_and_nodes_are_killed_and_commands_continue()
     {
         await StartNodesAsync();
         await CountAsync(1);

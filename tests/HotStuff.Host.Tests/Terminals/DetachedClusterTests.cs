@@ -13,7 +13,7 @@ public sealed class DetachedClusterTests : IAsyncLifetime
     public Task DisposeAsync() => _cluster.DisposeAsync();
 
     [TerminalFact]
-    public async Task It_outlives_the_terminal_that_started_it_and_a_Ctrl_C_there()
+    public async Task A_cluster_outlives_the_terminal_that_started_it_and_a_Ctrl_C_there()
     {
         var line = $"hotstuff up --dir '{_cluster.Path}' --base-port {_cluster.BasePort} && echo it is up && cat";
         using (var terminal = TerminalProcess.Start(80, 24, line))

@@ -9,7 +9,7 @@ public sealed class PrintableTests
     [InlineData("\u001b[31mred\u0007", "\\x1b[31mred\\x07")]
     [InlineData("a\tb\r\nc", "a\\tb\\r\\nc")]
     [InlineData("\u009b31m \u202egpj.exe", "\\u009b31m \\u202egpj.exe")]
-    public void What_a_terminal_would_obey_is_written_as_an_escape(string text, string shown) => Assert.Equal(shown, Printable.Of(text));
+    public void Control_characters_are_escaped(string text, string shown) => Assert.Equal(shown, Printable.Of(text));
 
     [Fact]
     public void Bytes_that_are_no_text_stay_different() =>

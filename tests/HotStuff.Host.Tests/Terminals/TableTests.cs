@@ -9,7 +9,7 @@ public sealed class TableTests
     [InlineData(160, 1)]
     [InlineData(40, 2)]
     [InlineData(30, 3)]
-    public void Columns_that_have_no_room_follow_below_beside_the_first(int width, int parts)
+    public void Columns_that_do_not_fit_wrap_below_with_the_first_column_repeated(int width, int parts)
     {
         var table = new FoldedTable("replica", "clients", "height", "digest");
         table.AddRow("r0", "127.0.0.1:6053", "12", "0123456789abcdef");

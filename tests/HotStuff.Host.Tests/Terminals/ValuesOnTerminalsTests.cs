@@ -32,7 +32,7 @@ public sealed class ValuesOnTerminalsTests(ClusterUnderTest cluster)
     [TerminalTheory]
     [InlineData("kv put \"$(printf 'k\\377')\" 1")]
     [InlineData("client-key \"$(printf 'k\\377')\"")]
-    public async Task An_argument_that_is_no_text_is_refused_and_not_taken_for_another(string command)
+    public async Task An_argument_that_is_not_UTF_8_is_rejected_rather_than_altered(string command)
     {
         using var terminal = TerminalProcess.Start(80, 24, $"hotstuff {command}");
 
