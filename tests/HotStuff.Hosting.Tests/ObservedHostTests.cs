@@ -75,7 +75,7 @@ public sealed class ObservedHostTests : IDisposable
     }
 
     [Fact]
-    public async Task Whoever_wants_debug_lines_from_the_host_gets_them()
+    public async Task The_debug_level_of_the_host_applies_to_the_replica()
     {
         using var host = _chain.Host(services: services => services.AddLogging(logging => logging.SetMinimumLevel(LogLevel.Debug)));
         await Task.CompletedTask;

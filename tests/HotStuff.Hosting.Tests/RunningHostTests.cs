@@ -15,7 +15,7 @@ public sealed class RunningHostTests : IDisposable
     public void Dispose() => _chain.Dispose();
 
     [Fact]
-    public async Task What_was_executed_is_there_when_the_host_stops_and_another_one_starts()
+    public async Task Executed_commands_survive_a_restart_of_the_host()
     {
         foreach (var expected in (long[])[5, 10])
         {

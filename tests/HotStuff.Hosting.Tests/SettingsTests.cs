@@ -25,7 +25,7 @@ public sealed class SettingsTests : IDisposable
         Assert.Equal(TimeSpan.FromSeconds(3), Read(new() { [key] = "3 s" }).Pacemaker.BaseTimeout);
 
     [Fact]
-    public void Lists_are_lists()
+    public void Configuration_arrays_are_read_as_lists()
     {
         var settings = Read(new() { ["HotStuff:Ops:Seeds:0"] = "10.0.0.1:4053", ["HotStuff:Ops:Seeds:1"] = "10.0.0.2:4053" });
 
@@ -33,7 +33,7 @@ public sealed class SettingsTests : IDisposable
     }
 
     [Fact]
-    public void Of_a_list_and_its_elements_those_count_whose_source_counts_more()
+    public void Between_a_list_and_its_elements_the_source_with_higher_precedence_wins()
     {
         KeyValuePair<string, string?>[] elements = [new("HotStuff:Ops:Seeds:0", "a:1"), new("HotStuff:Ops:Seeds:1", "b:2")];
 
@@ -43,7 +43,7 @@ public sealed class SettingsTests : IDisposable
     }
 
     [Fact]
-    public void Code_counts_more_than_the_hosts_configuration_and_that_more_than_a_HOCON_file()
+    public void Code_overrides_the_host_configuration_which_overrides_a_HOCON_file()
     {
         File.WriteAllText(_chain.File("replica.conf"), "hotstuff { durability = os, log-level = error, batch.max-commands = 11 }");
 
@@ -59,7 +59,7 @@ public sealed class SettingsTests : IDisposable
     }
 
     [Fact]
-    public void Of_two_spellings_the_one_counts_whose_source_counts_more()
+    public void Between_two_spellings_of_a_key_the_source_with_higher_precedence_wins()
     {
         using var host = Host(configuration => configuration
             .AddInMemoryCollection([new("HotStuff:DataDirectory", "/first")])
@@ -81,7 +81,7 @@ public sealed class SettingsTests : IDisposable
     [InlineData("HotStuff:Durabilty", "os", "HotStuff:Durabilty: there is no key hotstuff.durabilty")]
     [InlineData("HotStuff:Base", "1 s", "did you mean hotstuff.view-timeout.base?")]
     [InlineData("HotStuff:Gatway:Port", "1", "did you mean hotstuff.gateway.port?")]
-    public void A_problem_is_told_with_the_key_as_it_was_written(string key, string value, string message) =>
+    public void A_problem_is_reported_with_the_key_as_it_was_written(string key, string value, string message) =>
         Assert.Contains(message, Assert.Throws<SettingsException>(() => Read(new() { [key] = value })).Message, StringComparison.Ordinal);
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed class WarmUpTests : IDisposable
     }
 
     [Fact]
-    public async Task A_warm_up_ends_when_its_time_is_over_and_a_replica_that_has_voted_has_none()
+    public async Task A_warm_up_ends_at_its_time_limit_and_is_skipped_once_a_replica_has_voted()
     {
         using (var first = Host("1 ms"))
             Assert.EndsWith("the time was over", await RunAsync(first), StringComparison.Ordinal);
