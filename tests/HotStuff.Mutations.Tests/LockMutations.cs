@@ -151,5 +151,5 @@ public sealed class LockMutations(ITestOutputHelper output) : MutationTests(outp
 
     [Theory]
     [MemberData(nameof(UnsafeNames))]
-    public void The_model_refuses_a_step_of_it(string mutant) => Refuse(mutant);
+    public void The_model_rejects_a_step_of_each_unsafe_mutant(string mutant) => Refuse(mutant);
 }

@@ -169,7 +169,7 @@ public sealed class RedundantRuleTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Nothing_goes_wrong_without_it(string name)
+    public void Removing_the_rule_breaks_no_invariant(string name)
     {
         var rule = Rules.Single(rule => rule.Name == name);
         foreach (var hunt in rule.Hunts)
