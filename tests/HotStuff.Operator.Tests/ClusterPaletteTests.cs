@@ -76,7 +76,7 @@ public sealed class ClusterPaletteTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_seed_without_a_replica_takes_the_commands_that_need_none()
+    public async Task A_seed_without_a_replica_accepts_the_commands_that_need_no_replica()
     {
         await StartAsync();
         await using var seed = OpsSeed.Start(

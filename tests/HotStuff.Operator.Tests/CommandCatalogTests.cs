@@ -18,7 +18,7 @@ public sealed class CommandCatalogTests
     [InlineData("log level info debug", "'debug' is not an argument of 'log level'; allowed: LEVEL")]
     [InlineData("epoch submit", "'epoch submit' needs FILE")]
     [InlineData("hotstuff status --digest=yes", "-g takes no value")]
-    public void What_is_not_a_command_is_one_line_that_says_what_is_allowed(string line, string problem)
+    public void An_unknown_command_fails_with_one_line_that_lists_the_allowed_ones(string line, string problem)
     {
         var thrown = Assert.Throws<CommandProblemException>(() => OperatorPalettes.Catalog.Find(CommandWords.Split(line)));
 
@@ -38,7 +38,7 @@ public sealed class CommandCatalogTests
     }
 
     [Fact]
-    public void Every_command_has_another_name_and_says_what_it_does()
+    public void Every_command_has_a_unique_name_and_a_description()
     {
         var commands = OperatorPalettes.All.SelectMany(palette => palette.Commands.Select(command => (Name: $"{palette.Name} {command.Name}", command.Description))).ToArray();
 
@@ -72,7 +72,7 @@ public sealed class CommandCatalogTests
     public void Lines_are_split_at_white_space_outside_of_quotation_marks(string line, string? words) => Assert.Equal(words?.Split('|') ?? [], CommandWords.Split(line));
 
     [Fact]
-    public void What_a_node_sends_cannot_do_anything_to_a_terminal()
+    public void Control_characters_from_a_node_are_removed()
     {
         var result = CommandResult.Table([new { Name = "\x1b[2Jevil\n", Value = 1 }], "no\rte");
 
@@ -84,7 +84,7 @@ public sealed class CommandCatalogTests
     [InlineData("[1,[2],{}]")]
     [InlineData("{\"a\":{\"b\":[null]}}")]
     [InlineData("\"x\"")]
-    public void Data_of_another_shape_than_promised_are_no_problem(string json)
+    public void Data_of_an_unexpected_shape_does_not_throw(string json)
     {
         foreach (var shape in Enum.GetValues<ResultShape>())
             Assert.NotNull(ResultText.Lines(new CommandResult { Shape = shape, Data = JsonNode.Parse(json)! }).ToArray());

@@ -20,7 +20,7 @@ public sealed class CommandHostTests
     }
 
     [Fact]
-    public async Task What_was_not_done_is_told_and_the_connection_goes_on()
+    public async Task A_failed_command_is_reported_and_the_connection_stays_open()
     {
         await using var host = await TestHost.StartAsync();
         await using var client = await host.ConnectAsync();
@@ -34,7 +34,7 @@ public sealed class CommandHostTests
     }
 
     [Fact]
-    public async Task A_command_that_breaks_costs_nothing_but_its_answer()
+    public async Task A_command_that_throws_fails_only_its_own_response()
     {
         await using var host = await TestHost.StartAsync();
         await using var client = await host.ConnectAsync();
@@ -49,7 +49,7 @@ public sealed class CommandHostTests
     }
 
     [Fact]
-    public async Task A_command_has_a_time_and_a_size()
+    public async Task Commands_have_a_timeout_and_size_limits()
     {
         await using var host = await TestHost.StartAsync();
         await using var client = await host.ConnectAsync();
@@ -69,7 +69,7 @@ public sealed class CommandHostTests
     }
 
     [Fact]
-    public async Task Lines_go_on_until_the_caller_has_seen_enough()
+    public async Task Lines_are_streamed_until_the_caller_cancels()
     {
         await using var host = await TestHost.StartAsync();
         await using var client = await host.ConnectAsync();
@@ -111,7 +111,7 @@ public sealed class CommandHostTests
     }
 
     [Fact]
-    public async Task The_process_is_killed_when_the_answer_is_on_its_way()
+    public async Task The_process_is_killed_after_the_response_is_sent()
     {
         await using var host = await TestHost.StartAsync();
         await using var client = await host.ConnectAsync();
@@ -122,7 +122,7 @@ public sealed class CommandHostTests
     }
 
     [Fact]
-    public async Task What_changes_something_is_noted_with_who_did_it()
+    public async Task Mutating_commands_are_logged_with_their_caller()
     {
         await using var host = await TestHost.StartAsync();
         await using var client = await host.ConnectAsync();
@@ -218,7 +218,7 @@ public sealed class CommandHostTests
     [InlineData("")]
     [InlineData("open-sesam")]
     [InlineData("open-sesame ")]
-    public async Task Without_the_token_there_is_one_refusal_and_the_end(string? token)
+    public async Task A_caller_without_the_token_is_rejected_and_disconnected(string? token)
     {
         await using var host = await TestHost.StartAsync(options => options with { Token = "open-sesame" });
 

@@ -41,7 +41,7 @@ public sealed class CommandSecurityTests : IDisposable
     [Theory]
     [InlineData(null)]
     [InlineData("thief")]
-    public async Task Who_has_no_certificate_that_is_trusted_is_not_let_in(string? name)
+    public async Task A_caller_without_a_trusted_certificate_is_rejected(string? name)
     {
         await using var host = await StartAsync();
         using var security = Load(name, "trusted.pem");
@@ -85,7 +85,7 @@ public sealed class CommandSecurityTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_speaks_no_TLS_is_told_what_to_try()
+    public async Task A_caller_without_TLS_is_told_which_options_to_try()
     {
         await using var host = await StartAsync();
 
@@ -104,7 +104,7 @@ public sealed class CommandSecurityTests : IDisposable
     }
 
     [Fact]
-    public void Files_that_hold_something_else_are_one_line()
+    public void Invalid_certificate_files_fail_with_one_line()
     {
         File.WriteAllText(InDirectory("empty.pem"), "");
         File.WriteAllText(InDirectory("broken.pem"), "-----BEGIN CERTIFICATE-----\nMII=\n-----END CERTIFICATE-----\n");

@@ -17,7 +17,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public async Task The_epoch_is_shown_with_who_is_connected_and_who_follows()
+    public async Task The_epoch_is_shown_with_its_connected_replicas_and_followers()
     {
         Node.Neighbours = new EpochNeighbours([], Height.Genesis, Replace(Node.Genesis.Validators[0].Replica).Configuration);
 
@@ -40,7 +40,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     }
 
     [Fact]
-    public async Task What_changes_something_is_noted_in_the_log()
+    public async Task Mutating_commands_are_logged()
     {
         string[] changes = ["epoch draft -p hotstuff2", "epoch approve epoch-1.json", "epoch submit epoch-1.json"];
         foreach (var line in changes.Append("epoch status"))
@@ -51,7 +51,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     }
 
     [Fact]
-    public async Task Who_left_may_be_switched_off_when_a_quorum_has_a_later_snapshot()
+    public async Task A_replica_that_left_may_be_shut_down_when_a_quorum_has_a_later_snapshot()
     {
         Node.Neighbours = new EpochNeighbours([new ReplicaId(7)], new Height(12), null);
 
@@ -63,7 +63,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     }
 
     [Fact]
-    public async Task The_node_approves_with_its_own_key_and_says_who_is_missing()
+    public async Task The_node_approves_with_its_own_key_and_lists_the_missing_approvals()
     {
         var next = Draft("hotstuff2");
         var file = Save(next);
@@ -117,7 +117,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     }
 
     [Fact]
-    public async Task An_epoch_is_submitted_or_what_it_lacks_is_said()
+    public async Task An_epoch_is_submitted_or_its_missing_approvals_are_reported()
     {
         var next = Draft("hotstuff2");
         Save(next);
@@ -142,7 +142,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     }
 
     [Fact]
-    public async Task No_epoch_is_proposed_while_a_replica_has_a_program_that_knows_none()
+    public async Task No_epoch_is_proposed_while_a_replica_runs_a_binary_without_epochs()
     {
         Save(Approve(Draft("hotstuff2"), 0, 1, 2));
         Node.Others = new ChainStatus(Present, [Node.Status]) { WithoutEpochs = [new(2), new(3)] };
@@ -152,7 +152,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     }
 
     [Fact]
-    public async Task No_epoch_of_pages_is_proposed_while_a_replica_has_a_released_program()
+    public async Task No_epoch_with_paged_checkpoints_is_proposed_while_a_replica_runs_a_binary_without_them()
     {
         Save(Approve(NextEpoch.Draft(Present, limits: Present.Limits with { PagedCheckpoints = true }), 0, 1, 2));
         var upgraded = Node.Status with { Version = "0.2.0" };
@@ -163,7 +163,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     }
 
     [Fact]
-    public async Task New_replicas_may_follow_once_a_present_one_has_approved()
+    public async Task New_replicas_may_follow_once_a_current_one_has_approved()
     {
         var next = Replace(new ReplicaId(3));
         Save(next);
@@ -199,7 +199,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     }
 
     [Fact]
-    public async Task A_replica_that_lies_about_its_height_neither_holds_an_epoch_back_nor_hides_that_a_new_replica_is_behind()
+    public async Task A_replica_that_lies_about_its_height_neither_delays_an_epoch_nor_hides_that_a_new_replica_is_behind()
     {
         var next = Approve(Replace(new ReplicaId(3)), 0, 1, 2);
         Save(next);
@@ -238,7 +238,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     [InlineData("-r 3 -k 3", "replica 3 is named twice; allowed is once in all of --replace, --remove and --rotate")]
     [InlineData("-d 9", "--remove has '9'; allowed are numbers of replicas: 0, 1, 2, 3")]
     [InlineData("-a 2 -n e.example", "--hosts names 1 hosts; allowed: one for each of the 2 new replicas")]
-    public async Task A_draft_that_cannot_be_writes_nothing(string options, string problem)
+    public async Task An_invalid_draft_writes_nothing(string options, string problem)
     {
         Assert.Equal(problem, await ProblemAsync($"epoch draft {options}"));
         Assert.Empty(Directory.GetFiles(_directory));
@@ -248,7 +248,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     [InlineData("", "nothing is to change; allowed are --replace, --add, --remove, --rotate, ")]
     [InlineData("-a 0", "-a is '0'; allowed is a whole number from 1 to ")]
     [InlineData("-a 1 -o ../epoch-1.json", "FILE is '../epoch-1.json'; allowed are files in ")]
-    public async Task A_draft_says_what_it_takes(string options, string problem) =>
+    public async Task Invalid_draft_options_are_reported_as_usage_errors(string options, string problem) =>
         Assert.StartsWith(problem, await UsageProblemAsync($"epoch draft {options}"), StringComparison.Ordinal);
 
     private NextEpoch Draft(string protocol) => NextEpoch.Draft(Present, protocol: protocol);

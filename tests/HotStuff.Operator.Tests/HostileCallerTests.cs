@@ -41,7 +41,7 @@ public sealed class HostileCallerTests : IAsyncLifetime
     [InlineData("{\"kind\":\"hello\",\"version\":1,\"token\":\"\\ud800\"}")]
     [InlineData("{\"kind\":\"hello\",\"version\":1,\"token\":[[[[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]]]]}")]
     [InlineData("not json")]
-    public async Task What_is_no_message_ends_the_connection(string json) => await EndsAsync(Frame(json));
+    public async Task An_invalid_message_ends_the_connection(string json) => await EndsAsync(Frame(json));
 
     [Fact]
     public async Task Nothing_is_served_before_the_first_message()
@@ -56,23 +56,23 @@ public sealed class HostileCallerTests : IAsyncLifetime
     [InlineData("{\"kind\":\"run\",\"words\":null}")]
     [InlineData(Hello)]
     [InlineData("[1,2,3]")]
-    public async Task What_is_no_command_ends_the_connection_after_the_welcome(string json) => Assert.Contains("welcome", await EndsAsync([.. Frame(Hello), .. Frame(json)]), StringComparison.Ordinal);
+    public async Task A_non_command_ends_the_connection_after_the_welcome(string json) => Assert.Contains("welcome", await EndsAsync([.. Frame(Hello), .. Frame(json)]), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("{\"kind\":\"run\",\"words\":[null]}")]
     [InlineData("{\"kind\":\"run\",\"words\":[]}")]
     [InlineData("{\"kind\":\"run\",\"words\":[\"\"]}")]
-    public async Task A_command_that_is_none_is_refused(string json) => Assert.Contains("refusal", await EndsAsync([.. Frame(Hello), .. Frame(json), .. Length(0)]), StringComparison.Ordinal);
+    public async Task A_malformed_command_is_rejected(string json) => Assert.Contains("refusal", await EndsAsync([.. Frame(Hello), .. Frame(json), .. Length(0)]), StringComparison.Ordinal);
 
     [Fact]
-    public async Task Who_says_another_version_is_told_which_is_allowed() => Assert.Contains(
+    public async Task A_caller_with_another_version_is_told_the_allowed_version() => Assert.Contains(
         "speaks version 2 of operator commands; allowed: 1", await EndsAsync(Frame("""{"kind":"hello","version":2,"token":null}""")), StringComparison.Ordinal);
 
     [Theory]
     [InlineData(0)]
     [InlineData(2)]
     [InlineData(20)]
-    public async Task Who_says_a_part_of_a_message_and_no_more_is_not_waited_for(int bytes)
+    public async Task A_caller_that_stalls_inside_a_message_is_disconnected(int bytes)
     {
         await using var stream = await _host.ConnectRawAsync();
         await stream.WriteAsync(Frame(Hello).AsMemory(0, bytes));
@@ -89,7 +89,7 @@ public sealed class HostileCallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_asks_for_lines_and_does_not_read_them_is_not_waited_for()
+    public async Task A_caller_that_does_not_read_its_stream_is_disconnected()
     {
         await using var stream = await _host.ConnectRawAsync();
         await stream.WriteAsync((byte[])[.. Frame(Hello), .. Frame("""{"kind":"run","words":["log","tail"]}""")]);
@@ -107,7 +107,7 @@ public sealed class HostileCallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task More_connections_than_allowed_are_turned_away_while_all_have_commands_under_way()
+    public async Task More_connections_than_allowed_are_turned_away_while_all_have_commands_in_flight()
     {
         var watching = new List<NetworkStream>();
         for (var i = 0; i < 4; i++)

@@ -7,7 +7,7 @@ namespace HotStuff.Operator.Tests;
 public sealed class PaletteTests : PaletteTest
 {
     [Fact]
-    public async Task Status_tells_how_the_replica_is()
+    public async Task Status_shows_the_state_of_the_replica()
     {
         var lines = await LinesAsync("hotstuff status");
 
@@ -19,7 +19,7 @@ public sealed class PaletteTests : PaletteTest
     }
 
     [Fact]
-    public async Task View_and_leader_are_told_with_where_the_leader_is()
+    public async Task View_and_leader_are_shown_with_the_addresses_of_the_leader()
     {
         Assert.Equal(
             ["view                 17", "leader               r2", "highest certificate  16", "locked view          15", "committed height     14", "timeouts             3"],
@@ -30,7 +30,7 @@ public sealed class PaletteTests : PaletteTest
     }
 
     [Fact]
-    public async Task Peers_are_listed_with_what_is_proven() => Assert.Equal(
+    public async Task Peers_are_listed_with_their_authentication_state() => Assert.Equal(
         [
             "replica  address         proven",
             "r0       127.0.0.1:5053  yes",
@@ -58,7 +58,7 @@ public sealed class PaletteTests : PaletteTest
     }
 
     [Fact]
-    public async Task What_waits_in_memory_is_counted() => Assert.Equal(
+    public async Task Mempool_counts_the_items_pending_in_memory() => Assert.Equal(
         [
             "commands                 5", "command bytes            640", "uncommitted blocks       4", "shares                   6", "orphans                  1",
             "peer messages dropped    0", "client messages dropped  0",
@@ -125,7 +125,7 @@ public sealed class PaletteTests : PaletteTest
     }
 
     [Fact]
-    public async Task The_level_of_theLog_is_shown_and_changed()
+    public async Task The_level_of_the_log_is_shown_and_changed()
     {
         Assert.Equal(["info"], await LinesAsync("log level"));
         Assert.Equal(["the log has debug now; it had info"], await LinesAsync("log level debug"));
@@ -137,7 +137,7 @@ public sealed class PaletteTests : PaletteTest
     }
 
     [Fact]
-    public async Task The_tail_of_theLog_begins_with_past_lines_and_goes_on()
+    public async Task The_log_tail_begins_with_past_lines_and_continues()
     {
         foreach (var line in (string[])["one", "two", "three"])
             Log.Note(line);
@@ -156,7 +156,7 @@ public sealed class PaletteTests : PaletteTest
     }
 
     [Fact]
-    public async Task What_changes_something_is_noted_in_theLog_and_what_only_looks_is_not()
+    public async Task Mutating_commands_are_logged_and_read_only_ones_are_not()
     {
         foreach (var line in (string[])["hotstuff pause", "hotstuff view", "log level", "log level error"])
             await LinesAsync(line);
@@ -176,7 +176,7 @@ public sealed class PaletteTests : PaletteTest
         Assert.Equal("this node is in no management cluster; 'cluster join' brings it back", await ProblemAsync(line));
 
     [Fact]
-    public async Task Joining_works_when_theNode_is_no_member()
+    public async Task Joining_works_when_the_node_is_not_a_member()
     {
         await LinesAsync("cluster join");
         Node.CanJoin = false;
