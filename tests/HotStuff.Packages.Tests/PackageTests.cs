@@ -8,7 +8,7 @@ namespace HotStuff.Packages.Tests;
 public sealed partial class PackageTests(AllPackages folder) : IClassFixture<AllPackages>
 {
     [Fact]
-    public void Every_library_is_a_package_that_says_what_it_is()
+    public void Every_library_is_a_package_with_its_own_description()
     {
         var libraries = Directory.GetDirectories(Path.Combine(Checkout.Root, "src"))
             .Select(library => Path.GetFileName(library)!)
