@@ -6,7 +6,7 @@ namespace HotStuff.Samples.Tests;
 public sealed class CounterTests(RefusedCounter counter) : IClassFixture<RefusedCounter>
 {
     [Fact]
-    public async Task The_counter_goes_on_where_it_was_after_a_restart()
+    public async Task The_counter_continues_where_it_was_after_a_restart()
     {
         var before = await CountAsync();
         var after = await CountAsync();

@@ -83,7 +83,7 @@ public sealed class LedgerTests
     }
 
     [Fact]
-    public async Task A_ledger_that_is_restored_from_a_snapshot_goes_on_with_the_same_balances()
+    public async Task A_ledger_that_is_restored_from_a_snapshot_continues_with_the_same_balances()
     {
         await _bank.OpenAsync("alice", 100);
         await _bank.OpenAsync("bob", 0);

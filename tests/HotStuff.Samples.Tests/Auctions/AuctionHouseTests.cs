@@ -23,7 +23,7 @@ public sealed class AuctionHouseTests
     }
 
     [Fact]
-    public async Task Bids_go_on_while_a_replica_loses_its_disk()
+    public async Task Bids_continue_while_a_replica_loses_its_disk()
     {
         await using var cluster = await TestCluster.CreateAsync<AuctionHouse>();
         var house = new TypedClient(cluster.Client);
