@@ -8,7 +8,7 @@ public class BoundedBlockTests
     [Theory]
     [InlineData(2, 2, true)]
     [InlineData(2, 3, false)]
-    public void BoundedState_of_a_block_that_an_honest_leader_proposes(int limit, int commands, bool holds)
+    public void BoundedState_catches_an_oversized_block_from_an_honest_leader(int limit, int commands, bool holds)
     {
         var made = new Fabricated();
         var cluster = new SimulatedCluster(4, new ReplicaOptions { Limits = new ProtocolLimits { MaxBlockCommands = limit } });

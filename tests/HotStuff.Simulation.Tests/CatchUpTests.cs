@@ -7,7 +7,7 @@ namespace HotStuff.Simulation.Tests;
 public class CatchUpTests
 {
     [Fact]
-    public void Worlds_fetch_blocks_ranges_and_snapshots_in_chunks_from_honest_and_lying_peers()
+    public void Simulations_fetch_blocks_ranges_and_snapshots_in_chunks_from_honest_and_lying_peers()
     {
         var seen = new HashSet<string>(StringComparer.Ordinal);
         string[] wanted = ["blocks", "range", "second piece of a manifest", "last chunk", "snapshot", "old offer", "repeated response"];

@@ -13,7 +13,7 @@ public class CrashTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void A_replica_may_crash_between_any_two_effects_and_lose_what_was_not_flushed(string protocol)
+    public void A_replica_may_crash_between_any_two_effects_and_lose_unsynced_writes(string protocol)
     {
         for (var replica = 0; replica < 4; replica++)
         {

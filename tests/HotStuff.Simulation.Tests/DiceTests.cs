@@ -11,7 +11,7 @@ public class DiceTests
     }
 
     [Fact]
-    public void A_seed_gives_the_same_row_on_every_machine()
+    public void A_seed_gives_the_same_sequence_on_every_machine()
     {
         var dice = new Dice(0);
 
@@ -20,7 +20,7 @@ public class DiceTests
     }
 
     [Fact]
-    public void Throws_stay_within_their_bounds_and_reach_them()
+    public void Random_values_stay_within_their_bounds_and_reach_them()
     {
         var dice = new Dice(7);
         var seen = Enumerable.Range(0, 1_000).Select(_ => dice.Between(3, 6)).ToHashSet();
@@ -31,7 +31,7 @@ public class DiceTests
     }
 
     [Fact]
-    public void Some_of_them_are_distinct()
+    public void Some_returns_distinct_values()
     {
         var dice = new Dice(7);
 

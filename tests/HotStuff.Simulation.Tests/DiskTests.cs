@@ -8,7 +8,7 @@ public class DiskTests
     public DiskTests() => _disk = new SimulatedDisk(_made.Chain);
 
     [Fact]
-    public void What_is_persisted_flushes_all_before_it_and_survives_a_power_failure()
+    public void Persisting_syncs_all_earlier_writes_and_survives_a_power_failure()
     {
         var (first, second) = (_made.Child(_made.Genesis, 1), _made.Child(_made.Genesis, 2));
         _disk.Keep(first);
@@ -21,7 +21,7 @@ public class DiskTests
     }
 
     [Fact]
-    public void What_is_not_flushed_may_be_lost_newest_first()
+    public void Unsynced_writes_may_be_lost_newest_first()
     {
         var block = _made.Child(_made.Genesis, 1);
         var loser = _made.Child(_made.Genesis, 2);

@@ -30,7 +30,7 @@ public sealed class EpochTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void A_cluster_grows_until_it_bears_two_dead_replicas_and_shrinks_again(string protocol)
+    public void A_cluster_grows_until_it_tolerates_two_dead_replicas_and_shrinks_again(string protocol)
     {
         var size = Enumerable.Range(4, 10).First(size => Committee.Of(protocol, size).MaxFaulty == 2);
         var cluster = Start(protocol, joining: size - 4);
@@ -55,7 +55,7 @@ public sealed class EpochTests
     [InlineData("hotstuff2", "chained")]
     [InlineData("chained", "fast")]
     [InlineData("fast", "hotstuff2")]
-    public void A_chain_goes_on_with_another_variant_of_the_protocol(string protocol, string next)
+    public void A_chain_continues_with_another_variant_of_the_protocol(string protocol, string next)
     {
         var cluster = Start(protocol);
         Order(cluster, 5);
@@ -155,7 +155,7 @@ public sealed class EpochTests
     }
 
     [Fact]
-    public void A_cluster_rests_after_a_change()
+    public void A_cluster_is_idle_after_a_change()
     {
         var cluster = Start("chained", joining: 1);
         Change(cluster, "chained", 0, 1, 2, 4);

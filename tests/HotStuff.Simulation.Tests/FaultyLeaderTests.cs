@@ -49,13 +49,13 @@ public class FaultyLeaderTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void A_leader_that_keeps_certificates_back_is_suspended_and_costs_a_lone_client_little(string protocol) =>
+    public void A_leader_that_withholds_certificates_is_suspended_and_barely_delays_a_single_client(string protocol) =>
         AssertCostLittle(protocol, 4);
 
     [Theory]
     [Trait("Run", "long")]
     [MemberData(nameof(Protocols))]
-    public void Two_among_seven_that_keep_certificates_back_are_suspended_and_cost_a_lone_client_little(string protocol) =>
+    public void Two_among_seven_that_withhold_certificates_are_suspended_and_barely_delay_a_single_client(string protocol) =>
         AssertCostLittle(protocol, 7);
 
     private static void AssertCostLittle(string protocol, int size)

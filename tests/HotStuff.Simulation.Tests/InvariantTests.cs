@@ -30,7 +30,7 @@ public class InvariantTests
     }
 
     [Fact]
-    public void VotesMonotone_of_an_earlier_view()
+    public void VotesMonotone_catches_a_vote_in_an_earlier_view()
     {
         Votes(_made.Vote(0, _made.Child(_made.Genesis, 2)));
         Votes(_made.Vote(0, _made.Child(_made.Genesis, 2)));
@@ -39,7 +39,7 @@ public class InvariantTests
     }
 
     [Fact]
-    public void VotesMonotone_of_another_block()
+    public void VotesMonotone_catches_a_vote_for_a_second_block_of_a_view()
     {
         Votes(_made.Vote(0, _made.Child(_made.Genesis, 2)));
 
@@ -47,7 +47,7 @@ public class InvariantTests
     }
 
     [Fact]
-    public void VotesMonotone_after_a_complaint()
+    public void VotesMonotone_catches_a_vote_after_a_complaint()
     {
         Writes(_made.Record with { HighestComplaint = new View(3) });
         Sends(_made.Complaint(0, 3));
@@ -56,7 +56,7 @@ public class InvariantTests
     }
 
     [Fact]
-    public void VotesMonotone_of_a_vote_that_the_voter_counts_itself()
+    public void VotesMonotone_catches_a_second_vote_that_the_voter_counts_itself()
     {
         Votes(_made.Vote(0, _made.Child(_made.Genesis, 2)));
         var other = _made.Vote(0, _made.Child(_made.Genesis, 2, Commands(client: 1, first: 1)));
@@ -93,7 +93,7 @@ public class InvariantTests
     }
 
     [Fact]
-    public void CommitsLinear_of_a_block_on_another()
+    public void CommitsLinear_catches_a_commit_on_another_branch()
     {
         var block = Committable(_made.Genesis, 1);
         Commits(block);
@@ -137,7 +137,7 @@ public class InvariantTests
     }
 
     [Fact]
-    public void NoCommitWithoutChain_of_views_that_are_not_consecutive()
+    public void NoCommitWithoutChain_catches_views_that_are_not_consecutive()
     {
         var first = _made.Child(_made.Genesis, 1);
         var second = _made.Child(first, 2);
@@ -152,7 +152,7 @@ public class InvariantTests
     }
 
     [Fact]
-    public void NoCommitWithoutChain_basic()
+    public void NoCommitWithoutChain_catches_a_commit_before_the_last_phase_of_basic()
     {
         var cluster = new SimulatedCluster(4, protocol: "basic");
         _ = new Invariants(cluster, Judges.Invariants);

@@ -83,7 +83,7 @@ public class LaneTests
     [Theory]
     [InlineData("chained", 15_630)]
     [InlineData("fast", 13_069)]
-    public void Seeds_that_once_needed_too_many_views_hold(string protocol, int seed) => AssertHolds(protocol, seed, seed);
+    public void Seeds_that_once_needed_too_many_views_pass(string protocol, int seed) => AssertHolds(protocol, seed, seed);
 
     [Fact]
     public void A_replica_without_lanes_gets_whole_blocks_and_leads_in_its_turn()
@@ -107,7 +107,7 @@ public class LaneTests
     }
 
     [Fact]
-    public void Batches_whose_lane_reaches_nobody_travel_whole() =>
+    public void Batches_whose_lane_reaches_no_peer_are_sent_inside_blocks() =>
         Run("chained", cluster => cluster.Deliver = sent => sent is not { Message: LaneBatch, FromNode: 0 });
 
     [Fact]
@@ -121,7 +121,7 @@ public class LaneTests
     }
 
     [Fact]
-    public void A_committed_batch_need_not_leave_any_more_and_is_not_spread_again()
+    public void A_committed_batch_is_obsolete_and_is_not_disseminated_again()
     {
         var cluster = Run("chained", _ => { });
         Assert.All(_sent.Select(sent => sent.Message).OfType<LaneBatch>(), batch => Assert.True(batch.IsObsolete!()));
@@ -151,7 +151,7 @@ public class LaneTests
     [Theory]
     [InlineData(1)]
     [InlineData(long.MaxValue)]
-    public void False_marks_of_one_replica_stop_nobody(long mark) => Run("chained", cluster => cluster.Deliver = sent =>
+    public void False_watermarks_of_one_replica_do_not_stop_commits(long mark) => Run("chained", cluster => cluster.Deliver = sent =>
     {
         if (sent is not { Message: LaneMarks marks, FromNode: 3 } || marks.Numbers[0] == mark)
             return true;
@@ -208,7 +208,7 @@ public class LaneTests
     [Theory]
     [Trait("Run", "long")]
     [MemberData(nameof(Protocols))]
-    public void With_lanes_a_cluster_is_safe_and_live_in_more_worlds(string protocol) => AssertHolds(protocol, 13, 100);
+    public void With_lanes_a_cluster_is_safe_and_live_in_more_simulation_runs(string protocol) => AssertHolds(protocol, 13, 100);
 
     private static void AssertHolds(string protocol, int first, int last) =>
         Assert.Empty(new SeedRange(new WorldSpec { Protocol = protocol, Lanes = true }, first, last).Run().Violations);

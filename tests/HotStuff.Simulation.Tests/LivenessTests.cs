@@ -42,7 +42,7 @@ public class LivenessTests
     }
 
     [Fact]
-    public void ViewSync_at_rest()
+    public void ViewSync_catches_a_lagging_replica_in_an_idle_cluster()
     {
         CutOff(3);
         Give(1);
@@ -90,7 +90,7 @@ public class LivenessTests
     }
 
     [Fact]
-    public void ExecutedOnce_as_clients_see_it()
+    public void ExecutedOnce_catches_two_commands_with_the_same_increment_result()
     {
         var history = new History((_, _) => true);
         history.Answered(Client, 1, Value(1), history.Given());

@@ -44,7 +44,7 @@ public sealed class ReplacedDisksTests
 
     [Theory]
     [MemberData(nameof(Clusters))]
-    public void An_idle_cluster_goes_on_until_a_replica_with_a_new_disk_may_vote_and_rests_again(string protocol, int replicas)
+    public void An_idle_cluster_advances_until_a_replica_with_a_new_disk_may_vote_and_then_idles_again(string protocol, int replicas)
     {
         var cluster = Start(protocol, replicas);
         foreach (var replaced in cluster.Replicas.Reverse())
@@ -68,7 +68,7 @@ public sealed class ReplacedDisksTests
     [InlineData("hotstuff2", 7)]
     [InlineData("basic", 4)]
     [InlineData("basic", 7)]
-    public void One_more_replica_than_may_be_faulty_has_a_new_disk_and_they_vote_again(string protocol, int replicas)
+    public void When_f_plus_1_replicas_have_new_disks_they_vote_again(string protocol, int replicas)
     {
         var cluster = Start(protocol, replicas);
         var replaced = cluster.Replicas.TakeLast(cluster.Keys.Committee.OneHonest).ToList();
@@ -81,7 +81,7 @@ public sealed class ReplacedDisksTests
 
     [Theory]
     [MemberData(nameof(Clusters))]
-    public void When_still_more_forgot_what_they_signed_nothing_is_certified_any_more(string protocol, int replicas)
+    public void When_f_plus_2_replicas_have_new_disks_nothing_is_certified_any_more(string protocol, int replicas)
     {
         var cluster = Start(protocol, replicas);
         foreach (var replica in cluster.Replicas.TakeLast(cluster.Keys.Committee.OneHonest + 1))

@@ -65,7 +65,7 @@ public class ReplicaDriverTests
     }
 
     [Fact]
-    public void A_retry_is_spread_only_if_no_lane_brings_it_within_a_view_timeout()
+    public void A_retry_is_disseminated_only_if_no_lane_brings_it_within_a_view_timeout()
     {
         var replica = new DrivenReplica();
         var (brought, lost) = (Commands(client: 1, first: 1), Commands(client: 2, first: 1));
@@ -113,7 +113,7 @@ public class ReplicaDriverTests
     }
 
     [Fact]
-    public void A_proposer_has_four_short_proposals_assembled_and_one_more_for_each_view_timeout()
+    public void A_proposer_has_four_compact_blocks_assembled_and_one_more_for_each_view_timeout()
     {
         var replica = new DrivenReplica();
         var empty = new ShortProposal(BlockOf(view: 1).Head, [], [], []);
@@ -142,7 +142,7 @@ public class ReplicaDriverTests
     }
 
     [Fact]
-    public void A_batch_that_comes_after_its_commit_is_marked_but_does_not_wait_for_the_next_epoch()
+    public void A_batch_that_comes_after_its_commit_advances_the_watermark_but_is_not_kept_for_the_next_epoch()
     {
         var (mempool, committed, waiting) = (new Mempool(100, 100_000), Commands(client: 1, first: 1), Commands(client: 99, first: 1));
         var lanes = LanesOf(mempool, out _);
@@ -156,7 +156,7 @@ public class ReplicaDriverTests
     }
 
     [Fact]
-    public void In_a_long_view_a_voter_renews_its_marks_a_few_times()
+    public void In_a_long_view_a_voter_renews_its_watermarks_a_few_times()
     {
         var lanes = LanesOf(new Mempool(100, 100_000), out var context);
         lanes.Marks.BeforeVote(new ReplicaId(1));

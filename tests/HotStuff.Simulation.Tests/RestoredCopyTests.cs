@@ -24,7 +24,7 @@ public sealed class RestoredCopyTests
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void Whenever_the_copy_was_made_and_whenever_it_is_put_back(string protocol, bool empty)
+    public void A_replica_restored_from_a_copy_stays_safe_for_any_time_of_copy_and_restore(string protocol, bool empty)
     {
         var floors = 0;
         for (var copied = 0; copied < 40; copied += 5)

@@ -26,7 +26,7 @@ public class RewrittenCommandTests
 
     [Theory]
     [MemberData(nameof(Chains))]
-    public void No_client_is_told_success_for_what_it_did_not_give(string protocol, string signatures)
+    public void No_client_gets_a_success_for_a_command_that_it_did_not_submit(string protocol, string signatures)
     {
         var options = new ReplicaOptions { Limits = new ProtocolLimits { SignedCommands = true } };
         var keys = signatures == "model" ? null : SimulatedKeys.Real(4, signedCommands: true, signatures, protocol);

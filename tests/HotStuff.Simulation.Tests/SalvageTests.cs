@@ -18,7 +18,7 @@ public sealed class SalvageTests
 
     [Theory]
     [MemberData(nameof(Clusters))]
-    public void All_replicas_but_f_have_new_disks_and_go_on_with_all_that_is_left_when_operators_say_so(string protocol, int replicas)
+    public void When_all_replicas_but_f_have_new_disks_a_salvage_continues_with_the_remaining_data(string protocol, int replicas)
     {
         var cluster = Start(protocol, replicas);
         foreach (var replica in cluster.Replicas.Skip(cluster.Keys.Committee.MaxFaulty))
@@ -36,7 +36,7 @@ public sealed class SalvageTests
 
     [Theory]
     [MemberData(nameof(Clusters))]
-    public void The_power_fails_and_all_disks_lack_what_was_written_last(string protocol, int replicas)
+    public void A_salvage_recovers_from_a_power_failure_that_loses_the_last_writes_of_all_disks(string protocol, int replicas)
     {
         var cluster = Start(protocol, replicas);
         var copies = new List<SimulatedDisk>();
@@ -67,7 +67,7 @@ public sealed class SalvageTests
     }
 
     [Fact]
-    public void On_a_chain_that_can_go_on_by_itself_the_decision_loses_nothing()
+    public void A_salvage_of_a_healthy_chain_loses_nothing()
     {
         for (var after = 0; after < 40; after++)
         {
@@ -84,7 +84,7 @@ public sealed class SalvageTests
     }
 
     [Fact]
-    public void Who_heard_of_the_decision_tells_the_others_until_the_epoch_ends()
+    public void A_replica_repeats_the_salvage_decision_until_the_epoch_ends()
     {
         var cluster = Start("chained", 4);
         foreach (var replica in cluster.Replicas.Skip(1))
@@ -100,7 +100,7 @@ public sealed class SalvageTests
     }
 
     [Fact]
-    public void The_only_one_that_was_told_of_the_decision_dies_after_it_has_told_one_other()
+    public void A_salvage_completes_if_its_only_recipient_dies_after_telling_one_peer()
     {
         var cluster = Start("chained", 4);
         foreach (var replica in cluster.Replicas.Skip(1))
@@ -120,7 +120,7 @@ public sealed class SalvageTests
     /// </summary>
     [Theory]
     [MemberData(nameof(Clusters))]
-    public void A_command_comes_at_the_moment_of_a_decision_that_nobody_needs_any_more(string protocol, int replicas)
+    public void A_command_concurrent_with_an_unnecessary_salvage_is_executed(string protocol, int replicas)
     {
         for (var seed = 0; seed < 40; seed++)
         {
@@ -143,7 +143,7 @@ public sealed class SalvageTests
     /// Two of nine replicas lose their disks, and a third one, which is down, has executed a block that no other has committed.
     /// </summary>
     [Fact]
-    public void What_an_absent_replica_has_executed_in_one_round_stays_when_enough_others_voted_for_it()
+    public void A_block_that_an_absent_replica_executed_in_one_round_is_kept_when_enough_others_voted_for_it()
     {
         var ahead = 0;
         for (var seed = 0; seed < 20; seed++)
@@ -184,7 +184,7 @@ public sealed class SalvageTests
     /// </summary>
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void What_the_only_whole_disk_has_executed_stays_and_the_chain_goes_on_without_the_absent_one(string protocol)
+    public void Blocks_executed_on_the_only_intact_disk_are_kept_and_the_chain_continues_without_the_absent_replica(string protocol)
     {
         for (var run = 0; run < 120; run++)
         {
@@ -222,7 +222,7 @@ public sealed class SalvageTests
 
     /// <summary>The leader after the decision is Byzantine: it extends the named block, though a quorum voted for a later one.</summary>
     [Fact]
-    public void Who_voted_for_a_later_block_than_operators_name_votes_for_no_other_one()
+    public void A_replica_that_voted_for_a_later_block_than_the_salvage_names_votes_for_no_other()
     {
         var cluster = Start("fast", 9);
         var (committee, all, traitor) = (cluster.Keys.Committee, cluster.Replicas, new ReplicaId(0));

@@ -15,7 +15,7 @@ public class ShrinkingTests
     public void A_cluster_that_never_votes_is_found_and_shrunk_too() => AssertShrinks("never votes");
 
     [Fact]
-    public void What_did_not_break_cannot_be_shrunk() =>
+    public void A_run_without_a_violation_cannot_be_shrunk() =>
         Assert.Throws<ArgumentException>(() => Shrinking.Shrink(World.Run(Planner.Draw(1, new WorldSpec { Faults = [] }))));
 
     private static void AssertShrinks(string mistake)

@@ -17,7 +17,7 @@ public class SignerTests
     [Theory]
     [Trait("Run", "long")]
     [MemberData(nameof(Protocols))]
-    public void A_signer_refuses_nothing_in_more_worlds(string protocol) => AssertRefusesNothing(protocol, 11, 40);
+    public void A_signer_refuses_nothing_in_more_simulation_runs(string protocol) => AssertRefusesNothing(protocol, 11, 40);
 
     [Theory]
     [MemberData(nameof(Protocols))]
@@ -26,7 +26,7 @@ public class SignerTests
     [Theory]
     [Trait("Run", "long")]
     [MemberData(nameof(Protocols))]
-    public void With_signers_a_cluster_is_safe_and_live_in_more_worlds(string protocol) => AssertHolds(protocol, 21, 100);
+    public void With_signers_a_cluster_is_safe_and_live_in_more_simulation_runs(string protocol) => AssertHolds(protocol, 21, 100);
 
     private static void AssertHolds(string protocol, int first, int last) =>
         Assert.Empty(new SeedRange(new WorldSpec { Protocol = protocol, Signers = true }, first, last).Run().Violations);

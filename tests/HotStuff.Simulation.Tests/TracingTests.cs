@@ -25,7 +25,7 @@ public class TracingTests
     }
 
     [Fact]
-    public void A_view_change_shows_complaints_and_the_way_out()
+    public void A_view_change_shows_complaints_and_the_timeout_certificate()
     {
         foreach (var protocol in ProtocolRules.Names)
         {

@@ -7,7 +7,7 @@ namespace HotStuff.Simulation.Tests;
 public class TroubleTests
 {
     [Fact]
-    public void A_laggard_catches_up_with_a_cluster_that_rests()
+    public void A_laggard_catches_up_with_an_idle_cluster()
     {
         var cluster = Started(4);
         var laggard = cluster.Replicas[3];
@@ -26,7 +26,7 @@ public class TroubleTests
     [Theory]
     [InlineData(4)]
     [InlineData(7)]
-    public void A_leader_that_died_while_all_rested_is_replaced_when_the_next_command_comes(int size)
+    public void A_leader_that_died_while_all_were_idle_is_replaced_when_the_next_command_comes(int size)
     {
         var cluster = Started(size);
         cluster.Submit(new ReplicaId(0), Commands(client: 1, first: 1));
@@ -55,7 +55,7 @@ public class TroubleTests
     }
 
     [Fact]
-    public void When_the_next_leader_takes_no_complaints_a_later_leader_shows_the_way()
+    public void When_the_next_leader_takes_no_complaints_a_later_leader_sends_the_timeout_certificate()
     {
         var cluster = Started(4);
         var shown = new HashSet<ReplicaId>();
@@ -123,7 +123,7 @@ public class TroubleTests
     }
 
     [Fact]
-    public void With_the_most_dead_leaders_apart_from_each_other_back_off_does_not_grow_for_ever()
+    public void With_the_most_dead_leaders_apart_from_each_other_back_off_does_not_grow_without_bound()
     {
         // Of seven leaders 1 and 4 are dead: two views of a round time out, and only one run of views is long enough to commit.
         var cluster = Started(7);
@@ -145,7 +145,7 @@ public class TroubleTests
     }
 
     [Fact]
-    public void A_block_that_lost_with_commands_that_nobody_else_knows_does_not_keep_the_cluster_from_resting()
+    public void An_abandoned_block_with_otherwise_unknown_commands_does_not_keep_the_cluster_from_idling()
     {
         var cluster = Started(4);
         var leader = cluster.Replicas[1];

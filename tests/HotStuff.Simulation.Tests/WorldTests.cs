@@ -25,12 +25,12 @@ public class WorldTests(ITestOutputHelper output)
     [InlineData("hotstuff2", 7, 50)]
     [InlineData("basic", 7, 50)]
     [InlineData("chained", 10, 30)]
-    public void Whatever_goes_wrong_it_is_safe_and_live_once_the_network_is_calm(string protocol, int replicas, int seeds) =>
+    public void Whatever_goes_wrong_the_cluster_is_safe_and_live_once_the_network_is_calm(string protocol, int replicas, int seeds) =>
         AssertHolds(protocol, replicas, seeds);
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void Everything_that_may_go_wrong_does_in_a_range_of_seeds_and_breaks_nothing(string protocol)
+    public void Every_kind_of_fault_occurs_in_a_range_of_seeds_and_breaks_nothing(string protocol)
     {
         var counters = AssertHolds(protocol, 4, 100);
 
@@ -73,7 +73,7 @@ public class WorldTests(ITestOutputHelper output)
     [InlineData("fast", 9, 51116)]
     [InlineData("basic", 4, 21811)]
     [InlineData("basic", 4, 28265)]
-    public void Seeds_that_long_runs_found_end_well(string protocol, int replicas, int seed)
+    public void Regression_seeds_from_long_runs_pass(string protocol, int replicas, int seed)
     {
         // Kinds of faults that were added later would change the runs of these seeds.
         var spec = new WorldSpec { Protocol = protocol, Replicas = replicas, Faults = [.. FaultKinds.Names.Take(12)] };
@@ -91,7 +91,7 @@ public class WorldTests(ITestOutputHelper output)
     [InlineData(28936, 4)] // A replica begins an epoch after its first votes.
     [InlineData(26984, 9)] // All lose their power after voting for a block whose parent came late.
     [InlineData(98351, 4)] // A Byzantine leader extends its blocks from the future while another replica recovers.
-    public void The_one_round_protocol_holds_in_worlds_that_once_broke_it(int seed, int replicas) =>
+    public void The_one_round_protocol_holds_in_runs_that_once_broke_it(int seed, int replicas) =>
         Assert.Null(World.Run(Planner.Draw((ulong)seed, new WorldSpec { Protocol = "fast", Replicas = replicas })).Violation);
 
     [Fact]
@@ -120,7 +120,7 @@ public class WorldTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_world_is_the_same_whether_it_is_traced_or_not()
+    public void A_run_is_the_same_whether_it_is_traced_or_not()
     {
         for (var seed = 1UL; seed <= 20; seed++)
         {
@@ -139,7 +139,7 @@ public class WorldTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void What_a_replica_throws_is_a_violation()
+    public void An_exception_in_a_replica_is_a_violation()
     {
         var result = World.Run(Planner.Draw(1, new WorldSpec { Faults = [], Rules = () => new Mistaken(new ChainedRules()) { MayVoteFor = (_, _, _) => throw new InvalidOperationException("mistaken") } }));
 

@@ -37,7 +37,7 @@ public class BehaviourEffectTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void What_is_forged_reaches_verification_and_is_refused_for_every_reason_there_is(string protocol)
+    public void Forged_messages_reach_verification_and_are_rejected_for_every_reason(string protocol)
     {
         var refused = new Dictionary<Refusal, int>();
         Watch("forge", protocol, run => run.Refused += (reason, count) => refused[reason] = refused.GetValueOrDefault(reason) + count);
@@ -65,7 +65,7 @@ public class BehaviourEffectTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void A_double_voter_says_what_its_own_words_forbid(string protocol)
+    public void A_double_voter_sends_votes_that_contradict_its_earlier_messages(string protocol)
     {
         var (forbidden, noticed) = (0, 0);
         Watch("double-vote", protocol, run =>
@@ -89,7 +89,7 @@ public class BehaviourEffectTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void Who_withholds_votes_says_none_also_not_in_its_complaints(string protocol)
+    public void A_vote_withholder_sends_no_votes_even_in_its_complaints(string protocol)
     {
         var (votes, complaints) = (0, 0);
         Watch("withhold-votes", protocol, run => run.Says += (_, message) =>
@@ -104,7 +104,7 @@ public class BehaviourEffectTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void Who_withholds_certificates_makes_none_of_the_votes_that_it_collects_and_views_time_out(string protocol)
+    public void A_certificate_withholder_forms_no_certificates_and_views_time_out(string protocol)
     {
         var (formed, timeouts) = (0, 0L);
         Watch("withhold-certificates", protocol, run =>
@@ -221,7 +221,7 @@ public class BehaviourEffectTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void A_replayer_says_what_others_said_in_views_long_past_and_forwards_what_was_ordered(string protocol)
+    public void A_replayer_resends_old_messages_of_others_and_forwards_ordered_commands(string protocol)
     {
         var (inOtherNames, forwarded, late) = (0, 0, 0);
         Watch("replay", protocol, run =>

@@ -25,7 +25,7 @@ public class BehaviourTests
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void As_many_as_may_be_Byzantine_misbehave_and_break_nothing_and_stop_nobody(string behaviour, string protocol, int size)
+    public void The_maximum_number_of_Byzantine_replicas_breaks_neither_safety_nor_liveness(string behaviour, string protocol, int size)
     {
         var acts = 0L;
         Parallel.For(1, Seeds + 1, seed =>

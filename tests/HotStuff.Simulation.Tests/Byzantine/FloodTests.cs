@@ -25,7 +25,7 @@ public class FloodTests
     [Theory]
     [Trait("Run", "long")]
     [MemberData(nameof(Protocols))]
-    public void Of_two_flooders_among_seven_it_does_not_feel_more(string protocol) => AssertServed(protocol, 7);
+    public void A_client_is_still_served_with_two_flooders_among_seven(string protocol) => AssertServed(protocol, 7);
 
     private static void AssertServed(string protocol, int replicas)
     {

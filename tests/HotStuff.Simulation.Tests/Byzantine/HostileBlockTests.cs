@@ -6,7 +6,7 @@ namespace HotStuff.Simulation.Tests;
 public class HostileBlockTests
 {
     [Fact]
-    public void A_block_that_suspends_everybody_is_refused_and_asked_nothing_when_commands_come()
+    public void A_block_that_suspends_everybody_is_rejected_and_later_commands_still_commit()
     {
         var cluster = new SimulatedCluster(4, leaders: committee => new Reputation(committee));
         _ = new Invariants(cluster);

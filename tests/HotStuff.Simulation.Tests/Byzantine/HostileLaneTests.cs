@@ -14,7 +14,7 @@ public class HostileLaneTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void A_replica_cannot_hold_back_a_batch_of_another_gateway_by_putting_it_into_its_own_lane(string protocol)
+    public void A_replica_cannot_delay_a_batch_of_another_gateway_by_putting_it_into_its_own_lane(string protocol)
     {
         var run = new DefaultCluster(protocol, delayMs: 1);
         var usual = run.WorstHonestLatency();
@@ -33,7 +33,7 @@ public class HostileLaneTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void A_lane_number_that_no_proposal_can_refer_to_stops_nobody(string protocol)
+    public void A_lane_number_that_no_proposal_can_refer_to_delays_no_command(string protocol)
     {
         var run = new DefaultCluster(protocol, delayMs: 1);
         var usual = run.WorstHonestLatency();

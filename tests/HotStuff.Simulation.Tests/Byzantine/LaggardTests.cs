@@ -12,7 +12,7 @@ public class LaggardTests
     private ChainId Chain => _cluster.Keys.Committee.Chain;
 
     [Fact]
-    public void Who_complains_with_a_certificate_of_an_earlier_phase_is_answered_with_that_of_the_later_one()
+    public void A_complaint_with_a_certificate_of_an_earlier_phase_is_answered_with_the_later_certificate()
     {
         // The laggard left view 1 with a timeout certificate, and knows that its block is pre-committed; replica 0 knows that it is committed.
         var block = Block.Create(Chain, Epoch.Genesis, new View(1), new Height(1), new ReplicaId(1), Block.GenesisCertificate(Chain), []);
@@ -37,7 +37,7 @@ public class LaggardTests
     /// proposes to only some replicas leaves one behind, which stays behind unless the others, who know of the commit, run their timers.
     /// </summary>
     [Fact]
-    public void A_complaint_wakes_those_who_rest_on_what_the_chain_does_not_prove() => new ByzantineRun("selective", "chained", 4, seed: 61).Run();
+    public void A_complaint_wakes_idle_replicas_that_know_a_hidden_commit() => new ByzantineRun("selective", "chained", 4, seed: 61).Run();
 
     private QuorumCertificate Certificate(VoteStatement statement) => new(statement, Combined(SignedBytes.Vote(Chain, statement)));
 

@@ -63,7 +63,7 @@ public class LinearizabilityTests
     }
 
     [Fact]
-    public void What_was_under_way_beside_an_impossible_answer_is_named()
+    public void The_operations_in_flight_during_an_impossible_response_are_named()
     {
         var unanswered = Put(2, null, "c");
         var beside = Put(4, 9, "b");
@@ -79,7 +79,7 @@ public class LinearizabilityTests
     }
 
     [Fact]
-    public void More_operations_under_way_than_can_be_told_apart_are_an_error_and_no_verdict()
+    public void Too_many_operations_in_flight_throw_instead_of_giving_a_verdict()
     {
         var many = Enumerable.Range(0, LinearizabilityChecker.MaxUnderWay + 1).Select(i => Put(i, null, "a")).ToList();
 
@@ -185,7 +185,7 @@ public class LinearizabilityTests
     }
 
     [Fact]
-    public void Whatever_a_service_answered_that_runs_each_command_between_its_call_and_its_answer_is_accepted_and_a_changed_answer_is_not()
+    public void Any_linearizable_history_is_accepted_and_one_with_a_changed_response_is_not()
     {
         Gen.Select(Gen.Int[1, 4], Gen.Int[1, 4], Gen.Bool).Array[1, 60].Sample(steps =>
         {

@@ -16,7 +16,7 @@ public sealed class RecordedRunTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void The_model_has_all_steps_of_a_run_whatever_order_the_files_come_in(string protocol)
+    public void The_model_accepts_all_steps_of_a_run_in_any_order_of_the_files(string protocol)
     {
         var files = Record(protocol);
         var run = RecordedRun.Replay(files);
@@ -27,13 +27,13 @@ public sealed class RecordedRunTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void The_model_has_the_steps_of_a_replica_that_was_killed_before_it_recorded_its_last_write(string protocol) =>
+    public void The_model_accepts_the_steps_of_a_replica_that_was_killed_before_it_recorded_its_last_write(string protocol) =>
         AssertHasSteps(protocol, apart: 1);
 
     [Theory]
     [Trait("Run", "long")]
     [MemberData(nameof(Protocols))]
-    public void The_model_has_these_steps_whenever_it_was_killed(string protocol) => AssertHasSteps(protocol, apart: 0.1);
+    public void The_model_accepts_the_steps_of_a_replica_killed_at_any_time(string protocol) => AssertHasSteps(protocol, apart: 0.1);
 
     private void AssertHasSteps(string protocol, double apart)
     {
@@ -89,10 +89,10 @@ public sealed class RecordedRunTests : IDisposable
     [InlineData("""{"step":"committed","epoch":"0","blocks":["ab"]}""")]
     [InlineData("""{"step":"complained","epoch":0,"view":{}}""")]
     [InlineData("""{"step":"answered","epoch":0,"to":99999999999}""")]
-    public void What_is_no_step_is_read_as_none(string line) => Assert.Null(SafetyStepText.TryDecode(line));
+    public void An_invalid_line_decodes_to_no_step(string line) => Assert.Null(SafetyStepText.TryDecode(line));
 
     [Fact]
-    public void Half_a_line_is_what_a_killed_replica_leaves_before_its_next_start()
+    public void A_partial_line_is_accepted_only_where_a_kill_can_leave_it()
     {
         var files = Record("chained");
         var steps = RecordedRun.Replay(files).Steps;

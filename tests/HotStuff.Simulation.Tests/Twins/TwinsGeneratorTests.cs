@@ -71,7 +71,7 @@ public class TwinsGeneratorTests
     [InlineData("4/0 1@00'123|")]
     [InlineData("4/0 1@00'1||23")]
     [InlineData("4/0 1@00'123@")]
-    public void What_is_no_scenario_is_refused(string text) => Assert.Throws<FormatException>(() => TwinsScenario.Parse(text));
+    public void An_invalid_scenario_is_rejected(string text) => Assert.Throws<FormatException>(() => TwinsScenario.Parse(text));
 
     /// <summary>All renamings of the scenario, as texts in which the sides are ordered by their first nodes.</summary>
     private static IEnumerable<string> Renamed(TwinsScenario scenario)
