@@ -40,7 +40,7 @@ public sealed class ChangedLimitsTests
     }
 
     [Fact]
-    public void A_replica_restored_from_a_snapshot_of_any_epoch_goes_on_like_the_others() =>
+    public void A_replica_restored_from_a_snapshot_of_any_epoch_continues_like_the_others() =>
         Gen.Select(Steps, Limits.Array[60], Gen.Int[0, 59]).Sample(
             (steps, limits, cut) =>
             {

@@ -32,7 +32,7 @@ public sealed class ClientRightsTests
     }
 
     [Fact]
-    public void With_a_grant_it_can_do_what_the_grant_says()
+    public void With_a_grant_a_client_has_the_granted_rights()
     {
         Assert.Null(Denial(Use(Grant(ClientRights.Read | ClientRights.Write))));
         Assert.Null(Denial(Put("a")));
@@ -42,7 +42,7 @@ public sealed class ClientRightsTests
     }
 
     [Fact]
-    public void Who_may_only_read_cannot_write_and_the_other_way_round()
+    public void Read_rights_do_not_allow_writes_and_write_rights_do_not_allow_reads()
     {
         Assert.Null(Denial(Use(Grant(ClientRights.Read))));
         Assert.Equal("alice may not write", Denial(Put("a")));
@@ -104,7 +104,7 @@ public sealed class ClientRightsTests
     }
 
     [Fact]
-    public void A_grant_is_of_no_use_to_who_has_not_its_key_or_not_its_authority()
+    public void A_grant_is_useless_without_its_key_or_a_valid_authority()
     {
         var grant = Grant(ClientRights.Write);
         Assert.Equal(
@@ -127,7 +127,7 @@ public sealed class ClientRightsTests
     }
 
     [Fact]
-    public void Who_administers_takes_rights_away_for_ever()
+    public void An_administrator_revokes_rights_permanently()
     {
         Assert.Null(Denial(Use(Grant(ClientRights.Administer, key: Bob, name: "bob"), Bob, session: 2), session: 2));
         var alice = Use(Grant(ClientRights.Write));
@@ -174,7 +174,7 @@ public sealed class ClientRightsTests
     }
 
     [Fact]
-    public void One_block_takes_so_many_grants_that_they_do_not_hold_it_up()
+    public void A_block_accepts_a_limited_number_of_grants()
     {
         var use = Use(Grant(ClientRights.Write));
         var segment = Make.Segment(1, 1, 300, _ => use);

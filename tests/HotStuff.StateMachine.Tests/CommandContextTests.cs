@@ -24,7 +24,7 @@ public sealed class CommandContextTests
     }
 
     [Fact]
-    public void Random_bytes_are_the_same_for_the_same_command_and_others_for_every_other()
+    public void Random_bytes_are_deterministic_and_differ_between_commands()
     {
         var context = new CommandContext { Block = new BlockId(Digest.Of("a"u8)), Position = 3 };
         Assert.Equal(Random(context), Random(context with { Client = Make.Client(4) }));

@@ -43,7 +43,7 @@ public sealed class EntryTreeTests
     }
 
     [Fact]
-    public void A_path_leads_nowhere_else()
+    public void A_modified_Merkle_path_does_not_give_the_root()
     {
         var (tree, open) = Build(Store(100));
         var entry = tree.Prove(KeyOf(99), open)[0];

@@ -49,7 +49,7 @@ public sealed class ExactlyOnceTests
             iter: 200);
 
     [Fact]
-    public void A_replica_restored_from_a_snapshot_goes_on_like_the_others() =>
+    public void A_replica_restored_from_a_snapshot_continues_like_the_others() =>
         Gen.Select(Segments, Gen.Int[0, 60], Gen.Int[1, 3]).Sample(
             (drawn, cut, sessions) =>
             {

@@ -38,7 +38,7 @@ public sealed class ExpiredSessionTests
     }
 
     [Fact]
-    public void What_was_forgotten_stays_so_after_a_snapshot()
+    public void Evicted_sessions_stay_expired_after_a_snapshot()
     {
         for (var client = 1; client <= 4; client++)
             Run(Client(client, birth: 5), 1, height: 10);
@@ -52,7 +52,7 @@ public sealed class ExpiredSessionTests
     }
 
     [Fact]
-    public void Results_say_what_ran_and_where_also_when_they_come_again()
+    public void Results_name_the_executed_commands_and_height_also_on_a_retry()
     {
         var segment = Segment(Client(1), 1, "a", "b");
         var expected = new Execution(new Height(7), segment.BodyDigest);
@@ -63,7 +63,7 @@ public sealed class ExpiredSessionTests
     }
 
     [Fact]
-    public void Results_that_are_forgotten_do_not_say_what_ran()
+    public void Forgotten_results_do_not_name_the_executed_commands()
     {
         _table.Execute(Segment(Client(1), 1, "a"), _machine, new Height(7));
         for (var sequence = 2; sequence <= 6; sequence++)
@@ -76,7 +76,7 @@ public sealed class ExpiredSessionTests
     }
 
     [Fact]
-    public void Other_commands_under_the_same_numbers_do_not_run_and_do_not_pass_for_those_that_did()
+    public void Different_commands_with_used_sequence_numbers_neither_run_nor_pass_for_the_executed_ones()
     {
         var first = _table.Execute(Segment(Client(1), 1, "a", "b"), _machine, new Height(7));
 
@@ -86,7 +86,7 @@ public sealed class ExpiredSessionTests
     }
 
     [Fact]
-    public void A_table_of_a_chain_whose_clients_do_not_sign_is_written_as_ever()
+    public void A_table_of_a_chain_whose_clients_do_not_sign_has_a_stable_encoding()
     {
         var table = new ClientTable(new ProtocolLimits());
         table.Execute(Make.Segment(1, 1, 1), _machine);

@@ -87,7 +87,7 @@ public sealed class ForgedTableTests
     }
 
     [Fact]
-    public void Numbers_of_things_that_are_not_there_are_refused()
+    public void Counts_that_do_not_match_the_data_are_rejected()
     {
         byte[] Claims(int sessions, int kept) => [.. Ninth, 1, .. Int32(sessions), .. Int32(kept), .. Client, 1, 0, 0, 0, 0];
         new ReplicatedState(new KeyValueStore(), Limits).Restore(Claims(1, 0), Make.Chain);

@@ -46,7 +46,7 @@ public sealed class KeyValueChangesTests
     }
 
     [Fact]
-    public void As_a_command_the_query_stays_malformed_as_in_earlier_releases() =>
+    public void As_a_command_the_change_query_stays_malformed_for_compatibility() =>
         Assert.Equal([(byte)KeyValueStatus.BadCommand], Apply(1, Query("a", 0, 1)));
 
     [Fact]

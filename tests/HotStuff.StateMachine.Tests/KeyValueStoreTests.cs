@@ -152,7 +152,7 @@ public sealed class KeyValueStoreTests
     }
 
     [Fact]
-    public void A_scan_is_bounded_in_bytes_and_goes_on_where_it_was_cut()
+    public void A_scan_is_bounded_in_bytes_and_continues_where_it_was_cut()
     {
         for (var i = 0; i < 20; i++)
             Apply(KeyValueCommand.Put([(byte)i], new byte[10_000]));

@@ -54,7 +54,7 @@ public sealed class ReadingCostTests
     }
 
     [Fact]
-    public void Chains_whose_clients_do_not_sign_remember_what_they_always_did()
+    public void Chains_whose_clients_do_not_sign_keep_the_same_results_as_data_format_1()
     {
         // The results that a replica of data format 1 remembers: as many as fit a block, in order, regardless of the results in between.
         var limits = new ProtocolLimits { MaxBlockBytes = 100 * 1024 };

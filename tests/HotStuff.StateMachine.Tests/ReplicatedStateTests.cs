@@ -54,7 +54,7 @@ public sealed class ReplicatedStateTests
     /// above the change.
     /// </summary>
     [Fact]
-    public void A_change_after_which_the_epoch_goes_on_is_executed_as_the_command_that_it_was_for_a_quorum()
+    public void An_epoch_change_with_more_commands_above_it_is_executed_as_an_ordinary_command()
     {
         var change = EpochChange.Create(new Epoch(1), KeyValueCommand.Put("a"u8, "x"u8));
         var (state, first) = (NewState(), NewState());
@@ -90,7 +90,7 @@ public sealed class ReplicatedStateTests
     }
 
     [Fact]
-    public void The_digest_tells_apart_what_ran_even_when_the_entries_are_the_same()
+    public void The_digest_reflects_the_executed_commands_even_when_the_entries_are_the_same()
     {
         var one = NewState();
         var other = NewState();
@@ -137,7 +137,7 @@ public sealed class ReplicatedStateTests
         Assert.Throws<InvalidDataException>(() => NewState().Restore([2, 0, 0, 0, 3, 1, 2, 3], Make.Chain));
 
     [Fact]
-    public void Snapshots_are_due_at_the_same_heights_and_equal_byte_for_byte_whoever_was_restored_and_whenever() =>
+    public void Snapshots_are_due_at_the_same_heights_and_equal_byte_for_byte_regardless_of_restores() =>
         Gen.Select(Gen.Int[0, 6].Array[20, 120], Gen.Int[0, 200], Gen.Bool).Sample(
             (sizes, restart, blocksOnly) =>
             {
@@ -177,7 +177,7 @@ public sealed class ReplicatedStateTests
             iter: 200);
 
     [Fact]
-    public void A_damaged_snapshot_is_refused_or_read_as_what_it_says_and_never_half_of_it()
+    public void A_damaged_snapshot_is_rejected_or_restored_exactly_and_never_in_part()
     {
         // Each state has one encoding: an accepted snapshot is written back byte for byte, and a rejected one changes nothing.
         var good = Make.Snapshot(Busy().Snapshot);

@@ -56,7 +56,7 @@ public sealed class SegmentResultsTests
             (count, bytes) => Read(count, bytes) is not { } results || Make.List(results).Count == count, iter: 20_000);
 
     [Fact]
-    public void What_is_signed_depends_on_every_part()
+    public void The_signed_digest_depends_on_every_part()
     {
         SegmentResults[] batch = [Read(3, Three)!, Read(1, [0, 0], first: 8)!];
         SegmentResults[][] others =

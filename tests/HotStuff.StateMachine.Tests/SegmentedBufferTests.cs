@@ -9,7 +9,7 @@ public sealed class SegmentedBufferTests
     public void Nothing_written_is_an_empty_sequence() => Assert.True(new SegmentedBuffer().Written.IsEmpty);
 
     [Fact]
-    public void What_is_written_in_pieces_of_any_size_is_what_is_there() =>
+    public void Pieces_of_any_size_are_read_back_unchanged() =>
         Gen.Int[0, 700_000].Array[1, 12].Sample(
             sizes =>
             {
@@ -30,7 +30,7 @@ public sealed class SegmentedBufferTests
             iter: 30);
 
     [Fact]
-    public void Much_is_held_in_many_segments_and_copied_never()
+    public void Large_content_spans_many_segments_and_is_never_copied()
     {
         var buffer = new SegmentedBuffer();
         var first = buffer.GetMemory(1);
@@ -48,7 +48,7 @@ public sealed class SegmentedBufferTests
     }
 
     [Fact]
-    public void Advancing_past_what_was_given_is_refused()
+    public void Advancing_past_the_returned_span_is_refused()
     {
         var buffer = new SegmentedBuffer();
         Assert.Throws<ArgumentOutOfRangeException>(() => buffer.Advance(1));

@@ -15,7 +15,7 @@ public sealed class StateSnapshotTests
         Gen.Const((byte[]?)null));
 
     [Fact]
-    public void What_is_written_while_commands_are_applied_is_the_state_at_the_begin() =>
+    public void A_snapshot_written_during_later_commands_has_the_state_of_its_start() =>
         Gen.Select(Step.Array[0, 60], Step.Array[0, 60], Gen.Int[1, 20]).Sample(
             (before, during, size) =>
             {

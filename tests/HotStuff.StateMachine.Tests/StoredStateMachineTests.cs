@@ -67,7 +67,7 @@ public sealed class StoredStateMachineTests
     });
 
     [Fact]
-    public void A_scan_goes_on_above_its_last_key_whatever_changes_or_scans_meanwhile() => _machine.Command(state =>
+    public void A_scan_continues_above_its_last_key_whatever_changes_or_scans_meanwhile() => _machine.Command(state =>
     {
         var seen = new List<string>();
         foreach (var (key, _) in state.Scan([], []))
@@ -102,7 +102,7 @@ public sealed class StoredStateMachineTests
     }
 
     [Fact]
-    public void Its_snapshot_is_that_of_a_key_value_store_with_the_same_entries()
+    public void The_snapshot_equals_that_of_a_key_value_store_with_the_same_entries()
     {
         var store = new KeyValueStore();
         store.Restore(Make.Snapshot(_machine.Snapshot));
