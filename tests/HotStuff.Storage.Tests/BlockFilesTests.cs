@@ -45,7 +45,7 @@ public sealed class BlockFilesTests : IDisposable
     }
 
     [Fact]
-    public void A_chain_that_releases_can_run_has_no_files()
+    public void A_chain_without_batch_digests_has_no_block_files()
     {
         using var store = RocksDbStore.Open(_data, Chain, Limits, Durability.Fsync);
         Vote(store, After(Genesis, 2, Large));
@@ -54,7 +54,7 @@ public sealed class BlockFilesTests : IDisposable
     }
 
     [Fact]
-    public void Small_blocks_and_writes_without_a_flush_use_no_file()
+    public void Small_blocks_and_writes_without_an_fsync_use_no_file()
     {
         using var store = Open();
         var small = After(Genesis, 2);

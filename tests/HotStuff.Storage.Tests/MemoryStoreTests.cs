@@ -37,7 +37,7 @@ public sealed class MemoryStoreTests : ReplicaStoreContract
     }
 
     [Fact]
-    public void It_is_what_memory_durability_opens_without_a_directory()
+    public void Memory_durability_opens_a_memory_store_without_a_directory()
     {
         using var store = ReplicaStores.Open(null, Durability.Memory, Chain, Limits);
         Assert.IsType<MemoryStore>(store);

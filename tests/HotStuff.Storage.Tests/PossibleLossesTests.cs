@@ -21,7 +21,7 @@ public sealed class PossibleLossesTests(ITestOutputHelper output) : IDisposable
 
     [StraceFact]
     [Trait("Run", "long")]
-    public void A_store_opens_with_the_last_flushed_vote_whatever_a_loss_of_power_leaves() =>
+    public void A_store_opens_with_the_last_synced_vote_whatever_a_loss_of_power_leaves() =>
         LoseAgainAndAgain("vote", seed: 2, starts: 9, losses: 15);
 
     [StraceFact]

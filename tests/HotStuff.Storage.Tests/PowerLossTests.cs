@@ -23,7 +23,7 @@ public sealed class PowerLossTests(ITestOutputHelper output) : IDisposable
     [Trait("Run", "long")]
     [InlineData(3)]
     [InlineData(1_500)]
-    public Task The_first_votes_and_those_after_the_file_of_the_latest_batches_has_begun_again_are_there_too(int lines) => VoteAsync(lines);
+    public Task The_first_votes_survive_and_so_do_those_after_the_vote_log_wraps_around(int lines) => VoteAsync(lines);
 
     private async Task VoteAsync(int lines)
     {

@@ -31,7 +31,7 @@ public sealed class RocksDbStoreOfFormat1Tests() : RocksDbStoreTests(Durability.
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_damaged_length_or_a_missing_end_in_the_log_does_not_pass_for_what_a_crash_left_unfinished(bool cut)
+    public void A_damaged_length_or_a_missing_end_in_the_log_is_not_mistaken_for_a_torn_write(bool cut)
     {
         Store.Persist(RecordOf(Genesis));
         var second = (int)new FileInfo(LogFile()).Length;

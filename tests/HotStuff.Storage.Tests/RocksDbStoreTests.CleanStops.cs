@@ -49,7 +49,7 @@ public abstract partial class RocksDbStoreTests
     }
 
     [Fact]
-    public void A_copy_of_a_store_that_was_stopped_cleanly_is_none_though_it_has_the_times_of_the_original()
+    public void A_copy_of_a_cleanly_stopped_store_is_not_clean_even_with_the_original_timestamps()
     {
         StopCleanly();
         var copy = CopyData("copy");

@@ -43,7 +43,7 @@ public abstract partial class RocksDbStoreTests
     }
 
     [Fact]
-    public void A_store_that_does_not_say_whose_it_is_belongs_to_whoever_opens_it_first()
+    public void A_store_without_a_replica_id_belongs_to_the_first_replica_that_opens_it()
     {
         ReplicaStores.Open(Data, durability, Chain, Limits).Dispose();
         ReplicaStores.Open(Data, durability, Chain, new ReplicaId(2), Limits).Dispose();

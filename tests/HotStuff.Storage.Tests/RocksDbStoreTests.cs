@@ -7,10 +7,10 @@ namespace HotStuff.Storage.Tests;
 public sealed class RocksDbStoreWithoutFsyncTests() : RocksDbStoreTests(Durability.Os)
 {
     [Fact]
-    public void The_directory_is_smaller_than_what_was_written_and_pruned() => WriteAndPrune(rounds: 75);
+    public void The_directory_is_smaller_than_the_data_written_and_pruned() => WriteAndPrune(rounds: 75);
 
     [Fact]
-    public void A_store_that_is_put_back_while_its_file_was_written_last_after_many_records_is_refused()
+    public void A_restored_copy_is_rejected_by_a_generation_file_that_was_updated_while_the_store_was_open()
     {
         Store.Persist(RecordOf(Genesis));
         Close();
@@ -38,7 +38,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
     protected override void CleanUp() => _directory.Delete(recursive: true);
 
     [Fact]
-    public void What_was_pruned_restarted_and_testified_is_so_after_a_restart_too()
+    public void Pruning_checkpoint_restarts_and_evidence_survive_reopening()
     {
         var blocks = After(Genesis, 12);
         Store.Commit(blocks[..6]);
@@ -76,7 +76,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
     }
 
     [Fact]
-    public void What_was_written_in_an_epoch_with_larger_blocks_is_read_in_one_with_smaller_ones()
+    public void Data_of_an_epoch_with_larger_blocks_is_readable_in_one_with_smaller_blocks()
     {
         Store.Commit([Child(Genesis, 1, size: 50_000)]);
         var contents = new byte[300_000];
@@ -92,7 +92,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
 
     [Fact]
     [Trait("Run", "long")]
-    public async Task What_is_kept_is_not_written_again_when_what_is_older_is_pruned()
+    public async Task Pruning_does_not_rewrite_the_retained_blocks()
     {
         const long Megabyte = 1_000_000;
         var tip = Commit(Genesis, 400);
@@ -124,7 +124,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
 
     [Fact]
     [Trait("Run", "long")]
-    public void The_directory_stays_as_small_as_what_is_kept() => WriteAndPrune(rounds: 150);
+    public void The_directory_size_stays_bounded_by_the_retained_data() => WriteAndPrune(rounds: 150);
 
     // Writes 2 MB each round, and keeps as much.
     private protected void WriteAndPrune(int rounds)

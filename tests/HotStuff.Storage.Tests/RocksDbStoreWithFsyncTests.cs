@@ -19,11 +19,11 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     private string Log => Path.GetFileName(LogFile());
 
     [Fact]
-    public void Everything_that_was_flushed_is_there_though_the_end_of_the_log_is_missing_or_damaged() => DamageEndsOfLog(times: 4);
+    public void Everything_that_was_synced_is_there_though_the_end_of_the_log_is_missing_or_damaged() => DamageEndsOfLog(times: 4);
 
     [Fact]
     [Trait("Run", "long")]
-    public void Everything_that_was_flushed_is_there_wherever_the_log_is_damaged() => DamageEndsOfLog(times: 30);
+    public void Everything_that_was_synced_is_there_wherever_the_log_is_damaged() => DamageEndsOfLog(times: 30);
 
     private void DamageEndsOfLog(int times)
     {
@@ -59,7 +59,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     }
 
     [Fact]
-    public void A_store_of_format_1_is_opened_and_stays_one_that_released_programs_can_open()
+    public void A_store_of_format_1_is_opened_and_stays_in_format_1()
     {
         CreateOfFormat1();
         Store.Persist(RecordOf(Genesis));
@@ -70,7 +70,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     }
 
     [Fact]
-    public void When_an_epoch_has_ended_released_programs_that_know_no_epochs_refuse_a_store_of_format_1()
+    public void A_store_of_format_1_is_upgraded_to_format_2_when_an_epoch_has_ended()
     {
         CreateOfFormat1();
         var change = EpochChange.Create(Epoch.Genesis.Next, new byte[] { 1 });
@@ -84,7 +84,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     }
 
     [Fact]
-    public void After_the_file_of_the_latest_batches_has_begun_again_everything_that_was_flushed_is_there_or_its_damage_is_noticed()
+    public void After_the_vote_log_wraps_around_synced_writes_survive_or_their_damage_is_noticed()
     {
         for (var view = 1; view <= Many; view++)
             Store.Persist(RecordOf(Child(Genesis, view)));
@@ -104,7 +104,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Large_blocks_are_flushed_with_the_log_whose_damage_is_refused(bool isCut)
+    public void Large_blocks_are_synced_with_the_log_whose_damage_is_refused(bool isCut)
     {
         foreach (var block in After(Genesis, 20, size: 100_000))
             Store.Persist(RecordOf(block), block);
@@ -143,7 +143,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     }
 
     [Fact]
-    public void What_was_flushed_is_there_after_a_first_start_that_was_interrupted()
+    public void Synced_writes_survive_after_an_interrupted_first_start()
     {
         Directory.CreateDirectory(Data);
         VoteLog.Create(Data);
@@ -207,7 +207,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     }
 
     [Fact]
-    public void A_flushed_entry_that_is_damaged_is_noticed_when_the_log_has_lost_it_too()
+    public void A_synced_entry_that_is_damaged_is_noticed_when_the_log_has_lost_it_too()
     {
         var beginning = LengthWhenOpened();
         for (var view = 1; view <= 5; view++)
@@ -228,7 +228,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     }
 
     [Fact]
-    public void Batches_of_another_store_are_no_entries()
+    public void Vote_log_entries_of_another_store_are_ignored()
     {
         Store.Persist(RecordOf(Child(Genesis, 1)));
         var entry = File.ReadAllBytes(Path.Combine(Data, Batches))[4096..8192];
@@ -249,7 +249,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
     }
 
     [Fact]
-    public void Whoever_removes_damaged_files_goes_on_without_what_was_only_there()
+    public void After_damaged_files_are_removed_the_store_continues_without_their_data()
     {
         var beginning = LengthWhenOpened();
         for (var view = 1; view <= 5; view++)

@@ -28,7 +28,7 @@ public abstract class SnapshotContract
     }
 
     [Fact]
-    public void A_snapshot_that_comes_in_bits_is_the_one_that_comes_at_once()
+    public void A_snapshot_written_in_pieces_equals_one_written_at_once()
     {
         var contents = Contents(1, 2500);
         var manifest = SnapshotManifest.Of(Blocks[4], new ReadOnlySequence<byte>(contents), 1024);

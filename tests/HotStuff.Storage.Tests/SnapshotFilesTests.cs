@@ -34,7 +34,7 @@ public sealed class SnapshotFilesTests(ITestOutputHelper output) : SnapshotContr
     }
 
     [Fact]
-    public void A_fetch_goes_on_after_a_restart_with_the_pieces_that_came_before()
+    public void A_fetch_resumes_after_a_restart_with_the_pieces_that_came_before()
     {
         var contents = Contents(3, 5000);
         var manifest = SnapshotManifest.Of(Blocks[7], new ReadOnlySequence<byte>(contents), 1024);
@@ -66,7 +66,7 @@ public sealed class SnapshotFilesTests(ITestOutputHelper output) : SnapshotContr
     }
 
     [Fact]
-    public void Another_fetch_begins_anew()
+    public void A_fetch_of_another_snapshot_starts_over()
     {
         var contents = Contents(3, 5000);
         var other = Contents(4, 4000);
@@ -98,7 +98,7 @@ public sealed class SnapshotFilesTests(ITestOutputHelper output) : SnapshotContr
     }
 
     [Fact]
-    public void A_crash_while_a_fetch_is_finished_leaves_all_of_it_fetched()
+    public void A_crash_while_a_fetch_is_being_completed_loses_no_piece()
     {
         var contents = Contents(3, 5000);
         var manifest = SnapshotManifest.Of(Blocks[7], new ReadOnlySequence<byte>(contents), 1024);
@@ -119,7 +119,7 @@ public sealed class SnapshotFilesTests(ITestOutputHelper output) : SnapshotContr
     }
 
     [Fact]
-    public void What_was_fetched_of_a_snapshot_that_is_pruned_is_given_up_unless_somebody_holds_it()
+    public void A_partial_download_of_a_pruned_snapshot_is_deleted_unless_it_is_open()
     {
         var manifest = SnapshotManifest.Of(Blocks[7], new ReadOnlySequence<byte>(Contents(3, 5000)), 1024);
         using (var partial = Store.Fetch(manifest, CertificateOf(manifest)))
@@ -180,7 +180,7 @@ public sealed class SnapshotFilesTests(ITestOutputHelper output) : SnapshotContr
             iter: 60);
 
     [Fact]
-    public void Whatever_happens_to_the_files_of_a_fetch_it_goes_on_and_ends_with_the_right_bytes() =>
+    public void Whatever_happens_to_the_files_of_a_fetch_it_resumes_and_ends_with_the_right_bytes() =>
         Gen.Select(Gen.Int[0, 1], Gen.Int[0, 100_000], Gen.Byte[1, 255], Gen.Bool, Gen.Int[0, 5]).Sample(
             (file, position, flip, cuts, came) =>
             {

@@ -5,7 +5,7 @@ namespace HotStuff.Storage.Tests;
 public sealed class BackgroundWorkTests
 {
     [Fact]
-    public void A_checkpoint_rests_three_times_as_long_as_it_works_but_only_while_commands_come()
+    public void A_checkpoint_pauses_three_times_as_long_as_it_works_but_only_while_commands_come()
     {
         var (time, rests) = (new ManualTime(), new List<double>());
         var pace = new CheckpointPace(time, rest => rests.Add(rest.TotalMilliseconds));
@@ -26,7 +26,7 @@ public sealed class BackgroundWorkTests
     }
 
     [Fact]
-    public void A_progress_of_any_length_comes_back_whole_after_a_longer_one()
+    public void A_progress_entry_of_any_length_round_trips_after_a_longer_one()
     {
         const int Piece = 256 * 1024;
         using var directory = new TemporaryDirectory();

@@ -28,7 +28,7 @@ public sealed class StoredStateTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_start_executes_only_the_blocks_after_the_last_batch(bool isOnDisk)
+    public void A_start_executes_only_the_blocks_after_the_last_write_batch(bool isOnDisk)
     {
         using var replica = new StateReplica(new MemoryDisk(), StateReplica.Paged with { SnapshotBlocks = 1_000 });
         replica.Start(isOnDisk);
@@ -42,7 +42,7 @@ public sealed class StoredStateTests : IDisposable
     }
 
     [Fact]
-    public void Many_reads_make_a_batch_because_a_start_would_repeat_them_without_a_cache()
+    public void Many_reads_trigger_a_write_batch_because_a_start_would_repeat_them_without_a_cache()
     {
         using var replica = new StateReplica(new MemoryDisk(), StateReplica.Paged) { BatchCommands = long.MaxValue };
         replica.Start(isOnDisk: true);
