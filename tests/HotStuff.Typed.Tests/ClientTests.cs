@@ -61,7 +61,7 @@ public sealed class ClientTests
     }
 
     [Fact]
-    public async Task A_reader_that_is_too_far_behind_learns_it_and_goes_on_from_a_read()
+    public async Task A_reader_that_is_too_far_behind_learns_it_and_continues_from_a_read()
     {
         var client = new OneTable<int, int>(rows => new string('a', (rows[1] = 1) * 1_000_000)).Connect();
         for (var i = 0; i < 70; i++)
@@ -73,7 +73,7 @@ public sealed class ClientTests
     }
 
     [Fact]
-    public async Task A_liar_that_reports_low_heights_cannot_hold_a_reader_back()
+    public async Task A_liar_that_reports_low_heights_cannot_delay_a_subscriber()
     {
         var liar = new Unreliable(_chain);
         for (var i = 0; i < 1000; i++)

@@ -14,7 +14,7 @@ public sealed class ClusterTests
     };
 
     [Fact]
-    public async Task A_follower_misses_none_of_10000_changes_while_replicas_are_killed_and_one_loses_its_disk()
+    public async Task A_subscriber_misses_none_of_10000_changes_while_replicas_are_killed_and_one_loses_its_disk()
     {
         const int Changes = 10_000;
         await using var cluster = await TestCluster.CreateAsync<Old.Shop>(Mixed);
@@ -87,7 +87,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task Results_that_differ_are_called_so()
+    public async Task Differing_results_are_reported_as_such()
     {
         await using var cluster = await TestCluster.CreateAsync<Dice>();
 

@@ -41,7 +41,7 @@ public sealed class CommandTests
     [Theory]
     [InlineData(typeof(UnauthorizedAccessException))]
     [InlineData(typeof(EndOfStreamException))]
-    public async Task Exceptions_that_rules_commonly_throw_stop_nobody(Type exception) => Assert.Equal(
+    public async Task Exceptions_that_rules_commonly_throw_do_not_crash_the_replica(Type exception) => Assert.Equal(
         RefusalKind.Failed,
         await new OneTable<int, int>(_ => throw (Exception)Activator.CreateInstance(exception)!).Connect().SendAsync(new Do()).RefusalAsync());
 

@@ -33,7 +33,7 @@ public sealed class VersionTests
     }
 
     [Fact]
-    public void A_contract_takes_a_new_version_and_shows_a_forgotten_since()
+    public void A_contract_takes_a_new_version_and_shows_a_missing_Since()
     {
         using var directory = new TemporaryDirectory();
         var file = directory.File("contract.txt");
