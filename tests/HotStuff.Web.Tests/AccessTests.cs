@@ -30,7 +30,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task Over_an_address_of_the_machine_that_is_not_loopback_it_is_the_same()
+    public async Task Callers_on_a_non_loopback_address_of_the_machine_need_the_token_too()
     {
         // If the machine has only loopback addresses, a request with a proxy header stands in for a remote caller.
         var address = Addresses().FirstOrDefault();
@@ -62,7 +62,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void A_name_that_was_made_to_point_here_gets_nothing()
+    public void A_request_with_a_foreign_host_name_is_forbidden()
     {
         Assert.Equal(403, Judge(Request("GET", "/api/v1/node", "127.0.0.1", Access.Usual, "evil.example"), Token).Status);
         Assert.Equal(403, Judge(Request("GET", "/", "127.0.0.1", Access.Page, "evil.example"), Token).Status);
@@ -73,7 +73,7 @@ public sealed class AccessTests
     [InlineData("Forwarded", "for=192.0.2.7")]
     [InlineData("X-Forwarded-For", "192.0.2.7")]
     [InlineData("X-Real-IP", "127.0.0.1")]
-    public void Who_comes_through_a_proxy_on_this_machine_is_from_elsewhere(string header, string value)
+    public void A_caller_behind_a_local_proxy_counts_as_remote(string header, string value)
     {
         var request = Request("GET", "/api/v1/node", "127.0.0.1", Access.Usual);
         request.Request.Headers[header] = value;
@@ -90,7 +90,7 @@ public sealed class AccessTests
     [InlineData("Origin", "null", 403)]
     [InlineData("Origin", "http://localhost:9999", 403)]
     [InlineData("Origin", "http://localhost:8080", 0)]
-    public void What_pages_of_other_sites_ask_for_is_refused(string header, string value, int status)
+    public void Cross_site_requests_are_rejected(string header, string value, int status)
     {
         foreach (var method in (string[])["GET", "PUT", "POST"])
         {
@@ -126,7 +126,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void In_the_query_it_opens_the_page_and_its_events_only_and_gives_a_cookie()
+    public void A_token_in_the_query_opens_only_the_page_and_its_events_and_sets_a_cookie()
     {
         Assert.True(Shown("/", Access.Page).GrantsCookie);
         Assert.True(Shown("/api/v1/feed", Access.Feed).GrantsCookie);
@@ -152,7 +152,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void The_cookie_lets_read_and_not_write()
+    public void The_cookie_allows_reads_and_not_writes()
     {
         Assert.Equal(0, WithCookie("GET", Token.Cookie).Status);
         Assert.Equal(401, WithCookie("PUT", Token.Cookie).Status);

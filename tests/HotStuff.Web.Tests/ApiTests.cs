@@ -68,7 +68,7 @@ public sealed class ApiTests
     }
 
     [Fact]
-    public async Task Evidence_says_who_did_what()
+    public async Task Evidence_names_the_culprit_and_the_offence()
     {
         await using var server = await ServerUnderTest.StartAsync();
         server.Node.Evidence = [new DoubleProcess(new ReplicaId(2), 1, 2)];
@@ -149,7 +149,7 @@ public sealed class ApiTests
     }
 
     [Fact]
-    public async Task However_many_ask_the_replica_is_asked_now_and_then()
+    public async Task Concurrent_requests_share_one_cached_report_of_the_replica()
     {
         await using var node = SampleNode.Create();
         var time = new ManualTime();
@@ -177,7 +177,7 @@ public sealed class ApiTests
     }
 
     [Fact]
-    public async Task The_page_is_served_with_what_keeps_browsers_careful()
+    public async Task The_page_is_served_with_security_and_cache_headers()
     {
         await using var server = await ServerUnderTest.StartAsync();
 

@@ -58,7 +58,7 @@ public sealed class ConnectionTests
     [InlineData("/api/v1/node")]
     [InlineData("/api/v1/blocks?n=5")]
     [InlineData("/metrics")]
-    public async Task What_can_be_read_can_be_asked_for_without_its_body(string path)
+    public async Task GET_routes_also_support_HEAD(string path)
     {
         await using var server = await ServerUnderTest.StartAsync();
 

@@ -32,7 +32,7 @@ public sealed class GatewayTests
     }
 
     [Fact]
-    public async Task A_new_key_is_created_and_one_that_is_there_has_no_content_to_show()
+    public async Task A_PUT_returns_201_for_a_new_key_and_204_for_an_existing_one()
     {
         await using var server = await ServerUnderTest.StartAsync(new FakeGateway());
         foreach (var key in (string[])["a", new string('k', KeyValueCommand.MaxKeyBytes)])
@@ -131,7 +131,7 @@ public sealed class GatewayTests
     }
 
     [Fact]
-    public async Task What_is_too_large_is_refused_whether_or_not_it_says_its_length()
+    public async Task An_oversized_body_is_rejected_with_or_without_a_content_length()
     {
         await using var server = await ServerUnderTest.StartAsync(new FakeGateway());
         // The genesis file allows 2000 bytes, with 1 for the operation, 1 for the key's length and 1 for the key.
@@ -147,7 +147,7 @@ public sealed class GatewayTests
     }
 
     [Fact]
-    public async Task A_value_may_be_as_long_as_the_present_epoch_allows()
+    public async Task A_value_may_be_as_long_as_the_current_epoch_allows()
     {
         await using var server = await ServerUnderTest.StartAsync(new FakeGateway());
         using var before = await server.SendAsync(HttpMethod.Put, "/kv/a", new byte[200_000]);
@@ -180,7 +180,7 @@ public sealed class GatewayTests
     [InlineData(ClientFailure.NoQuorumReachable, 503)]
     [InlineData(ClientFailure.SessionExpired, 503)]
     [InlineData(ClientFailure.ResultForgotten, 500)]
-    public async Task What_fails_is_a_problem_that_says_why(ClientFailure failure, int status)
+    public async Task A_failure_returns_problem_details_with_the_reason(ClientFailure failure, int status)
     {
         await using var server = await ServerUnderTest.StartAsync(new FakeGateway { Failure = failure });
 
@@ -223,7 +223,7 @@ public sealed class GatewayTests
     }
 
     [Fact]
-    public async Task It_is_there_only_when_wanted()
+    public async Task The_gateway_routes_exist_only_when_enabled()
     {
         await using var server = await ServerUnderTest.StartAsync(gateway: null);
 

@@ -31,7 +31,7 @@ public sealed class LiveFeedTests
     }
 
     [Fact]
-    public async Task Blocks_are_told_when_they_have_changed()
+    public async Task Blocks_are_sent_only_when_they_have_changed()
     {
         await using var server = await ServerUnderTest.StartAsync();
         using var bound = new CancellationTokenSource(Patience);
@@ -49,7 +49,7 @@ public sealed class LiveFeedTests
     }
 
     [Fact]
-    public async Task There_is_an_end_to_how_many_watch_and_who_goes_makes_room()
+    public async Task Watchers_are_limited_and_one_that_leaves_frees_its_slot()
     {
         await using var server = await ServerUnderTest.StartAsync();
         using var bound = new CancellationTokenSource(Patience);
@@ -72,7 +72,7 @@ public sealed class LiveFeedTests
     }
 
     [Fact]
-    public async Task Whoever_watches_does_not_keep_the_server_from_stopping()
+    public async Task A_watcher_does_not_keep_the_server_from_stopping()
     {
         var server = await ServerUnderTest.StartAsync();
         using var bound = new CancellationTokenSource(Patience);

@@ -36,7 +36,7 @@ public sealed partial class MetricsTests
     }
 
     [Fact]
-    public async Task What_the_node_counts_is_collected()
+    public async Task The_counters_of_the_node_are_exported()
     {
         await using var server = await ServerUnderTest.StartAsync();
         server.Node.Counters.Entered(EntryReason.TimeoutCertificate);
@@ -61,7 +61,7 @@ public sealed partial class MetricsTests
     }
 
     [Fact]
-    public async Task What_a_replica_that_does_not_answer_would_say_is_missing_and_not_old()
+    public async Task Metrics_of_an_unresponsive_replica_are_omitted_rather_than_stale()
     {
         var time = new ManualTime();
         await using var server = await ServerUnderTest.StartAsync(time: time);
@@ -76,7 +76,7 @@ public sealed partial class MetricsTests
     }
 
     [Fact]
-    public async Task What_an_operator_has_to_renew_or_to_make_room_for_is_known_before()
+    public async Task Expiry_times_and_disk_space_are_exported()
     {
         await using var server = await ServerUnderTest.StartAsync();
         server.Node.Expiries[Expiring.GatewayGrant] = () => DateTimeOffset.FromUnixTimeSeconds(1_900_000_000);
@@ -100,7 +100,7 @@ public sealed partial class MetricsTests
     [Theory]
     [InlineData(null, 0)]
     [InlineData(-15, -15)]
-    public async Task How_far_the_clock_is_wrong_is_collected(int? seconds, double expected)
+    public async Task The_clock_difference_is_exported(int? seconds, double expected)
     {
         await using var server = await ServerUnderTest.StartAsync();
         var report = server.Node.Report!;

@@ -19,7 +19,7 @@ public sealed partial class PageTests
     }
 
     [Fact]
-    public void What_the_page_reads_of_a_frame_is_in_a_frame()
+    public void The_page_reads_only_fields_that_a_frame_has()
     {
         var fields = typeof(FeedFrame).GetProperties().Select(property => JsonNamingPolicy.CamelCase.ConvertName(property.Name)).ToHashSet(StringComparer.Ordinal);
         // The model adds how many views passed since the frame before.
@@ -93,7 +93,7 @@ public sealed partial class PageTests
     [InlineData("import * as all from './b.js';")]
     [InlineData("export { a };")]
     [InlineData("import { a } from './a.js';")]
-    public void What_cannot_be_joined_is_refused(string module) => Assert.Throws<InvalidOperationException>(() => ModuleBundle.Create("a.js", _ => module));
+    public void Unbundlable_modules_throw(string module) => Assert.Throws<InvalidOperationException>(() => ModuleBundle.Create("a.js", _ => module));
 
     [GeneratedRegex("^  (?<name>[a-zA-Z]+): \\{$", RegexOptions.Multiline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Member();

@@ -36,7 +36,7 @@ public sealed class ProbeTests
     }
 
     [Fact]
-    public async Task Only_health_is_read_that_way()
+    public async Task Only_health_routes_accept_such_probe_requests()
     {
         await using var server = await ServerUnderTest.StartAsync();
 

@@ -39,7 +39,7 @@ public sealed class RealNodeTests
     }
 
     [Fact]
-    public async Task Who_asks_for_a_receipt_need_not_trust_the_node()
+    public async Task A_caller_with_a_receipt_need_not_trust_the_node()
     {
         var (genesis, keys) = KeyGenerator.Generate(
             "single", 1, signedCommands: true, PortPlan.From(FreePorts.BasePort(1)).Local, new ProtocolLimits { SnapshotBlocks = 16 });

@@ -31,7 +31,7 @@ public sealed class TraceExportTests
     }
 
     [Fact]
-    public void Nothing_is_sent_nowhere()
+    public void No_exporter_starts_without_an_endpoint_or_when_tracing_is_off()
     {
         Assert.Null(TraceExport.Start(new TracesSettings(Enabled: true, Sample: 1, Endpoint: null), new ReplicaId(0)));
         Assert.Null(TraceExport.Start(new TracesSettings(Enabled: false, Sample: 1, new Uri("http://127.0.0.1:4318/v1/traces")), new ReplicaId(0)));
