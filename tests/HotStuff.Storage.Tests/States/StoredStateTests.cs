@@ -23,7 +23,7 @@ public sealed class StoredStateTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void So_does_one_with_RocksDB(bool isPaged) => Simulate(1, Rocks(), isPaged, blocks: 100);
+    public void A_failing_replica_on_RocksDB_keeps_results_and_checkpoints(bool isPaged) => Simulate(1, Rocks(), isPaged, blocks: 100);
 
     [Theory]
     [InlineData(true)]
