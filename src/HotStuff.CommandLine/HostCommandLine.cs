@@ -49,7 +49,7 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
 
     private static RootCommand Create(IEnumerable<CommandEntry> entries)
     {
-        var root = new RootCommand("HotStuff.Akka: Byzantine fault tolerant state machine replication, with a key-value store inside.");
+        var root = new RootCommand("HotStuff.Akka: Byzantine fault tolerant state machine replication, with a built-in key-value store.");
         foreach (var entry in entries)
             root.Subcommands.Add(entry.Create());
         foreach (var option in root.Options.OfType<HelpOption>())

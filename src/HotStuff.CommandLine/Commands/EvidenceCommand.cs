@@ -13,7 +13,7 @@ internal sealed class EvidenceCommand : HostCommand
     private readonly Option<string?> _json = CommonOptions.Json();
 
     public EvidenceCommand()
-        : base("evidence", "Shows which replicas contradicted themselves, with signatures that prove it to anybody.")
+        : base("evidence", "Shows which replicas signed conflicting messages, with evidence that anyone can verify.")
     {
         _replicas.AddTo(this);
         Options.Add(_json);

@@ -11,35 +11,35 @@ internal sealed class KeygenCommand : HostCommand
     private static readonly ProtocolLimits DefaultLimits = new();
 
     private readonly Option<string> _chain = NewOption.Text("--chain", "The chain's name", "hotstuff", "NAME");
-    private readonly Option<int> _replicas = NewOption.Integer("--replicas", "How many replicas", 4, 1, Committee.MaxSize);
+    private readonly Option<int> _replicas = NewOption.Integer("--replicas", "The number of replicas", 4, 1, Committee.MaxSize);
     private readonly Option<string> _signatures = NewOption.Choice(
-        "--signatures", "How quorums sign", "ed25519", [.. SignatureSuites.Names]);
-    private readonly Option<string> _protocol = NewOption.Choice("--protocol", "Protocol variant", "chained", [.. ProtocolRules.Names]);
+        "--signatures", "The signature scheme", "ed25519", [.. SignatureSuites.Names]);
+    private readonly Option<string> _protocol = NewOption.Choice("--protocol", "The protocol variant", "chained", [.. ProtocolRules.Names]);
     private readonly Option<string> _leaders = NewOption.Choice(
-        "--leaders", "How leaders are chosen", LeaderElections.Default, [.. LeaderElections.Names]);
-    private readonly Option<string> _out = NewOption.Text("--out", "Where the files go", ".", "DIR");
+        "--leaders", "The leader election policy", LeaderElections.Default, [.. LeaderElections.Names]);
+    private readonly Option<string> _out = NewOption.Text("--out", "The output directory", ".", "DIR");
     private readonly Option<string?> _hosts = NewOption.OptionalText(
         "--hosts",
-        "Host names or addresses of the replicas in order, separated by commas; without it all are on 127.0.0.1, with ports of their own",
+        "The replicas' host names or addresses, in order, separated by commas; by default all use 127.0.0.1, on different ports",
         "HOST,HOST");
 
     private readonly Option<int?> _basePort = NewOption.OptionalInteger(
-        "--base-port", "Moves all ports: the first of 500", 1024, PortPlan.MaxBasePort);
+        "--base-port", "Uses a range of 500 ports that starts here, instead of the default ports", 1024, PortPlan.MaxBasePort);
     private readonly Option<int> _batch = NewOption.Integer(
-        "--batch", "The most commands in a block", DefaultLimits.MaxBlockCommands, 1, 1_000_000);
+        "--batch", "The maximum number of commands per block", DefaultLimits.MaxBlockCommands, 1, 1_000_000);
     private readonly Option<int> _blockBytes = NewOption.Bytes(
-        "--block-bytes", "The most payload bytes in a block", DefaultLimits.MaxBlockBytes, 1024, 16 * 1024 * 1024);
+        "--block-bytes", "The maximum payload size of a block, in bytes", DefaultLimits.MaxBlockBytes, 1024, 16 * 1024 * 1024);
     private readonly Option<int> _commandBytes = NewOption.Bytes(
-        "--command-bytes", "The longest command in bytes", DefaultLimits.MaxCommandBytes, 0, 16 * 1024 * 1024);
+        "--command-bytes", "The maximum size of a command, in bytes", DefaultLimits.MaxCommandBytes, 0, 16 * 1024 * 1024);
     private readonly Option<int> _window = NewOption.Integer(
-        "--client-window", "How many commands a client may have outstanding", DefaultLimits.ClientWindow, 1, 1_000_000);
+        "--client-window", "The maximum number of commands in flight per client", DefaultLimits.ClientWindow, 1, 1_000_000);
     private readonly Option<int> _sessions = NewOption.Integer(
-        "--sessions", "How many client sessions are remembered", DefaultLimits.MaxSessions, 1, 1_000_000);
+        "--sessions", "The maximum number of client sessions that replicas keep", DefaultLimits.MaxSessions, 1, 1_000_000);
     private readonly Option<int> _snapshotBlocks = NewOption.Integer(
-        "--snapshot-blocks", "After how many blocks a snapshot is taken", DefaultLimits.SnapshotBlocks, 16, 1_000_000_000);
+        "--snapshot-blocks", "The number of blocks between snapshots", DefaultLimits.SnapshotBlocks, 16, 1_000_000_000);
     private readonly Option<int> _snapshotBytes = NewOption.Bytes(
         "--snapshot-bytes",
-        "After how many bytes of commands a snapshot is taken, if that comes first",
+        "Takes a snapshot after this many bytes of commands, if that comes before --snapshot-blocks",
         DefaultLimits.SnapshotBytes,
         64 * 1024,
         1024 * 1024 * 1024);
@@ -47,35 +47,38 @@ internal sealed class KeygenCommand : HostCommand
     private readonly Option<bool> _wide = ChangedLimits.WideOption();
     private readonly Option<string?> _authorities = NewOption.OptionalText(
         "--authorities",
-        "Public keys of those who decide what clients may do, separated by commas; without it clients may do everything",
+        "Public keys of the authorities that grant rights to clients, separated by commas; without authorities, clients have all rights",
         "KEY,KEY");
 
-    private readonly Option<bool> _force = NewOption.Flag("--force", "Overwrites keys that are there; what they signed for is lost");
+    private readonly Option<bool> _force = NewOption.Flag(
+        "--force", "Overwrites an existing genesis file and keys; the chain that they belong to is lost");
 
     private readonly Option<bool> _distributed = NewOption.Flag(
         "--distributed",
-        "Makes BLS keys together with the other operators: each runs this for its own replica, again in each round, "
-        + "and nobody ever has the group's secret");
+        "Generates BLS keys in a ceremony with the other operators, so that nobody ever holds the group's secret key. "
+        + "Each operator runs this command for its own replica, once per round");
 
     private readonly Option<int?> _replica = NewOption.OptionalInteger(
-        "--replica", "With --distributed: this operator's replica", 0, EpochRules.MaxReplica);
+        "--replica", "With --distributed: the number of your replica", 0, EpochRules.MaxReplica);
     private readonly Option<string?> _exchange = NewOption.OptionalText(
-        "--exchange", "With --distributed: where the operators' messages are, shared or copied; public", "DIR");
+        "--exchange", "With --distributed: the directory for the operators' public messages, shared or copied between them", "DIR");
     private readonly Option<string?> _without = NewOption.OptionalText(
-        "--without", "With --distributed: replicas to go on without, as all operators agreed", "I,J");
+        "--without", "With --distributed: continues the ceremony without these replicas; all operators must agree", "I,J");
     private readonly Option<double?> _wait = NewOption.OptionalSeconds(
-        "--wait", "With --distributed: looks for the others' messages so long, and fails when keys are not made by then", 0.1, 86400);
+        "--wait", "With --distributed: waits this long for the other operators, and fails if the keys are not ready by then", 0.1, 86400);
 
     private readonly Option<string?> _epoch = NewOption.OptionalText(
         "--epoch",
-        "With --distributed: the file of a next epoch that epoch draft --distributed or --refresh wrote, which gets its share keys",
+        "With --distributed: generates the key shares for this epoch file, written by epoch draft --distributed or --refresh",
         "FILE");
 
     private readonly Option<string?> _key = NewOption.OptionalText(
-        "--key", "With --epoch: the present key file of a replica that stays; the new one goes beside it", "FILE");
+        "--key",
+        "With --epoch: your replica's current key file, unless the replica is new; the new key file is written next to it",
+        "FILE");
 
     public KeygenCommand()
-        : base("keygen", "Makes genesis.json (public) and one key file for each replica (mode 0600).")
+        : base("keygen", "Creates a new chain's genesis.json (public) and one private key file per replica (mode 0600).")
     {
         foreach (var option in (Option[])[
             _chain, _replicas, _signatures, _protocol, _leaders, _out, _hosts, _basePort, _batch, _blockBytes, _commandBytes, _window,

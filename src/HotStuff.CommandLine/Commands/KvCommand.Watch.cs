@@ -13,11 +13,11 @@ internal sealed partial class KvCommand
         private readonly KvCommand _parent;
         private readonly Argument<string> _prefix;
         private readonly Option<string?> _after =
-            NewOption.OptionalText("--after", "Begins after the block at this height, not now", "HEIGHT");
-        private readonly Option<int?> _count = NewOption.OptionalInteger("--count", "Ends after so many changes", 1, int.MaxValue);
+            NewOption.OptionalText("--after", "Starts after the block at this height; by default only new changes are printed", "HEIGHT");
+        private readonly Option<int?> _count = NewOption.OptionalInteger("--count", "Exits after this many changes", 1, int.MaxValue);
 
         public Watch(KvCommand parent, Argument<string> prefix)
-            : base("watch", "Prints each change of the keys that start with a prefix: height, put or delete, key and value.")
+            : base("watch", "Prints each change to the keys that start with a prefix: height, put or delete, key and value.")
         {
             (_parent, _prefix) = (parent, prefix);
             Arguments.Add(prefix);

@@ -17,21 +17,21 @@ internal sealed partial class KvCommand : HostCommand
     private readonly CredentialOptions _credentials = new();
     private readonly Option<string?> _json = CommonOptions.Json();
     private readonly Option<string?> _receipt = NewOption.OptionalText(
-        "--receipt", "Writes a receipt to a file, with which hotstuff verify convinces others", "FILE");
+        "--receipt", "Writes a signed receipt to a file, which anyone can check with hotstuff verify", "FILE");
     private readonly Option<string?> _proof = NewOption.OptionalText(
-        "--proof", "Reads the value of the replicas' last common checkpoint, and writes a proof of it to a file", "FILE");
+        "--proof", "Reads the value as of the replicas' latest common checkpoint, and writes a proof of it to a file", "FILE");
     private readonly Option<double?> _wait = NewOption.OptionalSeconds(
         "--wait",
-        "With --proof: waits so long for a checkpoint with all that was written before, and reads until there are blocks enough for it",
+        "With --proof: waits this long for a checkpoint that includes all earlier writes, and sends reads to keep the chain advancing",
         0.1,
         86400);
     private readonly Option<bool> _hex = NewOption.Flag(
-        "--hex", "Takes and shows keys and values as hexadecimal, for those that are not UTF-8");
-    private readonly Option<string> _read = NewOption.Choice("--read", "How get and scan read", "linearizable", "linearizable", "stale");
+        "--hex", "Accepts and prints keys and values in hexadecimal, for data that is not UTF-8");
+    private readonly Option<string> _read = NewOption.Choice("--read", "The read consistency", "linearizable", "linearizable", "stale");
 
     public KvCommand()
         : base("kv", "Reads and writes the key-value store of a running cluster. "
-            + "@FILE stands for the arguments in a file, @@TEXT for a text that begins with @; behind -- there are no options.")
+            + "@FILE reads arguments from a file, @@TEXT is the literal @TEXT, and -- ends the options.")
     {
         _replicas.AddTo(this);
         Add([.. _credentials.All, _json, _receipt, _hex]);
@@ -40,19 +40,20 @@ internal sealed partial class KvCommand : HostCommand
 
         var key = new Argument<string>("KEY") { Description = "The key, as UTF-8" };
         var value = new Argument<string>("VALUE") { Description = "The value, as UTF-8" };
-        var expected = new Argument<string>("EXPECTED") { Description = "The value that must be there now" };
-        var delta = new Argument<long>("DELTA") { Description = "What to add", DefaultValueFactory = _ => 1, CustomParser = Delta };
-        var prefix = new Argument<string>("PREFIX") { Description = "What the keys start with", DefaultValueFactory = _ => "" };
-        var limit = NewOption.Integer("--limit", "The most entries", DefaultScanLimit, 1, KeyValueCommand.MaxScanEntries);
+        var expected = new Argument<string>("EXPECTED") { Description = "The expected current value" };
+        var delta = new Argument<long>("DELTA") { Description = "The amount to add", DefaultValueFactory = _ => 1, CustomParser = Delta };
+        var prefix = new Argument<string>("PREFIX") { Description = "The key prefix", DefaultValueFactory = _ => "" };
+        var limit = NewOption.Integer(
+            "--limit", "The maximum number of entries to print", DefaultScanLimit, 1, KeyValueCommand.MaxScanEntries);
 
         var from = NewOption.OptionalText("--from", "The first key to print", "KEY");
 
         Add(new Operation(this, "get", "Prints a key's value.", [key], [_read, _proof, _wait], a => KeyValueCommand.Get(Key(a, key))));
         Add(new Operation(this, "put", "Sets a key's value.", [key, value], [], a => KeyValueCommand.Put(Key(a, key), Bytes(a, value))));
         Add(new Operation(this, "delete", "Removes a key.", [key], [], a => KeyValueCommand.Delete(Key(a, key))));
-        Add(new Operation(this, "cas", "Sets a key's value if it is the expected one now.", [key, expected, value], [],
+        Add(new Operation(this, "cas", "Compare-and-swap: sets a key's value if it currently equals EXPECTED.", [key, expected, value], [],
             a => KeyValueCommand.CompareAndSwap(Key(a, key), Bytes(a, expected), Bytes(a, value))));
-        Add(new Operation(this, "incr", "Adds to a number and prints the sum; a key without a value counts from 0.", [key, delta], [],
+        Add(new Operation(this, "incr", "Adds DELTA to a key's value and prints the sum; a missing key counts as 0.", [key, delta], [],
             a => KeyValueCommand.Increment(Key(a, key), a.GetValue(delta))));
         Add(new Operation(this, "scan", "Prints the entries whose keys start with a prefix, in order.", [prefix], [from, limit, _read],
             a => KeyValueCommand.ScanPrefix(

@@ -12,36 +12,36 @@ internal sealed class NodeCommand : HostCommand
     private static readonly TimeSpan StopBound = TimeSpan.FromSeconds(8);
 
     private readonly Option<string?> _config = NewOption.OptionalText(
-        "--config", "The node's HOCON file; hotstuff settings lists all keys", "FILE");
+        "--config", "The node's settings file (HOCON); hotstuff settings lists all settings", "FILE");
 
     private readonly Option<string?> _genesis = NewOption.OptionalText("--genesis", "The genesis file (hotstuff.genesis-file)", "FILE");
-    private readonly Option<string?> _key = NewOption.OptionalText("--key", "The replica's private keys (hotstuff.key-file)", "FILE");
+    private readonly Option<string?> _key = NewOption.OptionalText("--key", "The replica's private key file (hotstuff.key-file)", "FILE");
     private readonly Option<string?> _signer = NewOption.OptionalText(
-        "--signer", "Where the process listens that has the replica's keys, in place of --key (hotstuff.signer.address)", "ADDRESS");
+        "--signer", "The address of the signer that holds the replica's keys, instead of --key (hotstuff.signer.address)", "ADDRESS");
 
     private readonly Option<string?> _epoch = NewOption.OptionalText(
-        "--epoch", "The file of the next epoch, for a replica that is new in it (hotstuff.next-epoch-file)", "FILE");
+        "--epoch", "The next epoch's file, for a new replica that joins in that epoch (hotstuff.next-epoch-file)", "FILE");
 
     private readonly Option<string?> _movedTo = NewOption.OptionalText(
-        "--moved-to", "The host where this replica is now, when that is not where the genesis file has it (hotstuff.moved-to)", "HOST");
+        "--moved-to", "The replica's new host, if it differs from the one in the genesis file or epoch (hotstuff.moved-to)", "HOST");
 
     private readonly Option<string?> _data = NewOption.OptionalText(
-        "--data", "Where blocks and the safety record are kept (hotstuff.data-directory)", "DIR");
+        "--data", "The directory for blocks and the safety record (hotstuff.data-directory)", "DIR");
     private readonly Option<string?> _state = NewOption.OptionalChoice(
-        "--state", "Where the entries of the state are kept (hotstuff.state.store)", "PLACE", "memory", "disk");
+        "--state", "Where the state is stored (hotstuff.state.store)", "PLACE", "memory", "disk");
 
     private readonly Option<string?> _record = NewOption.OptionalText(
-        "--record", "Writes the replica's steps to a file, for hotstuff replay (hotstuff.record-file)", "FILE");
+        "--record", "Records the replica's protocol steps in a file, for hotstuff replay (hotstuff.record-file)", "FILE");
 
     private readonly Option<string?> _logFile = NewOption.OptionalText(
         "--log-file", "Writes the log to a file instead of the console (hotstuff.log-file.path)", "FILE");
-    private readonly Option<bool> _parentPipe = NewOption.Flag("--parent-pipe", "Stops when standard input ends");
-    private readonly Option<bool> _ownSession = NewOption.Flag("--own-session", "Leaves the terminal that it was started from");
+    private readonly Option<bool> _parentPipe = NewOption.Flag("--parent-pipe", "Exits when standard input is closed");
+    private readonly Option<bool> _ownSession = NewOption.Flag("--own-session", "Detaches the process from its terminal");
     private readonly INodeExtension? _extension;
 
     public NodeCommand(INodeExtension? extension = null)
         : base(
-            "node", "Runs one replica until SIGTERM or Ctrl-C. Every HOCON key can also be set by an environment variable (HOTSTUFF__...).")
+            "node", "Runs one replica until SIGTERM or Ctrl-C. Every setting can also be given as an environment variable (HOTSTUFF__...).")
     {
         _extension = extension;
         foreach (var option in (Option[])[_config, _genesis, _key, _signer, _epoch, _movedTo, _data, _state, _record])

@@ -14,22 +14,22 @@ internal sealed class PbmCommand : HostCommand
     {
         Arity = ArgumentArity.ZeroOrMore,
         HelpName = "[HOST:PORT] [COMMAND...]",
-        Description = $"The node's command port ({DefaultHost}:{PortPlan.Default.Of(0).Command} if not given) and the command; "
-            + "without one a prompt. 'help' lists the commands",
+        Description = $"The node's address (default: {DefaultHost}:{PortPlan.Default.Of(0).Command}) and the operator command. "
+            + "Without a command, opens a prompt. 'help' lists the commands",
     };
 
     private readonly Option<bool> _json = NewOption.Flag("--json", "Writes results as JSON");
     private readonly Option<string?> _tokenFile = NewOption.OptionalText(
-        "--token-file", "A file with the token that the node asks for; only its owner may read it", "FILE");
+        "--token-file", "The file with the token that the node requires; must be readable only by its owner", "FILE");
     private readonly Option<string?> _trust = NewOption.OptionalText(
-        "--trust", "Speaks TLS with a node whose certificate one of these has signed (PEM)", "FILE");
+        "--trust", "Connects with TLS, and trusts the certificate authorities in this file (PEM)", "FILE");
     private readonly Option<string?> _certificate = NewOption.OptionalText(
-        "--certificate", "Our own certificate, for a node that asks for one (PEM)", "FILE");
+        "--certificate", "Your client certificate, if the node requires one (PEM)", "FILE");
     private readonly Option<string?> _certificateKey = NewOption.OptionalText(
-        "--certificate-key", "Its private key (PEM); only its owner may read it", "FILE");
+        "--certificate-key", "The private key for --certificate (PEM); must be readable only by its owner", "FILE");
 
     public PbmCommand()
-        : base("pbm", "Gives operator commands to a node: one, or at a prompt, or each line of standard input.")
+        : base("pbm", "Sends operator commands to a node, from the arguments, an interactive prompt or standard input.")
     {
         Arguments.Add(_words);
         Add(_json, _tokenFile, _trust, _certificate, _certificateKey);

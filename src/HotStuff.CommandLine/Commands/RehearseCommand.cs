@@ -12,13 +12,15 @@ namespace HotStuff.CommandLine;
 /// </summary>
 internal sealed class RehearseCommand : HostCommand
 {
-    private readonly Argument<string> _old = new("OLD") { Description = "The program that runs now: its .dll or its executable" };
-    private readonly Argument<string> _new = new("NEW") { Description = "The program to install; OLD again tests its determinism" };
+    private readonly Argument<string> _old = new("OLD") { Description = "The binary that runs now: a .dll or an executable" };
+    private readonly Argument<string> _new = new("NEW") { Description = "The binary to install; repeat OLD to test its determinism" };
     private readonly Option<string> _data = NewOption.Text("--data", "A copy of a stopped replica's data directory", "data", "DIR");
     private readonly Option<string> _genesis = NewOption.Text("--genesis", "The genesis file of the chain", "genesis.json", "FILE");
 
     public RehearseCommand()
-        : base("rehearse", "Runs an old and a new program over the stored blocks, and names the first command on which they differ.")
+        : base(
+            "rehearse",
+            "Tests an upgrade: replays stored blocks with the old and the new binary, and reports the first command on which they differ.")
     {
         Arguments.Add(_old);
         Arguments.Add(_new);

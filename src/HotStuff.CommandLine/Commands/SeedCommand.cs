@@ -12,18 +12,18 @@ internal sealed class SeedCommand : HostCommand
     private const int CommandPort = 9110;
 
     private readonly Option<string?> _config = NewOption.OptionalText(
-        "--config", "A node's HOCON file, of which the sections ops, commands and log-file count", "FILE");
+        "--config", "A node's settings file (HOCON); the seed uses the sections ops, commands and log-file", "FILE");
     private readonly Option<string?> _host = NewOption.OptionalText(
-        "--host", "The name or address under which members reach it (hotstuff.ops.host, CLUSTER_IP)", "HOST");
+        "--host", "The host name or address at which members reach this seed (hotstuff.ops.host, CLUSTER_IP)", "HOST");
     private readonly Option<string?> _bindHost = NewOption.OptionalText(
-        "--bind-host", "The name or address to listen on (hotstuff.ops.bind-host)", "HOST");
+        "--bind-host", "The host name or address to listen on (hotstuff.ops.bind-host)", "HOST");
     private readonly Option<int?> _port = NewOption.OptionalInteger(
-        "--port", "The port (hotstuff.ops.port, CLUSTER_PORT); 4053 if nobody says", 1, 65_535);
+        "--port", "The port to listen on (hotstuff.ops.port, CLUSTER_PORT); by default 4053", 1, 65_535);
     private readonly Option<string?> _seeds = NewOption.OptionalText(
-        "--seeds", "All seeds, separated by commas, the first first (hotstuff.ops.seeds, CLUSTER_SEEDS); itself if nobody says", "LIST");
+        "--seeds", "All seeds in order, separated by commas (hotstuff.ops.seeds, CLUSTER_SEEDS); by default only this seed", "LIST");
 
     public SeedCommand()
-        : base("seed", "Runs a seed of the management cluster without a replica until SIGTERM or Ctrl-C.")
+        : base("seed", "Runs a seed node of the management cluster, without a replica, until SIGTERM or Ctrl-C.")
     {
         Add(_config, _host, _bindHost, _port, _seeds);
     }

@@ -10,12 +10,12 @@ internal sealed class SettingsCommand : HostCommand
 {
     private readonly Argument<string> _text = new("TEXT")
     {
-        Description = "Only settings with this text in their name",
+        Description = "Lists only the settings whose names contain this text",
         DefaultValueFactory = _ => "",
     };
 
     public SettingsCommand()
-        : base("settings", "Lists all settings of a node, with their defaults and what they mean.") => Arguments.Add(_text);
+        : base("settings", "Lists all node settings, with their defaults and descriptions.") => Arguments.Add(_text);
 
     public override IReadOnlyList<string> Examples => ["hotstuff settings", "hotstuff settings view-timeout"];
 

@@ -8,18 +8,22 @@ namespace HotStuff.CommandLine;
 internal sealed class SignerCommand : HostCommand
 {
     private readonly Option<string> _genesis = NewOption.Text("--genesis", "The genesis file", "genesis.json", "FILE");
-    private readonly Option<string> _key = NewOption.Text("--key", "The replica's private keys", "replica.key", "FILE");
-    private readonly Option<string> _record = NewOption.Text("--record", "Where it keeps what it has signed", "signer", "DIR");
+    private readonly Option<string> _key = NewOption.Text("--key", "The replica's private key file", "replica.key", "FILE");
+    private readonly Option<string> _record = NewOption.Text(
+        "--record", "The directory in which the signer records what it has signed", "signer", "DIR");
     private readonly Option<string> _listen = NewOption.Text(
-        "--listen", $"Where the node connects ({SignerAddress.Allowed})", "unix:signer.sock", "ADDRESS");
+        "--listen", $"The address on which to listen for the node ({SignerAddress.Allowed})", "unix:signer.sock", "ADDRESS");
 
     private readonly Option<string?> _tokenFile = NewOption.OptionalText(
-        "--token-file", "A file with the node's token; only its owner may read it. On 127.0.0.1 the signer makes one itself", "FILE");
+        "--token-file",
+        "The file with the token that the node must present, readable only by its owner. On 127.0.0.1 the signer creates one by default",
+        "FILE");
 
-    private readonly Option<bool> _parentPipe = NewOption.Flag("--parent-pipe", "Stops when standard input ends");
+    private readonly Option<bool> _parentPipe = NewOption.Flag("--parent-pipe", "Exits when standard input is closed");
 
     public SignerCommand()
-        : base("signer", "Signs for a replica's node, and refuses what contradicts an earlier signature, until SIGTERM or Ctrl-C.")
+        : base(
+            "signer", "Holds a replica's keys and signs for its node, but never signs conflicting messages. Runs until SIGTERM or Ctrl-C.")
     {
         Add(_genesis, _key, _record, _listen, _tokenFile, _parentPipe);
         // A hidden option, used by the commands that start replicas.

@@ -12,12 +12,12 @@ internal sealed class VerifyCommand : HostCommand
 {
     private const int MostShown = 1000;
 
-    private readonly Argument<string> _file = new("FILE") { Description = "What kv --receipt or --proof wrote" };
+    private readonly Argument<string> _file = new("FILE") { Description = "A file written by kv --receipt or --proof" };
     private readonly Option<string> _directory = CommonOptions.Directory();
     private readonly Option<string?> _genesis = CommonOptions.Genesis("The genesis file of the chain, instead of --dir");
 
     public VerifyCommand()
-        : base("verify", "Checks a receipt, or a proof of a value, and says what it proves. It needs the genesis file and no connection.")
+        : base("verify", "Verifies a receipt or a proof of a value offline, using only the genesis file, and prints what it certifies.")
     {
         Arguments.Add(_file);
         Add(_directory, _genesis);

@@ -7,36 +7,39 @@ namespace HotStuff.CommandLine;
 /// <summary>Options that change a chain's limits. Names and bounds match <c>hotstuff keygen</c>.</summary>
 internal sealed class ChangedLimits
 {
-    private readonly Option<int?> _batch = NewOption.OptionalInteger("--batch", "The most commands in a block", 1, 1_000_000);
+    private readonly Option<int?> _batch = NewOption.OptionalInteger("--batch", "The maximum number of commands per block", 1, 1_000_000);
     private readonly Option<int?> _blockBytes = NewOption.OptionalBytes(
-        "--block-bytes", "The most payload bytes in a block", 1024, 16 * 1024 * 1024);
+        "--block-bytes", "The maximum payload size of a block, in bytes", 1024, 16 * 1024 * 1024);
 
     private readonly Option<int?> _commandBytes = NewOption.OptionalBytes(
-        "--command-bytes", "The longest command in bytes", 0, 16 * 1024 * 1024);
+        "--command-bytes", "The maximum size of a command, in bytes", 0, 16 * 1024 * 1024);
 
     private readonly Option<int?> _window = NewOption.OptionalInteger(
-        "--client-window", "How many commands a client may have outstanding", 1, 1_000_000);
+        "--client-window", "The maximum number of commands in flight per client", 1, 1_000_000);
 
     private readonly Option<int?> _sessions = NewOption.OptionalInteger(
-        "--sessions", "How many client sessions are remembered", 1, 1_000_000);
+        "--sessions", "The maximum number of client sessions that replicas keep", 1, 1_000_000);
 
     private readonly Option<int?> _snapshotBlocks = NewOption.OptionalInteger(
-        "--snapshot-blocks", "After how many blocks a snapshot is taken", 16, 1_000_000_000);
+        "--snapshot-blocks", "The number of blocks between snapshots", 16, 1_000_000_000);
 
     private readonly Option<int?> _snapshotBytes = NewOption.OptionalBytes(
-        "--snapshot-bytes", "After how many bytes of commands a snapshot is taken, if that comes first", 64 * 1024, 1024 * 1024 * 1024);
+        "--snapshot-bytes",
+        "Takes a snapshot after this many bytes of commands, if that comes before --snapshot-blocks",
+        64 * 1024,
+        1024 * 1024 * 1024);
 
     private readonly Option<string?> _checkpoints = CheckpointsOption();
     private readonly Option<bool> _wide = WideOption();
 
     private readonly Option<string?> _authorities = NewOption.OptionalText(
-        "--authorities", "Public keys of those who decide what clients may do, separated by commas", "KEY,KEY");
+        "--authorities", "Public keys of the authorities that grant rights to clients, separated by commas", "KEY,KEY");
 
     public IReadOnlyList<Option> All =>
         [_batch, _blockBytes, _commandBytes, _window, _sessions, _snapshotBlocks, _snapshotBytes, _checkpoints, _wide, _authorities];
 
     public static Option<bool> WideOption() => NewOption.Flag(
-        "--wide", "Limits for replicas on several continents: blocks of 16 MiB and 32,000 commands; other options override them");
+        "--wide", "Uses limits for replicas on several continents: 16 MiB and 32,000 commands per block; other options override them");
 
     /// <summary>
     /// Limits with large blocks, for a long round trip at 1 Gbit/s. Results and snapshots get limits that do not grow with the block size.
@@ -51,7 +54,7 @@ internal sealed class ChangedLimits
 
     public static Option<string?> CheckpointsOption() => NewOption.OptionalChoice(
         "--checkpoints",
-        "What a snapshot holds: the whole state, as new chains do, or digests of pages, which cost as much as the changes",
+        "Full snapshots (the default for new chains), or incremental ones, whose cost is proportional to the changes",
         "KIND",
         GenesisFile.Whole,
         GenesisFile.Pages);

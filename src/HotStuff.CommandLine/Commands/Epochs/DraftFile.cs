@@ -7,7 +7,7 @@ namespace HotStuff.CommandLine;
 internal static class DraftFile
 {
     public static Option<string?> Option(string addition = "") => NewOption.OptionalText(
-        "--out", $"The file of the next epoch, otherwise epoch-N.json with its number{addition}", "FILE");
+        "--out", $"The output file, by default epoch-N.json for epoch N{addition}", "FILE");
 
     public static string NameOf(ParseResult arguments, Option<string?> option, Epoch next)
     {

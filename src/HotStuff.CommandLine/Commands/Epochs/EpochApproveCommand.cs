@@ -6,21 +6,21 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff epoch approve</c>: signs the next epoch's file with replica keys.</summary>
 internal sealed class EpochApproveCommand : HostCommand
 {
-    private readonly Argument<string> _file = new("FILE") { Description = "The file of the next epoch" };
+    private readonly Argument<string> _file = new("FILE") { Description = "The next epoch's file" };
     private readonly Option<string[]> _keys = new("--key")
     {
-        Description = "The key file of a replica of the present or the next epoch; may be given several times",
+        Description = "The key file of a replica in the current or the next epoch; can be repeated",
         HelpName = "FILE",
         Required = true
     };
     private readonly Option<string[]> _merge = new("--merge")
     {
-        Description = "Another operator's file of the same epoch, whose approvals are taken over",
+        Description = "Merges the approvals from another operator's copy of the epoch file",
         HelpName = "FILE"
     };
 
     public EpochApproveCommand()
-        : base("approve", "Approves the next epoch with the keys of replicas. Compare the digest with the other operators first.")
+        : base("approve", "Approves the next epoch by signing it with replica keys. Compare its digest with the other operators first.")
     {
         Add(_file);
         Add(_keys);

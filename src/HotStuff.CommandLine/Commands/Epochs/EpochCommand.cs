@@ -6,7 +6,7 @@ namespace HotStuff.CommandLine;
 internal sealed class EpochCommand : Command
 {
     public EpochCommand()
-        : base("epoch", "Replaces, adds and removes replicas and changes keys and rules while the chain runs.")
+        : base("epoch", "Reconfigures a running chain: replaces, adds or removes replicas, and changes keys or rules.")
     {
         Add(new EpochDraftCommand());
         Add(new EpochApproveCommand());

@@ -9,46 +9,46 @@ internal sealed class EpochDraftCommand : HostCommand
 {
     private readonly PresentReplicas _present = new();
     private readonly Option<string?> _replace = NewOption.OptionalText(
-        "--replace", "Replicas to replace, by number, each by a new one with a number and keys of its own", "I,J");
+        "--replace", "The replicas to replace, by number; each replacement gets a new number and new keys", "I,J");
 
-    private readonly Option<int?> _add = NewOption.OptionalInteger("--add", "How many replicas to add", 1, Committee.MaxSize);
-    private readonly Option<string?> _remove = NewOption.OptionalText("--remove", "Replicas to remove, by number", "I,J");
-    private readonly Option<string?> _rotate = NewOption.OptionalText("--rotate", "Replicas that get new keys, by number", "I,J");
+    private readonly Option<int?> _add = NewOption.OptionalInteger("--add", "The number of replicas to add", 1, Committee.MaxSize);
+    private readonly Option<string?> _remove = NewOption.OptionalText("--remove", "The replicas to remove, by number", "I,J");
+    private readonly Option<string?> _rotate = NewOption.OptionalText("--rotate", "The replicas that get new keys, by number", "I,J");
     private readonly Option<string?> _hosts = NewOption.OptionalText(
         "--hosts",
-        "Host names or addresses of the new replicas in order, separated by commas; "
-        + "without it they are on 127.0.0.1, with ports of their own",
+        "The new replicas' host names or addresses, in order, separated by commas; "
+        + "by default all use 127.0.0.1, on different ports",
         "HOST,HOST");
 
     private readonly Option<int?> _basePort = NewOption.OptionalInteger(
         "--base-port",
-        "The first of 500 ports for the new replicas; without it they have ports as the others of the chain",
+        "The start of a range of 500 ports for the new replicas; by default their ports follow the existing replicas' pattern",
         1024,
         PortPlan.MaxBasePort);
 
     private readonly Option<string?> _protocol = NewOption.OptionalChoice(
-        "--protocol", "Another protocol variant", "NAME", [.. ProtocolRules.Names]);
+        "--protocol", "The new protocol variant", "NAME", [.. ProtocolRules.Names]);
     private readonly Option<string?> _leaders = NewOption.OptionalChoice(
-        "--leaders", "Another way to choose leaders", "NAME", [.. LeaderElections.Names]);
+        "--leaders", "The new leader election policy", "NAME", [.. LeaderElections.Names]);
     private readonly Option<int?> _version = NewOption.OptionalInteger(
         "--state-machine-version",
-        "A later version of the state machine's rules, which the programs of the replicas know",
+        "Activates a later version of the state machine's rules, which the replicas' binaries must support",
         1,
         int.MaxValue);
 
     private readonly Option<bool> _distributed = NewOption.Flag(
         "--distributed",
-        "With the signatures bls: leaves the share keys to the operators, who make them together with keygen --distributed --epoch");
+        "For bls signatures: omits the key shares, which the operators then generate together with keygen --distributed --epoch");
 
     private readonly Option<bool> _refresh = NewOption.Flag(
         "--refresh",
-        "As --distributed, for the same replicas: new shares of the same group key, with which stolen older ones are worth nothing");
+        "Like --distributed, but keeps the replicas and the group key: only the key shares change, so stolen old shares become useless");
 
     private readonly ChangedLimits _limits = new();
-    private readonly Option<string?> _out = DraftFile.Option("; new keys go beside it");
+    private readonly Option<string?> _out = DraftFile.Option("; new keys are written next to it");
 
     public EpochDraftCommand()
-        : base("draft", "Writes what is to change into a file, and makes the keys that are new. Nothing happens to the chain.")
+        : base("draft", "Writes the next epoch to a file and generates any new keys. Does not change the chain.")
     {
         _present.AddTo(this);
         Option[] changes = [_replace, _add, _remove, _rotate, _hosts, _basePort, _protocol, _leaders, _version, _distributed, _refresh];

@@ -16,8 +16,8 @@ internal sealed class EpochSalvageCommand : HostCommand
     public EpochSalvageCommand()
         : base(
             "salvage",
-            "Writes a next epoch that goes on from what the replicas remember, "
-            + "when too many replicas lost their last writes to go on by themselves.")
+            "Drafts an epoch that restarts the chain from the highest surviving certified block, "
+            + "when too many replicas have lost their last writes to recover on their own.")
     {
         _present.AddTo(this);
         Add(_out);

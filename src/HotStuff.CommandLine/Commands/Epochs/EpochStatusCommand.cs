@@ -13,10 +13,10 @@ internal sealed class EpochStatusCommand : HostCommand
     private readonly PresentReplicas _present = new();
     private readonly Option<string?> _json = CommonOptions.Json();
     private readonly Option<string?> _out = NewOption.OptionalText(
-        "--out", "Writes the file of the present epoch, with which clients and operators find its replicas (--epoch)", "FILE");
+        "--out", "Writes the current epoch to a file, which clients and operators pass as --epoch to find its replicas", "FILE");
 
     public EpochStatusCommand()
-        : base("status", "Shows the present epoch, its replicas, and whether those that left may be switched off.")
+        : base("status", "Shows the current epoch, its replicas, and whether removed replicas may be switched off.")
     {
         _present.AddTo(this);
         Add(_json);

@@ -7,17 +7,18 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff epoch submit</c>: starts the next epoch.</summary>
 internal sealed class EpochSubmitCommand : HostCommand
 {
-    private readonly Argument<string> _file = new("FILE") { Description = "The file of the next epoch" };
+    private readonly Argument<string> _file = new("FILE") { Description = "The next epoch's file" };
     private readonly PresentReplicas _present = new();
-    private readonly Option<double> _wait = NewOption.Seconds("--wait", "How long the next epoch may take to begin", 60, 1, 3600);
+    private readonly Option<double> _wait = NewOption.Seconds("--wait", "How long to wait for the epoch to start", 60, 1, 3600);
 
     // Without this option, a lying replica could prevent every change of its keys.
     private readonly Option<bool> _force = NewOption.Flag(
-        "--force", "Begins the epoch even if replicas are down or lack their new keys; more than f of them stop the chain");
+        "--force", "Starts the epoch even if replicas are down or lack their new keys; with more than f such replicas, the chain halts");
 
     public EpochSubmitCommand()
         : base(
-            "submit", "Begins the next epoch once enough replicas have approved it. Before that, lets its new replicas follow the chain.")
+            "submit",
+            "Starts the next epoch if enough replicas have approved it. With fewer approvals, lets the new replicas follow the chain.")
     {
         Add(_file);
         _present.AddTo(this);

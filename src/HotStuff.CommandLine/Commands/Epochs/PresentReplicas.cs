@@ -18,7 +18,7 @@ internal sealed class PresentReplicas
     public static ProblemException NoAnswer() => new($"no replica answers {InTime}");
 
     public static Option<string?> EpochOption() => NewOption.OptionalText(
-        "--epoch", "The file of a later epoch, when the replicas of the genesis file are all gone", "FILE");
+        "--epoch", "A later epoch's file, needed when none of the replicas in the genesis file remain", "FILE");
 
     /// <summary>Queries the current replicas, whether or not any responds.</summary>
     /// <exception cref="ProblemException">The current epoch cannot be verified.</exception>

@@ -7,15 +7,17 @@ internal sealed class CertificateCommand : HostCommand
 {
     private readonly Argument<string> _name = new("NAME") { Description = "The node's host name or address, or the operator's name" };
     private readonly Option<string?> _ca = NewOption.OptionalText("--ca", "The private key of the certificate authority", "FILE");
-    private readonly Option<bool> _newCa = NewOption.Flag("--new-ca", "Makes a new certificate authority first, in the file of --ca");
-    private readonly Option<bool> _operator = NewOption.Flag("--operator", "For an operator, who gives commands to nodes");
+    private readonly Option<bool> _newCa = NewOption.Flag(
+        "--new-ca", "Creates a new certificate authority first, and writes its key to the --ca file");
+    private readonly Option<bool> _operator = NewOption.Flag(
+        "--operator", "Issues a client certificate for an operator, instead of a node's certificate");
     private readonly Option<int> _days = NewOption.Integer(
         "--days", "How many days the certificate is valid", 365, 1, CertificateIssuer.MaxDays);
 
-    private readonly Option<string> _out = NewOption.Text("--out", "Where the files NAME.pem and NAME.key go", ".", "DIR");
+    private readonly Option<string> _out = NewOption.Text("--out", "The output directory for NAME.pem and NAME.key", ".", "DIR");
 
     public CertificateCommand()
-        : base("certificate", "Makes a certificate for a node, or for an operator.")
+        : base("certificate", "Issues a TLS certificate for a node or an operator.")
     {
         Arguments.Add(_name);
         _ca.Required = true;

@@ -17,29 +17,30 @@ internal sealed class ProvisionCommand : HostCommand
     private readonly Option<string?> _hosts = NewOption.OptionalText(
         "--hosts", "Host names or addresses of the machines, one for each replica, separated by commas", "HOST,HOST");
 
-    private readonly Option<string> _out = NewOption.Text("--out", "The new folder for all files", "production", "DIR");
+    private readonly Option<string> _out = NewOption.Text("--out", "The output directory, which must not exist yet", "production", "DIR");
     private readonly Option<bool> _signers = NewOption.Flag(
-        "--signers", "Keeps the replicas' keys in processes of their own, which sign nothing that contradicts an earlier signature");
+        "--signers", "Keeps each replica's keys in a separate signer process, which never signs conflicting messages");
 
     private readonly Option<bool> _kubernetes = NewOption.Flag(
-        "--kubernetes", "Writes manifests for Kubernetes, where the hosts are names of Services, instead of services for systemd");
+        "--kubernetes", "Writes Kubernetes manifests instead of systemd units; --hosts then lists Service names");
 
-    private readonly Option<bool> _open = NewOption.Flag("--open", "Leaves out authorities: every client may do everything, for ever");
+    private readonly Option<bool> _open = NewOption.Flag(
+        "--open", "Creates a chain without authorities, so every client has all rights; this cannot be changed later");
     private readonly Option<int> _days = NewOption.Integer(
         "--days", "How many days certificates and the first client's rights are valid", 365, 1, CertificateIssuer.MaxDays);
 
     private readonly Option<string> _chain = NewOption.Text("--chain", "The chain's name", "hotstuff", "NAME");
     private readonly Option<string> _signatures = NewOption.Choice(
-        "--signatures", "How quorums sign, for ever", "ed25519", [.. SignatureSuites.Names]);
+        "--signatures", "The signature scheme, which cannot be changed later", "ed25519", [.. SignatureSuites.Names]);
 
-    private readonly Option<string> _protocol = NewOption.Choice("--protocol", "Protocol variant", "chained", [.. ProtocolRules.Names]);
+    private readonly Option<string> _protocol = NewOption.Choice("--protocol", "The protocol variant", "chained", [.. ProtocolRules.Names]);
     private readonly Option<int?> _basePort = NewOption.OptionalInteger(
-        "--base-port", "Moves all ports: the first of 500", 1024, PortPlan.MaxBasePort);
+        "--base-port", "Uses a range of 500 ports that starts here, instead of the default ports", 1024, PortPlan.MaxBasePort);
 
     private readonly ChangedLimits _limits = new();
 
     public ProvisionCommand()
-        : base("provision", "Makes a new cluster's files: a folder for each machine, and one for its operator.")
+        : base("provision", "Creates the deployment files for a new cluster: a folder for each machine, and one for the operator.")
     {
         _hosts.Required = true;
         foreach (var option in (Option[])[

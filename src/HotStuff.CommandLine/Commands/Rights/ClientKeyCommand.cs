@@ -6,10 +6,10 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff client-key</c>: generates the key of a client or an authority.</summary>
 internal sealed class ClientKeyCommand : HostCommand
 {
-    private readonly Argument<string> _file = new("FILE") { Description = "Where the key is written; only you can read it" };
+    private readonly Argument<string> _file = new("FILE") { Description = "The key file to create, readable only by you" };
 
     public ClientKeyCommand()
-        : base("client-key", "Makes a key: for a client that is to have rights, or for an authority that gives them.") =>
+        : base("client-key", "Generates a key for a client, or for an authority that grants rights to clients.") =>
         Arguments.Add(_file);
 
     public override IReadOnlyList<string> Examples => ["hotstuff client-key alice.key"];

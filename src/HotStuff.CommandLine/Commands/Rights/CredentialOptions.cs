@@ -9,9 +9,10 @@ namespace HotStuff.CommandLine;
 internal sealed class CredentialOptions
 {
     private readonly Option<string?> _key = NewOption.OptionalText(
-        "--client-key", "The client's key, where authorities decide what clients may do", "FILE");
+        "--client-key", "The client's key file, for a chain that has authorities", "FILE");
 
-    private readonly Option<string?> _grant = NewOption.OptionalText("--grant", "What hotstuff grant wrote for that key", "FILE");
+    private readonly Option<string?> _grant = NewOption.OptionalText(
+        "--grant", "The file that hotstuff grant wrote for the client's key", "FILE");
 
     public IReadOnlyList<Option> All => [_key, _grant];
 

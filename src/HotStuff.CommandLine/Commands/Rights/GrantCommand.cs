@@ -12,21 +12,25 @@ internal sealed class GrantCommand : HostCommand
 {
     private static readonly string[] RightNames = ["read", "write", "administer"];
 
-    private readonly Argument<string> _client = new("KEY") { Description = "The client's public key, as hotstuff client-key printed it" };
+    private readonly Argument<string> _client = new("KEY") { Description = "The client's public key, as printed by hotstuff client-key" };
     private readonly Option<string?> _authority = NewOption.OptionalText("--authority", "The authority's key file", "FILE");
-    private readonly Option<string?> _name = NewOption.OptionalText("--name", "The client's name, for people", "NAME");
-    private readonly Option<string[]> _rights = NewOption.Several("--rights", "What the client may do", RightNames);
+    private readonly Option<string?> _name = NewOption.OptionalText("--name", "A human-readable name for the client", "NAME");
+    private readonly Option<string[]> _rights = NewOption.Several("--rights", "The client's rights", RightNames);
     private readonly Option<string> _scope = NewOption.Text(
-        "--scope", "How the keys begin that it may use; empty: all. Other state machines may give it another meaning", "", "TEXT");
+        "--scope",
+        "The key prefix that the client may access; empty for all keys. Other state machines may interpret it differently",
+        "",
+        "TEXT");
 
-    private readonly Option<string?> _until = NewOption.OptionalText("--until", "The last day, in UTC", "YYYY-MM-DD");
+    private readonly Option<string?> _until = NewOption.OptionalText(
+        "--until", "The last day on which the grant is valid, in UTC", "YYYY-MM-DD");
     private readonly Option<string?> _out = NewOption.OptionalText(
-        "--out", "Where the grant is written; NAME.grant if nobody says", "FILE");
+        "--out", "The output file; by default NAME.grant", "FILE");
     private readonly Option<string> _directory = CommonOptions.Directory();
     private readonly Option<string?> _genesis = CommonOptions.Genesis("The genesis file of the chain, instead of --dir");
 
     public GrantCommand()
-        : base("grant", "Gives a client rights on a chain that has authorities.")
+        : base("grant", "Grants rights to a client, on a chain that has authorities.")
     {
         Arguments.Add(_client);
         foreach (var required in (Option[])[_authority, _name, _until])

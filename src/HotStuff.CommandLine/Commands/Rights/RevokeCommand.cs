@@ -7,12 +7,12 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff revoke</c>: revokes all rights of a client, at the same height on all replicas.</summary>
 internal sealed class RevokeCommand : HostCommand
 {
-    private readonly Argument<string> _client = new("KEY") { Description = "The client's public key, or the file of its grant" };
+    private readonly Argument<string> _client = new("KEY") { Description = "The client's public key, or its grant file" };
     private readonly CredentialOptions _credentials = new();
     private readonly PresentReplicas _replicas = new();
 
     public RevokeCommand()
-        : base("revoke", "Takes all rights from the owner of a key, for ever. Needs the right to administer.")
+        : base("revoke", "Permanently revokes all rights of a client's key. Requires the administer right.")
     {
         Arguments.Add(_client);
         Add(_credentials.All);
