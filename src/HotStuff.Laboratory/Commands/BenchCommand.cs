@@ -10,60 +10,64 @@ internal sealed class BenchCommand : HostCommand
 
     private readonly ClusterOptions _cluster = new();
     private readonly Option<string?> _genesis = CommonOptions.Genesis(
-        "Loads the running cluster of this genesis file instead of starting one");
+        "Benchmarks the running cluster with this genesis file, instead of starting one");
     private readonly CredentialOptions _credentials = new();
     private readonly Option<int> _outstanding = NewOption.Integer(
-        "--outstanding", "Closed loop: commands under way at any time, over all clients", 4000, 1, 1_000_000);
+        "--outstanding", "Closed loop: the total number of commands in flight", 4000, 1, 1_000_000);
     private readonly Option<double?> _rate = NewOption.OptionalRate(
-        "--rate", "Open loop: commands due per second, over all clients, whatever becomes of them", 0.01, 100_000_000);
+        "--rate", "Open loop: the total offered load in commands/s, independent of responses", 0.01, 100_000_000);
     private readonly Option<string> _arrivals = NewOption.Choice(
-        "--arrivals", "Open loop: when commands are due", "steady", "steady", "poisson");
+        "--arrivals", "Open loop: the arrival pattern of commands", "steady", "steady", "poisson");
     private readonly Option<int> _maxOutstanding = NewOption.Integer(
         "--max-outstanding",
-        "Open loop: the most commands of one client under way; what is due above that is counted and not sent",
+        "Open loop: the maximum number of commands in flight per client; further commands are counted but not sent",
         10_000,
         1,
         1_000_000);
 
-    private readonly Option<int> _clients = NewOption.Integer("--clients", "Client sessions", 4, 1, 1000);
+    private readonly Option<int> _clients = NewOption.Integer("--clients", "The number of client sessions", 4, 1, 1000);
     private readonly Option<int> _clientProcesses = NewOption.Integer(
-        "--client-processes", "Processes that the clients are in; 0: this one", 0, 0, 64);
-    private readonly Option<int> _payload = NewOption.Bytes("--payload", "Bytes of a command", 0, 0, 64 * 1024);
+        "--client-processes", "The number of separate client processes; 0 runs the clients in this process", 0, 0, 64);
+    private readonly Option<int> _payload = NewOption.Bytes("--payload", "The payload size of each command, in bytes", 0, 0, 64 * 1024);
     private readonly Option<double> _duration = NewOption.Seconds("--duration", "How long to measure, in seconds", 15, 0.1, 86_400);
-    private readonly Option<double> _warmup = NewOption.Seconds("--warmup", "How long to load before measuring, in seconds", 3, 0, 3600);
+    private readonly Option<double> _warmup = NewOption.Seconds(
+        "--warmup", "How long to apply load before measuring, in seconds", 3, 0, 3600);
     private readonly Option<double?> _killLeaderAt = NewOption.OptionalSeconds(
-        "--kill-leader-at", "Kills the leader with SIGKILL so many seconds into the measured time", 0, 86_400);
+        "--kill-leader-at", "Kills the leader with SIGKILL this many seconds after the warm-up", 0, 86_400);
 
-    private readonly Option<int> _crashed = NewOption.Integer("--crashed", "Replicas that are never started, the last ones", 0, 0, 100);
+    private readonly Option<int> _crashed = NewOption.Integer(
+        "--crashed", "The number of replicas, counted from the last, that are never started", 0, 0, 100);
     private readonly Option<int> _delay =
-        NewOption.Milliseconds("--delay", "Milliseconds by which everything between replicas is held back", 0, 0, 10_000);
+        NewOption.Milliseconds("--delay", "The delay added to every message between replicas, in milliseconds", 0, 0, 10_000);
     private readonly Option<string?> _places = NewOption.OptionalText(
-        "--places", "A line for each place, with its name and its delays to all places in milliseconds; replicas take turns", "FILE");
-    private readonly Option<bool> _tls = NewOption.Flag("--tls", "Encrypts all connections with replicas, as between machines");
+        "--places",
+        "Simulates sites from a file with one line per site: its name and its delays to all sites in ms. Replicas are placed round-robin",
+        "FILE");
+    private readonly Option<bool> _tls = NewOption.Flag("--tls", "Uses TLS for all connections to replicas, as between separate machines");
     private readonly Option<bool> _inProcess = NewOption.Flag(
-        "--in-process", "Runs all replicas inside this process: for a quick look, not for figures");
+        "--in-process", "Runs all replicas inside this process; for a quick check, not for measurements");
 
     private readonly Option<bool> _operators = NewOption.Flag(
-        "--operators", "Replicas have the cluster, page and port for operators too, as up starts them");
+        "--operators", "Enables the management cluster, live page and operator command port, as hotstuff up does");
 
-    private readonly Option<bool> _signers = NewOption.Flag("--signers", "Each replica has its keys in a signer process (hotstuff signer)");
+    private readonly Option<bool> _signers = NewOption.Flag("--signers", "Keeps each replica's keys in a signer process (hotstuff signer)");
 
     private readonly Option<string?> _misbehave = ClusterOptions.Misbehave();
     private readonly Option<string?> _hostileClient = NewOption.OptionalChoice(
-        "--hostile-client", "Runs one Byzantine client beside the measured ones", "KIND", [.. Attack.Kinds]);
+        "--hostile-client", "Runs one Byzantine client in addition to the measured clients", "KIND", [.. Attack.Kinds]);
 
     private readonly Option<bool> _check = NewOption.Flag(
         "--check",
-        "Sends key-value commands on shared keys instead, records all that clients send and are answered, "
-        + "and judges whether that is linearizable");
+        "Sends key-value commands on shared keys instead, records all commands and responses, "
+        + "and checks that the history is linearizable");
 
     private readonly Option<string?> _json = CommonOptions.Json();
-    private readonly Option<string?> _csv = NewOption.OptionalText("--csv", "Writes a row for each second to a file", "FILE");
+    private readonly Option<string?> _csv = NewOption.OptionalText("--csv", "Writes a CSV file with one row per second", "FILE");
     private readonly Option<string?> _histogram = NewOption.OptionalText(
-        "--histogram", "Writes percentiles of the latency to a file, as HdrHistogram's tools plot them", "FILE");
+        "--histogram", "Writes latency percentiles to a file, in the format that HdrHistogram's tools plot", "FILE");
 
     public BenchCommand()
-        : base("bench", "Starts a cluster, or joins one, loads it, measures it and compares all replicas.")
+        : base("bench", "Measures the throughput and latency of a new or running cluster, then checks that all replicas agree.")
     {
         Add([_genesis, .. _credentials.All, _outstanding, _rate, _arrivals, _maxOutstanding, _clients, _clientProcesses, _payload]);
         Add(_duration, _warmup, _killLeaderAt, _crashed, _delay, _places, _tls, _inProcess, _operators, _signers, _misbehave, _check);

@@ -13,22 +13,23 @@ internal sealed class ChaosCommand : HostCommand
     private static readonly TimeSpan ReadyBound = TimeSpan.FromSeconds(60);
 
     private readonly ClusterOptions _cluster = new(SnapshotBlocks, restarts: true);
-    private readonly Option<int> _rounds = NewOption.Integer("--rounds", "How many rounds", 50, 1, 1_000_000);
-    private readonly Option<int> _seed = NewOption.Integer("--seed", "Decides what is done in which round", 1, 0, int.MaxValue);
+    private readonly Option<int> _rounds = NewOption.Integer("--rounds", "The number of rounds", 50, 1, 1_000_000);
+    private readonly Option<int> _seed = NewOption.Integer(
+        "--seed", "The random seed that determines the faults in each round", 1, 0, int.MaxValue);
     private readonly Option<int> _checkEvery = NewOption.Integer(
-        "--check-every", "After how many rounds everything comes to rest and is compared", 10, 1, 1000);
-    private readonly Option<string[]> _faults = NewOption.Several("--faults", "What may happen", [.. ChaosSchedule.Kinds]);
+        "--check-every", "Lets the cluster settle and compares all replicas each time this many rounds have passed", 10, 1, 1000);
+    private readonly Option<string[]> _faults = NewOption.Several("--faults", "The faults to inject", [.. ChaosSchedule.Kinds]);
     private readonly Option<bool> _network = NewOption.Flag(
         "--network",
-        "Gives each replica a network namespace of its own, joined by a switch that cuts, delays and loses; needs Linux and root");
+        "Runs each replica in its own network namespace, to inject partitions, delay and packet loss; requires Linux and root");
 
-    private readonly Option<int> _clients = NewOption.Integer("--clients", "Client sessions", 4, 1, 100);
+    private readonly Option<int> _clients = NewOption.Integer("--clients", "The number of client sessions", 4, 1, 100);
     private readonly Option<int> _payload = NewOption.Bytes(
         "--payload", "Adds commands of this size to the load; 65536 makes replicas write block files", 0, 0, 64 * 1024);
 
     private readonly Option<string?> _directory = NewOption.OptionalText(
         "--dir",
-        "A new directory for keys, data, logs and what fails, which stays; without it a temporary one, which stays only after a failure",
+        "A new directory in which to keep keys, data, logs and failure details; by default a temporary one, kept only after a failure",
         "DIR");
 
     private readonly Option<string?> _misbehave = ClusterOptions.Misbehave();
@@ -37,8 +38,8 @@ internal sealed class ChaosCommand : HostCommand
     public ChaosCommand()
         : base(
             "chaos",
-            "Kills, freezes and damages replicas under load, round after round by a seed, "
-            + "and checks that nothing is lost, nothing runs twice and all agree.") =>
+            "Kills, freezes and damages replicas under load, in rounds that a seed determines, "
+            + "and checks that no command is lost or executed twice and that all replicas agree.") =>
         Add([_rounds, _seed, _faults, _network, _checkEvery, _clients, _payload, _misbehave, _directory, .. _cluster.All, _json]);
 
     public override IReadOnlyList<string> Examples =>

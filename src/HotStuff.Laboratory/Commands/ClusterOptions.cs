@@ -12,23 +12,23 @@ internal sealed class ClusterOptions(int? snapshotBlocks = null, bool restarts =
 {
     private static readonly ProtocolLimits DefaultLimits = new();
 
-    public Option<int> Replicas { get; } = NewOption.Integer("--replicas", "How many replicas", 4, 1, PortPlan.Stride);
+    public Option<int> Replicas { get; } = NewOption.Integer("--replicas", "The number of replicas", 4, 1, PortPlan.Stride);
 
     public Option<string> Signatures { get; } =
-        NewOption.Choice("--signatures", "How quorums sign", "ed25519", [.. SignatureSuites.Names]);
+        NewOption.Choice("--signatures", "The signature scheme", "ed25519", [.. SignatureSuites.Names]);
 
     public Option<string> Protocol { get; } =
-        NewOption.Choice("--protocol", "Protocol variant", "chained", [.. ProtocolRules.Names]);
+        NewOption.Choice("--protocol", "The protocol variant", "chained", [.. ProtocolRules.Names]);
 
     public Option<string> Leaders { get; } =
-        NewOption.Choice("--leaders", "How leaders are chosen", LeaderElections.Default, [.. LeaderElections.Names]);
+        NewOption.Choice("--leaders", "The leader election policy", LeaderElections.Default, [.. LeaderElections.Names]);
 
     public Option<int> Batch { get; } =
-        NewOption.Integer("--batch", "The most commands in a block", DefaultLimits.MaxBlockCommands, 1, 1_000_000);
+        NewOption.Integer("--batch", "The maximum number of commands per block", DefaultLimits.MaxBlockCommands, 1, 1_000_000);
 
     public Option<int> SnapshotBlocks { get; } = NewOption.Integer(
         "--snapshot-blocks",
-        "After how many blocks a snapshot is taken",
+        "The number of blocks between snapshots",
         snapshotBlocks ?? DefaultLimits.SnapshotBlocks,
         16,
         1_000_000_000);
@@ -37,29 +37,34 @@ internal sealed class ClusterOptions(int? snapshotBlocks = null, bool restarts =
 
     public Option<string> State { get; } = NewOption.Choice(
         "--state",
-        "Where replicas keep their entries",
+        "Where replicas store their state",
         "memory",
         ["memory", "disk", .. restarts ? [ClusterSpec.Alternating] : (string[])[]]);
 
     public Option<int?> BasePort { get; } =
-        NewOption.OptionalInteger("--base-port", "Moves all ports: the first of 500", 1024, PortPlan.MaxBasePort);
+        NewOption.OptionalInteger(
+            "--base-port", "Uses a range of 500 ports that starts here, instead of the default ports", 1024, PortPlan.MaxBasePort);
 
     public Option<string> Durability { get; } = NewOption.Choice(
         "--durability",
-        "What writes survive: fsync a loss of power, os only the death of a process, memory nothing",
+        "Whether writes survive a power loss (fsync), only a process crash (os), or neither (memory)",
         "fsync",
         "fsync",
         "os",
         "memory");
 
     public Option<int?> Timeout { get; } =
-        NewOption.OptionalMilliseconds("--timeout", "How long a view may last, in milliseconds", 1, 600_000);
+        NewOption.OptionalMilliseconds("--timeout", "The base view timeout, in milliseconds", 1, 600_000);
 
     public Option<int?> Bandwidth { get; } =
-        NewOption.OptionalBytes("--bandwidth", "The bytes a second that each replica can send to the others", 1024, int.MaxValue);
+        NewOption.OptionalBytes(
+            "--bandwidth", "Limits each replica's total bandwidth to the other replicas, in bytes/s", 1024, int.MaxValue);
 
     public Option<int?> SpreadAbove { get; } = NewOption.OptionalBytes(
-        "--spread-above", "Commands go to all replicas when the copies of a block have more bytes; 0 is never", 0, int.MaxValue);
+        "--spread-above",
+        "Disseminates commands separately from blocks when a block's copies for all peers exceed this size; 0 disables dissemination",
+        0,
+        int.MaxValue);
 
     public IReadOnlyList<Option> All =>
     [

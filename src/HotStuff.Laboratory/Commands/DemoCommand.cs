@@ -14,17 +14,18 @@ internal sealed class DemoCommand : HostCommand
     private static readonly TimeSpan SettleBound = TimeSpan.FromSeconds(30);
 
     private readonly ClusterOptions _cluster = new();
-    private readonly Option<int> _requests = NewOption.Integer("--requests", "How many key-value commands", 20_000, 10, 10_000_000);
-    private readonly Option<int> _clients = NewOption.Integer("--clients", "Client sessions", 4, 1, 1000);
+    private readonly Option<int> _requests = NewOption.Integer(
+        "--requests", "The number of key-value commands to send", 20_000, 10, 10_000_000);
+    private readonly Option<int> _clients = NewOption.Integer("--clients", "The number of client sessions", 4, 1, 1000);
     private readonly Option<string> _kill = NewOption.Choice(
-        "--kill", "Which replica dies at one third", "leader", "leader", "random", "none");
+        "--kill", "The replica to kill after a third of the commands", "leader", "leader", "random", "none");
     private readonly Option<string?> _misbehave = ClusterOptions.Misbehave();
 
     private readonly Option<bool> _check = NewOption.Flag(
-        "--check", "Lets clients share keys, records all they send and are answered, and judges whether that is linearizable");
+        "--check", "Uses shared keys, records all commands and responses, and checks that the history is linearizable");
 
     private readonly Option<string?> _record = NewOption.OptionalText(
-        "--record", "Lets the replicas write their steps to a new directory, and replays them through the proven model", "DIR");
+        "--record", "Records the replicas' protocol steps in a new directory, and checks them against the proven model", "DIR");
 
     private readonly Option<string?> _json = CommonOptions.Json();
 

@@ -8,7 +8,7 @@ internal sealed class DownCommand : HostCommand
     private readonly Option<string> _directory = CommonOptions.Directory();
 
     public DownCommand()
-        : base("down", "Stops the local cluster of a directory; its data stays.") => Options.Add(_directory);
+        : base("down", "Stops the local cluster in a directory, and keeps its data.") => Options.Add(_directory);
 
     public override IReadOnlyList<string> Examples => ["hotstuff down --dir ./local"];
 

@@ -9,26 +9,26 @@ internal sealed class ExperimentCommand : HostCommand
     // The time per run for starting and stopping a cluster, and comparing its replicas.
     private static readonly TimeSpan AroundEachRun = TimeSpan.FromSeconds(10);
 
-    private readonly Argument<string> _file = new("FILE") { Description = "The definition, for example benchmarks/experiments/quick.json" };
+    private readonly Argument<string> _file = new("FILE") { Description = "The experiment file, e.g. benchmarks/experiments/quick.json" };
     private readonly Option<string?> _out = NewOption.OptionalText(
-        "--out", "Where results go and those of earlier runs are; results/ and the experiment's name, if not given", "DIR");
+        "--out", "The directory for results, including those of earlier runs; by default results/NAME, after the experiment", "DIR");
     private readonly Option<int?> _repeats = NewOption.OptionalInteger(
-        "--repeats", "How often each combination is run, in place of what the definition says", 1, 1000);
+        "--repeats", "The number of runs per combination, overriding the experiment file", 1, 1000);
     private readonly Option<string?> _only = NewOption.OptionalText(
-        "--only", "Runs only combinations with this text in their names, for example rate=100", "NAME");
-    private readonly Option<int> _seed = NewOption.Integer("--seed", "Decides the order of the runs", 1, 0, int.MaxValue);
-    private readonly Option<bool> _dryRun = NewOption.Flag("--dry-run", "Says what would be run, and runs nothing");
+        "--only", "Runs only the combinations whose names contain this text, for example rate=100", "NAME");
+    private readonly Option<int> _seed = NewOption.Integer("--seed", "The random seed for the order of the runs", 1, 0, int.MaxValue);
+    private readonly Option<bool> _dryRun = NewOption.Flag("--dry-run", "Lists the runs without starting them");
     private readonly Option<int?> _basePort = NewOption.OptionalInteger(
-        "--base-port", "Moves all ports of all runs: the first of 500", 1024, PortPlan.MaxBasePort);
+        "--base-port", "Uses a range of 500 ports that starts here for all runs, instead of the default ports", 1024, PortPlan.MaxBasePort);
     private readonly Option<string?> _markdown = NewOption.OptionalText(
-        "--markdown", "Writes command, machine and medians to the experiment's section of a Markdown file", "FILE");
+        "--markdown", "Writes the command line, hardware and median results to the experiment's section of a Markdown file", "FILE");
     private readonly BenchCommand _bench = new();
 
     public ExperimentCommand()
         : base(
             "experiment",
-            "Runs bench with all combinations of some options, and writes raw results, tables and charts. "
-            + "Goes on where it was interrupted.")
+            "Runs bench for every combination of options in an experiment file, and writes raw results, tables and charts. "
+            + "Resumes an interrupted experiment.")
     {
         Arguments.Add(_file);
         Add(_out, _repeats, _only, _seed, _dryRun, _basePort, _markdown);

@@ -9,10 +9,10 @@ internal sealed class LoadCommand : HostCommand
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly Option<string?> _genesis = CommonOptions.Genesis("The genesis file of the cluster");
-    private readonly Option<string?> _spec = NewOption.OptionalText("--spec", "The load, as bench writes it", "JSON");
+    private readonly Option<string?> _spec = NewOption.OptionalText("--spec", "The load specification, as written by bench", "JSON");
 
     public LoadCommand()
-        : base("load", "Loads a cluster as it is told on standard input; for bench.")
+        : base("load", "Generates load for bench, which controls it through standard input.")
     {
         Hidden = true;
         _genesis.Required = true;

@@ -9,12 +9,12 @@ internal sealed class ReplayCommand : HostCommand
 {
     private readonly Argument<string[]> _files = new("FILE")
     {
-        Description = "Written by hotstuff node --record: one file of each replica, of all but f, or the directory with them",
+        Description = "The files written by hotstuff node --record, one per replica (up to f may be missing), or their directory",
         Arity = ArgumentArity.OneOrMore,
     };
 
     public ReplayCommand()
-        : base("replay", "Replays the steps that nodes recorded through the proven model, which refuses what safety forbids.") =>
+        : base("replay", "Checks the protocol steps that nodes recorded against the proven model, which rejects unsafe steps.") =>
         Arguments.Add(_files);
 
     public override IReadOnlyList<string> Examples =>

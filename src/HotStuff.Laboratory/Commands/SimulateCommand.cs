@@ -11,35 +11,36 @@ internal sealed class SimulateCommand : HostCommand
     private const string AnyLeaders = "any";
 
     private readonly Option<string> _protocol =
-        NewOption.Choice("--protocol", "Protocol variant", "chained", [.. ProtocolRules.Names]);
+        NewOption.Choice("--protocol", "The protocol variant", "chained", [.. ProtocolRules.Names]);
 
     private readonly Option<string> _leaders = NewOption.Choice(
-        "--leaders", "How leaders are chosen, any as the seed decides", AnyLeaders, [.. LeaderElections.Names, AnyLeaders]);
+        "--leaders", "The leader election policy (any lets the seed choose)", AnyLeaders, [.. LeaderElections.Names, AnyLeaders]);
 
-    private readonly Option<int> _replicas = NewOption.Integer("--replicas", "How many replicas", 4, 1, 64);
+    private readonly Option<int> _replicas = NewOption.Integer("--replicas", "The number of replicas", 4, 1, 64);
     private readonly Option<(long First, long Last)> _seeds = SeedsOption();
     private readonly Option<string[]> _faults = FaultsOption();
     private readonly Option<int?> _seed = NewOption.OptionalInteger("--seed", "Runs one seed only", 0, int.MaxValue);
 
-    private readonly Option<bool> _lanes = NewOption.Flag("--lanes", "Disseminates every batch, whatever threshold a seed draws");
+    private readonly Option<bool> _lanes = NewOption.Flag(
+        "--lanes", "Disseminates every batch, regardless of the threshold that the seed chooses");
 
     private readonly Option<bool> _trace = NewOption.Flag(
         "--trace",
-        "Prints what happens with --seed, or in a scenario, as a sequence diagram; of a violation the shortest schedule");
+        "Prints the run of --seed or --scenario as a sequence diagram; for a violation, prints the shortest schedule found");
 
     private readonly Option<bool> _twins = NewOption.Flag(
         "--twins",
-        "Runs the scenarios of the Twins method instead: with 4 replicas the exhaustive set, whole or those numbered by --seeds, "
-            + "with more a sample for each seed");
+        "Runs Twins scenarios instead: with 4 replicas, the exhaustive set or the part that --seeds selects; "
+            + "with more replicas, one random scenario per seed");
 
     private readonly Option<string?> _scenario = NewOption.OptionalText(
         "--scenario", $"Runs a small fixed scenario instead: {string.Join(", ", Scenarios.Names)}", "NAME");
 
     private readonly Option<string?> _mermaid = NewOption.OptionalText(
-        "--mermaid", "Writes the sequence diagram of --seed or --scenario for Mermaid to a file", "FILE");
+        "--mermaid", "Writes the run of --seed or --scenario to a file, as a Mermaid sequence diagram", "FILE");
 
     private readonly Option<string?> _page = NewOption.OptionalText(
-        "--page", "Writes --seed or --scenario, the latter at length, as a page that a browser plays from the file", "FILE");
+        "--page", "Writes the run of --seed, or a longer version of --scenario, as an HTML file that a browser can replay", "FILE");
 
     private readonly Option<string?> _json = CommonOptions.Json();
 
@@ -49,7 +50,7 @@ internal sealed class SimulateCommand : HostCommand
     public SimulateCommand(Func<IProtocolRules>? rules = null)
         : base(
             "simulate",
-            "Runs clusters in virtual time with faults that a seed decides, checks every invariant at every step, and replays what breaks.")
+            "Simulates clusters in virtual time with seeded faults, checks every invariant at every step, and replays violations.")
     {
         _rules = rules;
         Add(_protocol, _leaders, _replicas, _seeds, _faults, _lanes, _seed, _trace, _twins, _scenario, _mermaid, _page, _json);
@@ -126,7 +127,7 @@ internal sealed class SimulateCommand : HostCommand
 
     private static Option<(long, long)> SeedsOption() => new("--seeds")
     {
-        Description = "The seeds to run, both ends included",
+        Description = "The range of seeds to run, inclusive",
         HelpName = "FROM..TO",
         DefaultValueFactory = _ => (1, 1000),
         CustomParser = result =>
@@ -143,7 +144,7 @@ internal sealed class SimulateCommand : HostCommand
 
     private static Option<string[]> FaultsOption() => new("--faults")
     {
-        Description = $"What may go wrong, separated by commas: {string.Join(", ", FaultKinds.Names)}; all, or none",
+        Description = $"The faults to inject, separated by commas: {string.Join(", ", FaultKinds.Names)}; or all, or none",
         HelpName = "LIST",
         DefaultValueFactory = _ => [.. FaultKinds.Names],
         CustomParser = result => NewOption.ParseSeveral(result, "--faults", [.. FaultKinds.Names], "all, none"),

@@ -12,14 +12,14 @@ internal sealed class UpCommand : HostCommand
     private readonly Option<string> _directory = CommonOptions.Directory();
     private readonly Option<string?> _authorities = NewOption.OptionalText(
         "--authorities",
-        "Public keys of those who decide what clients may do, separated by commas; without it clients may do everything",
+        "Public keys of the authorities that grant rights to clients, separated by commas; without authorities, clients have all rights",
         "KEY,KEY");
 
     private readonly Option<string?> _epoch = NewOption.OptionalText(
-        "--epoch", "The file of the present epoch, for replicas with new keys and no data", "FILE");
+        "--epoch", "The current epoch's file, for replicas that have new keys and no data", "FILE");
 
     public UpCommand()
-        : base("up", "Starts a lasting local cluster in a directory; again it starts the replicas that do not run.")
+        : base("up", "Starts a local cluster in the background, with its files in a directory. Run it again to restart stopped replicas.")
     {
         Options.Add(_directory);
         _cluster.AddTo(this);
