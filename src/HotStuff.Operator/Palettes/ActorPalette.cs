@@ -8,9 +8,9 @@ public sealed class ActorPalette : ICommandPalette
 {
     private const int MaxLines = 10_000;
 
-    private static readonly CommandOption Depth = new("-d", "--depth", "DEPTH", "How many levels below the start, 0 to 100; otherwise 4");
+    private static readonly CommandOption Depth = new("-d", "--depth", "DEPTH", "The number of levels to list, 0 to 100 (default 4)");
     private static readonly CommandOption Start = new(
-        "-s", "--start", "PATH", "Where to begin: akka://hotstuff/user, or /user for both systems");
+        "-s", "--start", "PATH", "The path to start from, such as akka://hotstuff/user, or /user for both actor systems");
 
     /// <inheritdoc/>
     public string Name => "actor";
@@ -22,7 +22,7 @@ public sealed class ActorPalette : ICommandPalette
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
         Command("hierarchy", "Lists actors by path", Hierarchy, Depth, Start),
-        Command("count", "Counts the actors of each system", Count),
+        Command("count", "Counts the actors in each actor system", Count),
     ];
 
     private static CommandResult Hierarchy(OperatorContext context, CommandArguments arguments)

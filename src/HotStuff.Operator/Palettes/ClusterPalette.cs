@@ -8,26 +8,26 @@ namespace HotStuff.Operator;
 public sealed class ClusterPalette : ICommandPalette
 {
     private static readonly CommandOption Downed = new(
-        "-a", "--address", "ADDRESS", "Which member: host:port, or as 'cluster show' has it", IsRequired: true);
+        "-a", "--address", "ADDRESS", "The member's address, as host:port or as printed by 'cluster show'", IsRequired: true);
     private static readonly CommandOption Target = new(
-        "-a", "--address", "ADDRESS", "Which member: host:port, or as 'cluster show' has it; otherwise this node");
+        "-a", "--address", "ADDRESS", "The member's address, as host:port or as printed by 'cluster show' (default: this node)");
 
     /// <inheritdoc/>
     public string Name => "cluster";
 
     /// <inheritdoc/>
-    public string Description => "The management cluster, on which consensus does not depend";
+    public string Description => "The management cluster, which does not affect consensus";
 
     /// <inheritdoc/>
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
         Command("show", "Lists the members", Show),
-        Command("status", "Shows this node's place among the members", Status),
-        Command("leave", "Lets a member leave cleanly", Leave, Target) with { Changes = true },
+        Command("status", "Shows this node's membership status", Status),
+        Command("leave", "Makes a member leave cleanly", Leave, Target) with { Changes = true },
         Command("down", "Removes a member that does not leave by itself", Down, Downed) with { Changes = true },
         Command("down-unreachable", "Removes all members that are unreachable", DownUnreachable) with { Changes = true },
-        Command("join", "Makes this node a member again", Join) with { Changes = true },
-        Command("tail", "Shows the members, and what changes among them as it happens", Tail),
+        Command("join", "Makes this node join again", Join) with { Changes = true },
+        Command("tail", "Lists the members, then prints each membership change", Tail),
     ];
 
     private static OpsSystem Membership(OperatorContext context) => context.Member.Ops

@@ -12,20 +12,20 @@ internal sealed class EpochPalette : ICommandPalette
     private const string FileOperand = "FILE";
 
     private static readonly CommandOption Merged = new(
-        "-m", "--merge", FileOperand, "Another operator's file of the same epoch, whose approvals are taken over");
+        "-m", "--merge", FileOperand, "Merges the approvals from another operator's copy of the epoch file");
 
     public string Name => "epoch";
 
-    public string Description => "Other replicas, keys and rules for the chain";
+    public string Description => "Changes to the chain's replicas, keys and rules";
 
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
-        Command("status", "Shows the epoch, its replicas, and whether those that left may be switched off", On(StatusAsync)),
-        Command("draft", "Writes what is to change into a file, and makes the keys that are new", On(EpochDraft.Write), EpochDraft.Options)
+        Command("status", "Shows the epoch, its replicas, and whether removed replicas may be switched off", On(StatusAsync)),
+        Command("draft", "Writes the next epoch to a file and generates any new keys", On(EpochDraft.Write), EpochDraft.Options)
             with { Changes = true },
         Command("approve", "Approves the next epoch with the key of this replica", On(Approve), Merged)
             with { Operand = FileOperand, NeedsOperand = true, Changes = true },
-        Command("submit", "Begins the next epoch once enough replicas have approved it", On(SubmitAsync))
+        Command("submit", "Starts the next epoch if enough replicas have approved it", On(SubmitAsync))
             with { Operand = FileOperand, NeedsOperand = true, Changes = true },
     ];
 
@@ -163,22 +163,25 @@ internal sealed class EpochPalette : ICommandPalette
 internal static class EpochDraft
 {
     private static readonly CommandOption Replaced = new(
-        "-r", "--replace", "I,J", "Replicas to replace, by number, each by a new one with a number and keys of its own");
-    private static readonly CommandOption Added = new("-a", "--add", "N", "How many replicas to add");
-    private static readonly CommandOption Removed = new("-d", "--remove", "I,J", "Replicas to remove, by number");
-    private static readonly CommandOption Rotated = new("-k", "--rotate", "I,J", "Replicas that get new keys, by number");
+        "-r", "--replace", "I,J", "The replicas to replace, by number; each replacement gets a new number and new keys");
+    private static readonly CommandOption Added = new("-a", "--add", "N", "The number of replicas to add");
+    private static readonly CommandOption Removed = new("-d", "--remove", "I,J", "The replicas to remove, by number");
+    private static readonly CommandOption Rotated = new("-k", "--rotate", "I,J", "The replicas that get new keys, by number");
     private static readonly CommandOption Hosts = new(
-        "-n", "--hosts", "HOST,HOST", "Hosts of the new replicas in order; otherwise they are on 127.0.0.1");
+        "-n", "--hosts", "HOST,HOST", "The new replicas' hosts, in order (default 127.0.0.1)");
     private static readonly CommandOption BasePort = new(
-        "-b", "--base-port", "PORT", "The first of 500 ports for the new replicas; otherwise they have ports as the others of the chain");
+        "-b",
+        "--base-port",
+        "PORT",
+        "The start of a range of 500 ports for the new replicas; by default their ports follow the existing replicas' pattern");
     private static readonly CommandOption Protocol = new(
-        "-p", "--protocol", "NAME", $"Another protocol variant: {string.Join(", ", ProtocolRules.Names)}");
+        "-p", "--protocol", "NAME", $"The new protocol variant: {string.Join(", ", ProtocolRules.Names)}");
     private static readonly CommandOption Leaders = new(
-        "-l", "--leaders", "NAME", $"Another way to choose leaders: {string.Join(", ", LeaderElections.Names)}");
+        "-l", "--leaders", "NAME", $"The new leader election policy: {string.Join(", ", LeaderElections.Names)}");
     private static readonly CommandOption Version = new(
-        "-v", "--state-machine-version", "N", "A later version of the state machine's rules");
+        "-v", "--state-machine-version", "N", "Activates a later version of the state machine's rules");
     private static readonly CommandOption Out = new(
-        "-o", "--out", "FILE", "The file of the next epoch, otherwise epoch-N.json with its number; new keys go beside it");
+        "-o", "--out", "FILE", "The output file, by default epoch-N.json for epoch N; new keys are written next to it");
 
     private static readonly CommandOption[] Changes = [Replaced, Added, Removed, Rotated, Protocol, Leaders, Version];
 

@@ -9,8 +9,9 @@ namespace HotStuff.Operator;
 public sealed class HotStuffPalette : ICommandPalette
 {
     private static readonly CommandOption Digest = new(
-        "-g", "--digest", null, "Shows the digest of the state, too, which costs a pass over the state");
-    private static readonly CommandOption Most = new("-n", "--blocks", "N", $"How many, 1 to {IOperatedNode.MaxBlocks}; otherwise 10");
+        "-g", "--digest", null, "Also shows the digest of the state, which requires reading the whole state");
+    private static readonly CommandOption Most = new(
+        "-n", "--blocks", "N", $"The number of blocks, 1 to {IOperatedNode.MaxBlocks} (default 10)");
 
     /// <inheritdoc/>
     public string Name => "hotstuff";
@@ -21,18 +22,18 @@ public sealed class HotStuffPalette : ICommandPalette
     /// <inheritdoc/>
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
-        Command("status", "Shows how the replica is", Status, Digest),
-        Command("view", "Shows the view, and what it is locked on", ShowView),
-        Command("leader", "Shows who leads the view", Leader),
-        Command("peers", "Lists the other replicas, and what was refused from their connections", Peers),
-        Command("epoch", "Shows the epoch in which the replica is, and its validators", ShowEpoch),
+        Command("status", "Shows version, view, leader, heights, peers and counters", Status, Digest),
+        Command("view", "Shows the current view, and the views of the highest certificate and the lock", ShowView),
+        Command("leader", "Shows the current leader and its addresses", Leader),
+        Command("peers", "Lists the other replicas, and what was rejected on their connections", Peers),
+        Command("epoch", "Shows the replica's current epoch and its voting replicas", ShowEpoch),
         Command("blocks", "Lists the newest blocks", Blocks, Most),
-        Command("mempool", "Shows what waits in memory, and what was dropped", Mempool),
-        Command("timeout now", "Makes the replica give up its view now", TimeoutNow) with { Changes = true },
-        Command("pause", "Takes the replica out of consensus, as if it were cut off", Pause) with { Changes = true },
+        Command("mempool", "Shows what is queued in memory, and what was dropped", Mempool),
+        Command("timeout now", "Expires the replica's view timer immediately", TimeoutNow) with { Changes = true },
+        Command("pause", "Takes the replica out of consensus, as if it were disconnected", Pause) with { Changes = true },
         Command("resume", "Lets a paused replica take part again", Resume) with { Changes = true },
-        Command("kill", "Ends the process at once (SIGKILL)", Kill) with { Changes = true },
-        Command("evidence", "Lists what proves that replicas contradicted themselves", ShowEvidence),
+        Command("kill", "Terminates the process immediately (SIGKILL)", Kill) with { Changes = true },
+        Command("evidence", "Lists the evidence of replicas that signed conflicting messages", ShowEvidence),
     ];
 
     private static async Task<NodeStatus> StatusAsync(OperatorContext context, CancellationToken cancellation) =>

@@ -7,7 +7,7 @@ namespace HotStuff.Operator;
 public sealed class LogPalette : ICommandPalette
 {
     private static readonly CommandOption Past = new(
-        "-n", "--lines", "N", $"How many past lines come first, 0 to {ILogControl.MaxPast}; otherwise 10");
+        "-n", "--lines", "N", $"The number of recent lines to show first, 0 to {ILogControl.MaxPast} (default 10)");
 
     /// <inheritdoc/>
     public string Name => "log";
@@ -18,8 +18,8 @@ public sealed class LogPalette : ICommandPalette
     /// <inheritdoc/>
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
-        Command("tail", "Shows the latest lines, and each as it is logged", Tail, Past),
-        Command("level", "Shows or changes the least severe lines that are logged", Level)
+        Command("tail", "Shows the most recent log lines, then prints each new line", Tail, Past),
+        Command("level", "Shows or changes the log level", Level)
             with { Operand = "LEVEL", Choices = ILogControl.Levels, Changes = true },
     ];
 
