@@ -102,7 +102,7 @@ internal sealed class ChaosLoad(Sessions sessions, ulong seed) : IAsyncDisposabl
     private KeyValueClient Client(int worker) => sessions.ForWorker(worker, _history);
 
     private async Task SubmitNoopAsync(CancellationToken cancellation) =>
-        await sessions[^1].SubmitAsync(KeyValueCommand.Noop(new byte[Payload - 1]), cancellation);
+        await sessions[^1].SubmitAsync(LoadSpec.NoopOf(Payload), cancellation);
 
     private async Task WorkAsync(Func<CancellationToken, Task> step)
     {

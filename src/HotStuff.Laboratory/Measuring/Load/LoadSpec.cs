@@ -50,7 +50,11 @@ internal sealed record LoadSpec
     public IEnumerable<int> Indexes => Enumerable.Range(First, Count ?? (Clients - First));
 
     [JsonIgnore]
-    public ReadOnlyMemory<byte> Command => Payload == 0 ? default(ReadOnlyMemory<byte>) : KeyValueCommand.Noop(new byte[Payload - 1]);
+    public ReadOnlyMemory<byte> Command => NoopOf(Payload);
+
+    /// <summary>A command of this size that changes nothing.</summary>
+    public static ReadOnlyMemory<byte> NoopOf(int bytes) =>
+        bytes == 0 ? default(ReadOnlyMemory<byte>) : KeyValueCommand.Noop(new byte[bytes - 1]);
 
     /// <summary>A client's maximum of commands in flight. Client 0 has the highest.</summary>
     public int MostOf(int client) => Outstanding is { } all ? (all / Clients) + (client < all % Clients ? 1 : 0) : MaxOutstanding;
