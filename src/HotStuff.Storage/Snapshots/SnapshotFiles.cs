@@ -255,7 +255,7 @@ internal static class SnapshotHead
 
     public static byte[] Encode(ChainId chain, StoredSnapshot snapshot)
     {
-        var manifest = snapshot.Manifest.Encode();
+        var manifest = snapshot.Manifest.Encoded.Span;
         var certificate = snapshot.Certificate;
         var buffer = new byte[
             1 + Tag.Length + 1 + Digest.Size + 4 + manifest.Length + 1 + Statement + 2
