@@ -4,7 +4,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Clients;
 
-/// <summary>Limits how much one client address has in consensus. A lone address has a limit on batches, but none on size.</summary>
+/// <summary>Limits how much one client address has in consensus. If it is the only one, only batches are counted.</summary>
 /// <remarks>
 /// The mempool orders a gateway's batches first come, first served, so a flood would delay every later batch. An address may therefore
 /// submit only enough to fill the consensus pipeline. Its other batches wait here, in a queue that is fair among its sessions.
@@ -24,7 +24,7 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
     // The weight that earlier executions keep with each new one.
     private const double Decay = 0.99;
 
-    // A batch that is in flight for longer waits for the network, not for a processor, so its signature stops counting.
+    // After this time a batch is probably waiting for the network and not for the CPU, so its signature no longer counts.
     private static readonly TimeSpan SignatureCountsFor = TimeSpan.FromMilliseconds(100);
 
     private static readonly TimeSpan ActiveFor = TimeSpan.FromSeconds(5);
@@ -50,7 +50,7 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
     /// <summary>Releases the share of an executed or dropped batch.</summary>
     public void End(GatewayBatch batch)
     {
-        // Its place may stay queued for long, and its bytes no longer count against any limit.
+        // The queue entry may remain for a long time. It must not retain the batch, whose bytes no longer count against any limit.
         batch.Place?.Value = null;
         if (batch.AdmittedParts == 0)
             return;
@@ -109,7 +109,7 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
         }
     }
 
-    // A lone address may be a proxy. Without a limit, one of its sessions could fill the consensus mailbox ahead of all others.
+    // A single address may be a proxy. Without a limit, one of its sessions could fill the consensus mailbox ahead of all others.
     private bool HasRoom(Sender sender) => (_senders.Count > 1 ? sender.Parts : sender.Batches) < MaxParts;
 
     private int PartsOf(CommandSegment segment) => (int)Math.Ceiling(

@@ -6,7 +6,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Collects a replica's occurrences into frames. Common and rare occurrences have separate buffers, so many successful views cannot hide a
+/// Collects a replica's occurrences into frames. Common and rare occurrences have separate buffers, so that successful views cannot hide a
 /// failed one. Not thread-safe: the <see cref="ConsensusActor"/> or a simulated replica owns it. Times are as in
 /// <see cref="FeedFrame.At"/>.
 /// </summary>
