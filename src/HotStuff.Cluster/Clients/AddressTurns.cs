@@ -21,6 +21,10 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
     // Every replica verifies a batch's signature, and 64 of them take about as long as a full block.
     private const int PartsOfSignature = PartsOfBlock / 64;
 
+    // About half of the consensus mailbox's default capacity. It also applies to the only address, which may be a proxy: one of its
+    // sessions could otherwise fill the mailbox ahead of all others.
+    private const int MaxBatches = 1024;
+
     // The weight that earlier executions keep with each new one.
     private const double Decay = 0.99;
 
@@ -109,8 +113,7 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
         }
     }
 
-    // A single address may be a proxy. Without a limit, one of its sessions could fill the consensus mailbox ahead of all others.
-    private bool HasRoom(Sender sender) => (_senders.Count > 1 ? sender.Parts : sender.Batches) < MaxParts;
+    private bool HasRoom(Sender sender) => sender.Batches < MaxBatches && (_senders.Count == 1 || sender.Parts < MaxParts);
 
     private int PartsOf(CommandSegment segment) => (int)Math.Ceiling(
         PartsOfBlock * Math.Max((double)segment.Count / Limits.MaxBlockCommands, (double)segment.Encoded.Length / Limits.MaxBlockBytes));

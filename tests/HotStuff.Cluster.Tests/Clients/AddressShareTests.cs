@@ -90,11 +90,31 @@ public sealed class AddressShareTests
     {
         var flood = Enumerable.Range(1, 3_000).Select(sequence => Submit(Honest, TestValidators.Segment(9_999, sequence, new byte[1]))).ToList();
         var honest = Submit(Honest);
-        Assert.Equal(512, _ordered.Count);
+        Assert.Equal(1_024, _ordered.Count);
 
         flood.Take(2).ToList().ForEach(_scheduler.End);
 
-        Assert.Contains(honest.Segment, _ordered[512..].SelectMany(arrived => arrived.Segments));
+        Assert.Contains(honest.Segment, _ordered[1_024..].SelectMany(arrived => arrived.Segments));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void One_address_has_at_most_1024_batches_in_consensus_even_at_the_only_gateway_in_use(bool hasNeighbour)
+    {
+        _scheduler.Addresses.Limits = new ProtocolLimits();
+        _scheduler.Addresses.Executed(here: 1_000_000, inAll: 1_000_000);
+        if (hasNeighbour)
+            Submit(Honest);
+        _ordered.Clear();
+
+        for (var i = 0; i < 4_000; i++)
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(1));
+            Submit(Hostile);
+        }
+
+        Assert.Equal(1_024, _ordered.Count);
     }
 
     [Fact]
