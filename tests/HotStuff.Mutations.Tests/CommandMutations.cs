@@ -44,9 +44,9 @@ public sealed class CommandMutations(ITestOutputHelper output) : MutationTests(o
             ["OnlyWhatWasGiven"]),
         new(
             "voters leave commands to the gateways",
-            "src/HotStuff.Crypto/Verification/MessageVerifier.cs",
-            " ?? CheckCommands(block);",
-            ";",
+            Verifier,
+            "EpochChange.In(block) is not null ? [] : block.Segments;",
+            "EpochChange.In(block) is not null ? [] : Array.Empty<CommandSegment>();",
             ["commands damaged"],
             ["OnlyWhatWasGiven"]),
         new(

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.ComponentModel;
 using Akka.Actor;
 using HotStuff.Consensus;
@@ -15,11 +14,14 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 {
     private const int ParallelFrom = 4;
 
-    // Limits of one verification round: newly arrived frames wait for the whole round, whichever peer filled it. A frame's size bounds its
-    // number of signatures.
+    // Forwarded batches are verified in slices of about a millisecond.
+    private const int ForwardedSlice = 16;
+
+    // Limits of one verification round: newly arrived frames wait for the whole round, whichever peer filled it.
     private const int MaxBatchFrames = 16;
     private const int MaxBatchBytesPerPeer = 64 * 1024;
 
+    private readonly IActorRef _self = Context.Self;
     private Setup _setup = setup;
     private readonly List<InboundFrame> _waiting = [];
     private PeersSnapshot _peers = PeersSnapshot.Empty;
@@ -76,6 +78,9 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
             case VerifyAssembled assembled:
                 Check(assembled);
                 break;
+            case Interrupted interrupted:
+                Resume(interrupted);
+                break;
             case StepCertified certified:
                 NoteCertified(certified.Step);
                 break;
@@ -121,6 +126,15 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
         var proposal = _setup.Decoder.Decode(assembled.Proposal);
         Deliver(proposal is null ? Outcome.Refused(Refusal.BadPayload) : Checked(proposal, assembled));
         _mailbox?.Charge(assembled.Owner!.Value, _setup.Time.GetElapsedTime(start));
+    }
+
+    private void Resume(Interrupted interrupted)
+    {
+        // The mailbox has let these frames overtake the interrupted message.
+        Check();
+        var start = _setup.Time.GetTimestamp();
+        Deliver(interrupted.NextSlice());
+        _mailbox?.Charge(interrupted.Owner ?? default, _setup.Time.GetElapsedTime(start));
     }
 
     private void Check()
@@ -181,10 +195,8 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
         ProtocolMessage protocol => Checked(protocol.Message, frame),
         InboundCheckpointShare share => ForSnapshots(_setup.Verifier.Verify(share.Message), share.From),
         CheckpointNotice notice => ForSnapshots(_setup.Verifier.Verify(notice.Certificate), notice.From),
-        PassOn passOn => new Outcome(_consensus, new ClientEvent(
-            new ReplicaEvent.CommandsArrived(Authentic(passOn.Segments), PassedOn: true) { ForwardedBy = passOn.From })
-        { Owner = frame.Owner }),
-        SpreadFrame { Message: LaneBatch batch } when Authentic([batch.Segment]).IsEmpty => default,
+        PassOn passOn => Checked(passOn, next: 0, authentic: [], frame),
+        SpreadFrame { Message: LaneBatch batch } when !IsAuthentic(batch.Segment) => default,
         SpreadFrame spread => ForConsensus(new ReplicaEvent.SpreadReceived(spread.From, spread.Message), frame),
         _ => new Outcome(_setup.Sync, message),
     };
@@ -196,20 +208,51 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
         // n-f votes form the certificate; verifying later ones would be wasted work.
         if (message is Vote late && late.Statement.Step <= _certified)
             return default;
+        if (message is Proposal proposal)
+            return Checked(_setup.Verifier.Begin(proposal), cause);
+        if (message is ForwardedProposal forwarded)
+            return Checked(_setup.Verifier.Begin(forwarded), cause);
         return _setup.Verifier.Open(message, out var refusal) is { } happened ? ForConsensus(happened, cause) : Outcome.Refused(refusal);
     }
+
+    private Outcome Checked(ProposalVerification proposal, IOwnedTraffic cause)
+    {
+        proposal.VerifySlice();
+        if (!proposal.IsComplete)
+            return Interrupt(cause, () => Checked(proposal, cause));
+        var (happened, refusal) = MessageVerifier.Opened(proposal);
+        return happened is null ? Outcome.Refused(refusal) : ForConsensus(happened, cause);
+    }
+
+    private Outcome Checked(PassOn passOn, int next, List<CommandSegment> authentic, IOwnedTraffic cause)
+    {
+        var end = Math.Min(next + ForwardedSlice, passOn.Segments.Length);
+        for (var i = next; i < end; i++)
+        {
+            if (IsAuthentic(passOn.Segments[i]))
+                authentic.Add(passOn.Segments[i]);
+        }
+
+        if (end < passOn.Segments.Length)
+            return Interrupt(cause, () => Checked(passOn, end, authentic, cause));
+        var arrived = new ReplicaEvent.CommandsArrived([.. authentic], PassedOn: true) { ForwardedBy = passOn.From };
+        return new Outcome(_consensus, new ClientEvent(arrived) { Owner = cause.Owner });
+    }
+
+    private Outcome Interrupt(IOwnedTraffic cause, Func<Outcome> nextSlice) =>
+        new(_self, new Interrupted(cause.Owner, cause.Bytes, nextSlice));
 
     private Outcome ForConsensus(ReplicaEvent happened, IOwnedTraffic cause) =>
         new(_consensus, new PeerEvent(happened) { Owner = cause.Owner ?? default, Bytes = cause.Bytes });
 
-    /// <summary>Drops forwarded batches that fail verification. The forwarding replica must have skipped that check.</summary>
-    private ImmutableArray<CommandSegment> Authentic(ImmutableArray<CommandSegment> segments) => segments.RemoveAll(segment =>
+    /// <summary>Verifies a forwarded batch. A failure is counted: the forwarding replica must have skipped this check.</summary>
+    private bool IsAuthentic(CommandSegment segment)
     {
         if (_setup.Verifier.Verify(new Unverified<CommandSegment>(segment)).Reason is not { } refusal)
-            return false;
+            return true;
         _setup.Counters.Refused(refusal);
-        return true;
-    });
+        return false;
+    }
 
     private Outcome ForSnapshots<T>(Verification<T> verification, ReplicaId from)
         where T : class =>
@@ -231,6 +274,9 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
     {
         public static Outcome Refused(Refusal reason) => new(null, null, reason);
     }
+
+    /// <summary>A message with more client signatures than one slice. The mailbox decides when its verification continues.</summary>
+    private sealed record Interrupted(TrafficOwner? Owner, int Bytes, Func<Outcome> NextSlice) : IInterruptedTraffic;
 
     private sealed class CheckWaiting
     {

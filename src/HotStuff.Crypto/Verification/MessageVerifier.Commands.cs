@@ -8,9 +8,6 @@ public sealed partial class MessageVerifier
     // Covers all batches that can be pending: gateways and leaders verify them before their block arrives.
     private const int MaxSegments = 65_536;
 
-    // For fewer batches, parallelism costs more than it saves.
-    private const int ParallelFrom = 16;
-
     private readonly DigestCache _segments = new(MaxSegments);
     private readonly IClientKeys? _clients;
 
@@ -26,6 +23,20 @@ public sealed partial class MessageVerifier
     /// </summary>
     public Verification<CommandSegment> Verify(Unverified<CommandSegment> segment) => new(segment.Value, Check(segment.Value));
 
+    /// <summary>The batches of a block whose client signatures need verification.</summary>
+    internal IReadOnlyList<CommandSegment> SignedBatchesOf(Block block) =>
+        _clients is null || EpochChange.In(block) is not null ? [] : block.Segments;
+
+    internal bool HasVerified(CommandSegment segment) =>
+        segment.Proof is { } proof && _segments.Contains(CacheKey(segment, StatementOf(segment, proof)));
+
+    // The key includes the session key, so that all replicas reject a wrong session key whether or not they have cached the commands.
+    private static Digest CacheKey(CommandSegment segment, ReadOnlySpan<byte> statement) =>
+        DigestCache.KeyOf(-1, statement, segment.EncodedProof.Span);
+
+    private byte[] StatementOf(CommandSegment segment, SegmentProof proof) =>
+        SignedBytes.Commands(_committee.Chain, segment.Client, segment.FirstSequence, segment.Count, proof.ValidUntil, segment.BodyDigest);
+
     private Refusal? Check(CommandSegment segment)
     {
         if (EpochChange.IsChange(segment))
@@ -35,11 +46,8 @@ public sealed partial class MessageVerifier
         if (_clients is null)
             return Refusal.Malformed;
         var client = segment.Client;
-        var statement = SignedBytes.Commands(
-            _committee.Chain, client, segment.FirstSequence, segment.Count, proof.ValidUntil, segment.BodyDigest);
-        // The cache key includes the session key, so that all replicas reject a wrong session key whether or not they have cached the
-        // commands.
-        var key = DigestCache.KeyOf(-1, statement, segment.EncodedProof.Span);
+        var statement = StatementOf(segment, proof);
+        var key = CacheKey(segment, statement);
         if (_segments.Contains(key))
             return null;
         if (client != ClientId.Of(_committee.Chain, client.Birth, proof.SessionKey.Span)
@@ -52,7 +60,7 @@ public sealed partial class MessageVerifier
         return null;
     }
 
-    /// <summary>Requires all commands to be authentic and unexpired at the block's height. Otherwise the block gets no vote.</summary>
+    /// <summary>Checks a block's commands, except for the client signatures (<see cref="ProposalVerification"/>).</summary>
     private Refusal? CheckCommands(Block block)
     {
         if (EpochChange.In(block) is { } change)
@@ -63,13 +71,6 @@ public sealed partial class MessageVerifier
             return null;
         if (block.Segments.Any(segment => segment.ValidUntil < block.Height))
             return Refusal.ExpiredCommands;
-        if (block.Segments.Count < ParallelFrom || Environment.ProcessorCount == 1)
-            return block.Segments.Select(segment => Check(segment)).FirstOrDefault(refusal => refusal is not null);
-        var isGood = Parallel.For(0, block.Segments.Count, (i, loop) =>
-        {
-            if (Check(block.Segments[i]) is not null)
-                loop.Stop();
-        }).IsCompleted;
-        return isGood ? null : Refusal.UnsignedCommands;
+        return null;
     }
 }

@@ -13,13 +13,12 @@ public sealed partial class MessageVerifier
         (var happened, refusal) = message.Type switch
 #pragma warning restore CS8524
         {
-            MessageType.Proposal => Opened(Verify(As<Proposal>(message)), verified => new ProposalReceived(verified)),
+            MessageType.Proposal => Opened(Begin((Proposal)message)),
             MessageType.Vote => Opened(Verify(As<Vote>(message)), verified => new VoteReceived(verified)),
             MessageType.Complaint => Opened(Verify(As<Complaint>(message)), verified => new ComplaintReceived(verified)),
             MessageType.NextView => Opened(Verify(As<NextView>(message)), verified => new NextViewReceived(verified)),
             MessageType.ViewStatus => Opened(Verify(As<ViewStatus>(message)), verified => new StatusReceived(verified)),
-            MessageType.ForwardedProposal => Opened(
-                Verify(As<ForwardedProposal>(message)), verified => new ProposalReceived(verified) { ForwardedBy = message.From }),
+            MessageType.ForwardedProposal => Opened(Begin((ForwardedProposal)message)),
             MessageType.Inquiry => Opened(Verify(As<Inquiry>(message)), verified => new InquiryReceived(verified)),
             MessageType.Recollection => Opened(Verify(As<Recollection>(message)), verified => new RecollectionReceived(verified)),
             MessageType.EndShare => Opened(Verify(As<EndShare>(message)), verified => new EndShareReceived(verified)),
@@ -27,6 +26,10 @@ public sealed partial class MessageVerifier
         };
         return happened;
     }
+
+    /// <summary>Finishes a proposal's verification and returns its event, or else the reason for its rejection.</summary>
+    internal static (ReplicaEvent? Happened, Refusal Refusal) Opened(ProposalVerification proposal) =>
+        Opened(proposal.Finish(), verified => new ProposalReceived(verified) { ForwardedBy = proposal.ForwardedBy });
 
     private static Unverified<T> As<T>(ConsensusMessage message)
         where T : ConsensusMessage => new((T)message);

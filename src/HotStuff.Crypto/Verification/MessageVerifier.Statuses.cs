@@ -6,10 +6,13 @@ namespace HotStuff.Crypto;
 public sealed partial class MessageVerifier
 {
     /// <summary>Verifies a forwarded proposal.</summary>
-    public Verification<Proposal> Verify(Unverified<ForwardedProposal> forwarded) =>
-        new(
-            forwarded.Value.Proposal,
-            _committee.Contains(forwarded.Value.Sender) ? Check(forwarded.Value.Proposal) : Refusal.UnknownReplica);
+    public Verification<Proposal> Verify(Unverified<ForwardedProposal> forwarded) => Begin(forwarded.Value).Finish();
+
+    internal ProposalVerification Begin(ForwardedProposal forwarded)
+    {
+        var refusal = _committee.Contains(forwarded.Sender) ? Check(forwarded.Proposal) : Refusal.UnknownReplica;
+        return new ProposalVerification(this, forwarded.Proposal, refusal) { ForwardedBy = forwarded.Sender };
+    }
 
     private Refusal? CheckJustify(Block block) =>
         block.Justify.Statement.Phase == Phase.Status ? CheckStatuses(block) : Check(block.Justify);

@@ -61,7 +61,7 @@ public sealed partial class MessageVerifier
 
     /// <summary>Verifies a proposal's signature, justify, entry certificate and client signatures.</summary>
     /// <remarks>The block's payload and its digest were checked when it was decoded (<see cref="Block.TryDecode"/>).</remarks>
-    public Verification<Proposal> Verify(Unverified<Proposal> proposal) => new(proposal.Value, Check(proposal.Value));
+    public Verification<Proposal> Verify(Unverified<Proposal> proposal) => Begin(proposal.Value).Finish();
 
     /// <summary>Verifies a vote.</summary>
     public Verification<Vote> Verify(Unverified<Vote> vote) => new(vote.Value, Check(vote.Value));
@@ -147,6 +147,9 @@ public sealed partial class MessageVerifier
 
         return [.. newestFirst.Reverse().Select(block => new Verified<Block>(block))];
     }
+
+    /// <summary>Verifies a proposal except for its client signatures, which the result verifies.</summary>
+    internal ProposalVerification Begin(Proposal proposal) => new(this, proposal, Check(proposal));
 
     /// <summary>An epoch's first block names the previous epoch's last block, but not its view.</summary>
     private static bool Opens(Block child, Block parent) => child.View == View.Genesis && child.Epoch == parent.Epoch.Next;

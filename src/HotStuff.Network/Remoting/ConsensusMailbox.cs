@@ -54,6 +54,9 @@ public sealed class ConsensusMailbox(Settings settings, Config config)
             {
                 switch (envelope.Message)
                 {
+                    case IInterruptedTraffic { Owner: { } owner } rest:
+                        _peers.Resume(owner, envelope, rest.Bytes);
+                        break;
                     case IOwnedTraffic { Owner: { } owner } owned:
                         AddPeer(owner, envelope, owned.Bytes);
                         break;

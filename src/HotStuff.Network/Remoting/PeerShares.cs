@@ -45,7 +45,7 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
         var share = ShareOf(owner.Peer);
         if (share != _strangers && owner.Connection is not null && _strangers.Find(owner.Connection) is { } early)
         {
-            while (early.Entries.Count > 0)
+            while (early.Count > 0)
                 Put(share, connection: null, Remove(_strangers, early));
         }
 
@@ -61,6 +61,13 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
         for (; _strangers.Queues.Count > MaxStrangers; dropped++)
             Remove(_strangers, _strangers.Queues[0]);
         return dropped;
+    }
+
+    /// <summary>Puts the rest of an interrupted message back, ahead of its peer's other messages.</summary>
+    public void Resume(TrafficOwner owner, Envelope envelope, int size)
+    {
+        var share = ShareOf(owner.Peer);
+        Put(share, share == _strangers ? owner.Connection : null, new Entry(envelope, size, Entry.Resumed));
     }
 
     /// <summary>Takes the next message in fair order, unless it arrived after <paramref name="arrivedBefore"/>.</summary>
@@ -145,8 +152,7 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
 
         if (share.Find(connection) is not { } queue)
             share.Queues.Add(queue = new Backlog(connection));
-        queue.Entries.Enqueue(entry);
-        queue.Bytes += entry.Size;
+        queue.Add(entry);
         share.Bytes += entry.Size;
         _bytes += entry.Size;
         Count++;
@@ -154,21 +160,24 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
 
     private Entry Remove(Share share, Backlog queue)
     {
-        var entry = queue.Entries.Dequeue();
-        queue.Bytes -= entry.Size;
+        var entry = queue.Take();
         share.Bytes -= entry.Size;
         _bytes -= entry.Size;
         Count--;
         if (--share.Count == 0)
             _waiting.Remove(share);
         // A peer keeps its one queue, to save allocations.
-        if (share == _strangers && queue.Entries.Count == 0)
+        if (share == _strangers && queue.Count == 0)
             share.Queues.Remove(queue);
         return entry;
     }
 
     /// <summary>A waiting message. <paramref name="Arrival"/> numbers the messages of a mailbox.</summary>
-    public readonly record struct Entry(Envelope Envelope, int Size, long Arrival);
+    public readonly record struct Entry(Envelope Envelope, int Size, long Arrival)
+    {
+        /// <summary>The arrival number of an interrupted message, which is older than all that still wait.</summary>
+        public const long Resumed = 0;
+    }
 
     private sealed class Share
     {
@@ -183,7 +192,7 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
 
         public long Bytes { get; set; }
 
-        public long NextArrival => Queues[0].Entries.Peek().Arrival;
+        public long NextArrival => Queues[0].Next.Arrival;
 
         public long Length(bool byCount) => byCount ? Count : Bytes;
 
@@ -201,13 +210,33 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
 
     private sealed class Backlog(IFrameSource? connection)
     {
+        private readonly Stack<Entry> _resumed = [];
+        private readonly Queue<Entry> _entries = [];
+        private long _bytes;
+
         public IFrameSource? Connection => connection;
 
-        public Queue<Entry> Entries { get; } = [];
+        public int Count => _resumed.Count + _entries.Count;
 
-        public long Bytes { get; set; }
+        public Entry Next => _resumed.TryPeek(out var resumed) ? resumed : _entries.Peek();
 
-        public long Length(bool byCount) => byCount ? Entries.Count : Bytes;
+        public long Length(bool byCount) => byCount ? Count : _bytes;
+
+        public void Add(Entry entry)
+        {
+            if (entry.Arrival == Entry.Resumed)
+                _resumed.Push(entry);
+            else
+                _entries.Enqueue(entry);
+            _bytes += entry.Size;
+        }
+
+        public Entry Take()
+        {
+            var entry = _resumed.TryPop(out var resumed) ? resumed : _entries.Dequeue();
+            _bytes -= entry.Size;
+            return entry;
+        }
     }
 }
 
@@ -230,3 +259,6 @@ internal interface IOwnedTraffic
     /// <summary>Bytes retained in memory; 0 if negligible.</summary>
     int Bytes { get; }
 }
+
+/// <summary>The rest of a peer's message, which an actor has interrupted and sent to itself so that other peers can be served.</summary>
+internal interface IInterruptedTraffic : IOwnedTraffic;

@@ -8,6 +8,15 @@ namespace HotStuff.Cluster.Tests;
 /// <summary>Which incoming frames replica 0 accepts. Peers 1 and 2 are authenticated, peer 3 is not.</summary>
 public sealed class CryptoActorTests : ActorTests
 {
+    private const string FairMailbox = """
+        fair {
+          mailbox-type = "HotStuff.Cluster.ConsensusMailbox, HotStuff.Network"
+          max-peer-messages = 1000
+          max-peer-bytes = 100000000
+          max-client-messages = 1
+        }
+        """;
+
     private static readonly TestValidators Validators = TestValidators.Four;
 
     private readonly NodeCounters _counters = new();
@@ -22,6 +31,13 @@ public sealed class CryptoActorTests : ActorTests
         (_peers, _sync, _consensus) = (CreateTestProbe(), CreateTestProbe(), CreateTestProbe());
         _actor = ActorOfAsTestActorRef<CryptoActor>(Props());
         Introduce(_actor);
+    }
+
+    public enum MessageWithBatches
+    {
+        Forward,
+        Proposal,
+        ForwardedProposal,
     }
 
     [Fact]
@@ -210,14 +226,7 @@ public sealed class CryptoActorTests : ActorTests
     [InlineData(100_000, 1)]
     public void A_vote_waits_for_few_of_the_expensive_frames_that_another_peer_sent_before_it(int bytes, int batch)
     {
-        using var system = ActorSystem.Create("flooded", """
-            fair {
-              mailbox-type = "HotStuff.Cluster.ConsensusMailbox, HotStuff.Network"
-              max-peer-messages = 1000
-              max-peer-bytes = 100000000
-              max-client-messages = 1
-            }
-            """);
+        using var system = ActorSystem.Create("flooded", FairMailbox);
         using var flooder = new SlowSource();
         var actor = system.ActorOf(Props(flooder).WithMailbox("fair"));
         Introduce(actor);
@@ -230,6 +239,64 @@ public sealed class CryptoActorTests : ActorTests
 
         // The batch in progress, the next one, and that of the vote.
         Assert.InRange(ExpectMsg<int>(Eventually.Deadline), 1, 3 * batch);
+    }
+
+    [Theory]
+    [InlineData(MessageWithBatches.Forward)]
+    [InlineData(MessageWithBatches.Proposal)]
+    [InlineData(MessageWithBatches.ForwardedProposal)]
+    public void A_vote_overtakes_another_peers_message_with_thousands_of_client_signatures(MessageWithBatches kind)
+    {
+        const int Batches = 3000;
+        var (genesis, limits) = (Validators.Genesis, new ProtocolLimits { SignedCommands = true });
+        using var client = ClientSigner.Create(genesis.ChainId, Height.Genesis);
+        CommandSegment[] batches =
+            [.. Enumerable.Range(1, Batches).Select(first => CommandSegment.Create(genesis.ChainId, client, first, new Height(100), [new byte[1]]))];
+        var large = kind switch
+        {
+            MessageWithBatches.Forward => WireEncoder.Encode(new PassOn(TokenOf(2), new ReplicaId(2), [.. batches]), limits).Single(),
+            MessageWithBatches.Proposal => WireEncoder.Encode(TimedProposal(batches)),
+            _ => Encoded(new ForwardedProposal(new ReplicaId(2), TimedProposal(batches))),
+        };
+        using var system = ActorSystem.Create("flooded", FairMailbox);
+        var (keys, shares) = (new SlowClientKeys(), new ShareCache());
+        var verifier = new MessageVerifier(genesis.Committee, genesis.CreateScheme(shares), new IdentityKeys(genesis), shares, keys);
+        var setup = new CryptoActor.Setup(new WireDecoder(genesis.Committee, limits), verifier, _peers, _sync, TestActor, _counters) { Time = keys };
+        var actor = system.ActorOf(CryptoActor.Props(setup).WithMailbox("fair"));
+        Introduce(actor);
+        var vote = new InboundFrame(Manifests.Vote, Encoded(Validators.Vote(1, _block)).Bytes) { Source = new RecordedSource { Peer = new(1) } };
+        keys.OnFirst = () => actor.Tell(vote);
+
+        actor.Tell(new InboundFrame(large.Manifest, large.Bytes) { Source = new RecordedSource { Peer = new(2) } });
+
+        Assert.IsType<ReplicaEvent.VoteReceived>(_consensus.ExpectMsg<PeerEvent>(Eventually.Deadline).Event);
+        var whole = _consensus.ExpectMsg<object>(Eventually.Deadline) switch
+        {
+            ClientEvent forward => forward.Event.Segments.Length,
+            PeerEvent { Event: ReplicaEvent.ProposalReceived proposal } => proposal.Proposal.Value.Block.Segments.Count,
+            _ => 0,
+        };
+        Assert.Equal((Batches, Batches), (whole, keys.Verified));
+    }
+
+    [Fact]
+    public void A_forged_client_signature_at_the_end_of_a_large_proposal_rejects_it()
+    {
+        var (genesis, limits) = (Validators.Genesis, new ProtocolLimits { SignedCommands = true });
+        using var client = ClientSigner.Create(genesis.ChainId, Height.Genesis);
+        using var elsewhere = ClientSigner.Create(Samples.Chain, Height.Genesis);
+        var batches = Enumerable.Range(1, 1000)
+            .Select(first => CommandSegment.Create(genesis.ChainId, first < 1000 ? client : elsewhere, first, new Height(100), [new byte[1]]));
+        var shares = new ShareCache();
+        var verifier = new MessageVerifier(genesis.Committee, genesis.CreateScheme(shares), new IdentityKeys(genesis), shares, new ClientKeys());
+        var actor = Sys.ActorOf(
+            CryptoActor.Props(new CryptoActor.Setup(new WireDecoder(genesis.Committee, limits), verifier, _peers, _sync, TestActor, _counters)));
+        Introduce(actor);
+
+        actor.Tell(WireEncoder.Encode(TimedProposal([.. batches])).Received());
+
+        AwaitAssert(() => Assert.Equal(1, _counters.RefusedFor(Refusal.UnsignedCommands)), Eventually.Deadline);
+        Nothing();
     }
 
     [Fact]
@@ -299,6 +366,15 @@ public sealed class CryptoActorTests : ActorTests
         actor.Tell(Changed(Proven(1, TestActor), Proven(2, TestActor), Proven(3, TestActor) with { Proven = false }));
     }
 
+    /// <summary>The first proposal of a chain on which clients sign, and whose blocks therefore have a time.</summary>
+    private static Proposal TimedProposal(CommandSegment[] batches)
+    {
+        var chain = Validators.Genesis.ChainId;
+        var block = Block.Create(
+            chain, Epoch.Genesis, new View(1), new Height(1), DateTimeOffset.UnixEpoch, new ReplicaId(1), Block.GenesisCertificate(chain), batches, []);
+        return new Proposal(block, null, Validators.Signers[1].Sign(SignedBytes.Proposal(chain, block.Epoch, block.View, block.Id)));
+    }
+
     /// <summary>Encodes a message as its signer would send it to us.</summary>
     private static OutboundFrame Encoded(ConsensusMessage message) => WireEncoder.Encode(message, TokenOf(message.From.Index));
 
@@ -312,6 +388,27 @@ public sealed class CryptoActorTests : ActorTests
         _consensus.ExpectNoMsg(TimeSpan.Zero);
         _sync.ExpectNoMsg(TimeSpan.Zero);
         _peers.ExpectNoMsg(TimeSpan.Zero);
+    }
+
+    /// <summary>Accepts every signature. It is also the actor's clock, which each signature advances by 100 µs.</summary>
+    private sealed class SlowClientKeys : TimeProvider, IClientKeys
+    {
+        private int _verified;
+
+        public Action? OnFirst { get; set; }
+
+        public int Verified => Volatile.Read(ref _verified);
+
+        public override long TimestampFrequency => 10_000;
+
+        public override long GetTimestamp() => Verified;
+
+        public bool Verify(ReadOnlySpan<byte> sessionKey, ReadOnlySpan<byte> statement, ReadOnlySpan<byte> signature)
+        {
+            if (Interlocked.Increment(ref _verified) == 1)
+                OnFirst?.Invoke();
+            return true;
+        }
     }
 
     /// <summary>A connection of peer 2 whose undecodable frames take long to check, and are not checked before <see cref="Start"/>.</summary>
