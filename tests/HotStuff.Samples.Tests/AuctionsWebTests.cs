@@ -55,6 +55,19 @@ public sealed class AuctionsWebTests : IDisposable
             (await HotStuffProcess.RunAsync(["rehearse", Program, counter, .. chain])).FailedWith(1));
     }
 
+    [Fact]
+    public async Task A_service_that_is_stopped_while_it_waits_for_its_signer_exits_with_code_0()
+    {
+        (await HotStuffProcess.RunAsync("keygen", "--replicas", "1", "--out", _folder.Path)).Succeeded();
+        using var service = new SampleProcess(
+            "dotnet", _folder.Path, Program, "--urls", "http://127.0.0.1:0", "--HotStuff:Signer:Address=unix:signer.sock");
+        await service.LineWithAsync("waiting: ");
+
+        var result = await service.InterruptAsync();
+
+        Assert.Equal((0, ""), (result.ExitCode, result.Errors));
+    }
+
     private static string Code((int Status, JsonNode Body) answer) => $"{answer.Status} {answer.Body["code"]}";
 
     private async Task<(int Status, JsonNode Body)> PostAsync(string path, object body, string? key = null)

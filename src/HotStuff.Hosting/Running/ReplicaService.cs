@@ -50,6 +50,11 @@ internal sealed class ReplicaService(
     /// <inheritdoc/>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
+        _ = host.ApplicationStopping.Register(() =>
+        {
+            if (!host.ApplicationStarted.IsCancellationRequested)
+                failure.ExpectCancellation();
+        });
         try
         {
             var settings = configuration.Read();

@@ -30,6 +30,22 @@ internal sealed class StartFailure(ILoggerFactory loggers, LogLevelOverride filt
         };
     }
 
+    /// <summary>
+    /// Makes a stop during startup a clean exit. The services that start after the replica, such as the web server, throw because their
+    /// start is canceled, and the host passes that exception on to the program.
+    /// </summary>
+    public void ExpectCancellation()
+    {
+        filters.SilenceHost();
+        AppDomain.CurrentDomain.UnhandledException += (_, unhandled) =>
+        {
+            if (unhandled.ExceptionObject is not OperationCanceledException)
+                return;
+            loggers.Dispose();
+            Environment.Exit(Environment.ExitCode);
+        };
+    }
+
     private static bool Is(HotStuffException problem, object? thrown) =>
         thrown == problem || (thrown is AggregateException { InnerExceptions: [var only] } && Is(problem, only));
 }
