@@ -43,6 +43,14 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
     /// <summary>Why <see cref="Configuration"/> must not be treated as the current epoch, in one line; otherwise null.</summary>
     internal string? WhyOutdated { get; init; }
 
+    /// <summary>Why a later epoch may have begun unnoticed, in one line; null if a quorum of validators reports this epoch.</summary>
+    /// <remarks>A replica that has missed an epoch change reports the old epoch, and may be the only one that answers in time.</remarks>
+    internal string? WhyUnconfirmed =>
+        Replicas.Count(replica => replica?.Epoch == Configuration.Epoch) is var count && count < Configuration.Committee.Quorum
+            ? $"epoch {Configuration.Epoch.Number} may not be the current one: {count} of {Configuration.Committee.Size} replicas "
+                + $"confirm it, and {Configuration.Committee.Quorum} are needed"
+            : null;
+
     /// <summary>Why the chain is halted in its latest epoch, in one line; null if a quorum of replicas is running in that epoch.</summary>
     internal string? WhyItStands => Missing.Count <= Configuration.Committee.MaxFaulty
         ? null

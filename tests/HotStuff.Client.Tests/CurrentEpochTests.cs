@@ -37,8 +37,9 @@ public sealed class CurrentEpochTests
     [InlineData(new[] { 0, 1 }, new int[0], true)]
     [InlineData(new[] { 0 }, new[] { 1, 2, 3 }, true)]
     [InlineData(new[] { 0 }, new int[0], false)]
-    [InlineData(new[] { 0 }, new[] { 2, 3 }, false)]
-    public async Task Without_a_proof_the_status_is_outdated_unless_a_single_liar_could_contradict_the_others(
+    [InlineData(new[] { 0 }, new[] { 3 }, false)]
+    [InlineData(new[] { 0 }, new[] { 2, 3 }, true)]
+    public async Task Without_a_proof_the_status_is_outdated_unless_only_liars_may_claim_it_and_an_honest_replica_contradicts_them(
         int[] claiming, int[] down, bool isOutdated)
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);

@@ -102,8 +102,8 @@ internal sealed class Session : IAsyncDisposable
 
     /// <summary>Why an epoch must not be treated as the current one, in one line; otherwise null.</summary>
     /// <remarks>
-    /// Claims are not proofs. They count if f+1 validators make them, so that one is honest, or if no connected validator contradicts them.
-    /// A faulty validator therefore gains no more by lying than by staying silent. An epoch with a verified successor is always outdated.
+    /// Claims are not proofs. They count if f+1 validators make them, so that one is honest, or if at most f connected validators
+    /// contradict them, since those may all be faulty. An epoch with a verified successor is always outdated.
     /// </remarks>
     public string? WhyOutdated(EpochLinks epoch)
     {
@@ -111,7 +111,7 @@ internal sealed class Session : IAsyncDisposable
             return $"epoch {epoch.Epoch.Number} ended during the request: try again";
         var ahead = epoch.All.Union(Links.Kept).Where(link => link.ClaimedEpoch > epoch.Epoch).ToList();
         var isOutdated = epoch.All.Count(ahead.Contains) >= epoch.Committee.OneHonest
-            || (ahead.Count > 0 && !epoch.All.Except(ahead).Any(link => link.IsUp));
+            || (ahead.Count > 0 && epoch.All.Except(ahead).Count(link => link.IsUp) < epoch.Committee.OneHonest);
         return isOutdated
             ? $"replicas report a later epoch than epoch {epoch.Epoch.Number} "
                 + $"({string.Join(", ", ahead.Select(link => $"{link.Replica}: {link.ClaimedEpoch.Number}"))}), "

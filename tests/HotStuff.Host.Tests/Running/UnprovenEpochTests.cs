@@ -39,6 +39,33 @@ public sealed class UnprovenEpochTests
         }
     }
 
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task An_epoch_that_fewer_than_a_quorum_confirm_is_not_taken_for_the_current_one()
+    {
+        var cluster = new PlainClusterUnderTest();
+        await cluster.InitializeAsync();
+        try
+        {
+            // From outside, r0 and r1 now look like a liar and a replica that has missed an epoch change, with the others far away.
+            Processes.Kill(cluster.PidOf(2));
+            Processes.Kill(cluster.PidOf(3));
+            var file = cluster.File("epoch-1.json");
+
+            var draft = await cluster.RunAsync("epoch", "draft", "--batch", "1000", "--out", file);
+            var status = await cluster.RunAsync("epoch", "status");
+
+            const string Doubt = "hotstuff: epoch 0 may not be the current one";
+            Assert.StartsWith(Doubt, draft.FailedWith(1), StringComparison.Ordinal);
+            Assert.False(File.Exists(file));
+            Assert.StartsWith(Doubt, Assert.Single(status.ErrorLines), StringComparison.Ordinal);
+        }
+        finally
+        {
+            await cluster.DisposeAsync();
+        }
+    }
+
     /// <summary>Copies a genesis or epoch file, with the proxy's port in place of the replica's.</summary>
     private static string BehindProxy(string file, int port, TcpListener proxy)
     {

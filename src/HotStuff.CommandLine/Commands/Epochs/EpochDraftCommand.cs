@@ -80,7 +80,10 @@ internal sealed class EpochDraftCommand : HostCommand
         };
         CheckChanges(arguments);
         changes.RequireNamedOnce();
-        var present = (await _present.AskAsync(arguments, cancellationToken)).Configuration;
+        var status = await _present.AskAsync(arguments, cancellationToken);
+        if (status.WhyUnconfirmed is { } doubt)
+            throw new ProblemException($"{doubt}; start the others or check the connection to them, and try again");
+        var present = status.Configuration;
         var file = DraftFile.NameOf(arguments, _out, present.Epoch.Next);
 
         var distributed = arguments.GetValue(_distributed) || arguments.GetValue(_refresh);

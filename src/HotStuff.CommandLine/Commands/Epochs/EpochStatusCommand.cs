@@ -64,6 +64,8 @@ internal sealed class EpochStatusCommand : HostCommand
         Terminal.Output.Write(table);
         if (status.WhyItStands is { } stands)
             Terminal.Line(stands);
+        if (status.WhyUnconfirmed is { } doubt)
+            Console.Error.WriteLine($"hotstuff: {doubt}");
         if (report.Left.Count > 0)
         {
             var left = string.Join(", ", report.Left.Select(id => $"r{id}"));
