@@ -31,6 +31,9 @@ public sealed class RefusedException : HotStuffException
     /// <summary>The name of the enum value that the rules passed to <c>Refuse</c>; otherwise the name of <see cref="Kind"/>.</summary>
     public string Code { get; }
 
+    /// <summary>Whether another call with the same request identifier may still run.</summary>
+    internal bool OtherCallMayRun { get; init; }
+
     /// <summary>Whether the rules rejected the request with this code.</summary>
     public bool Is<TCode>(TCode code)
         where TCode : struct, Enum => Kind == RefusalKind.Refused && Code == code.ToString();

@@ -61,7 +61,8 @@ public sealed class TypedClient
             request is null ? Guid.CreateVersion7(now).ToByteArray(bigEndian: true) : SHA256.HashData(Encoding.UTF8.GetBytes(request)),
             (now + Patience).ToUnixTimeMilliseconds(),
             CallOf(command));
-        return TypedJson.ReadLeniently<TAnswer>(BodyOf(await SubmitAsync(bytes, command.GetType().Name, cancellationToken), command).Span);
+        var answer = await SubmitAsync(bytes, command.GetType().Name, cancellationToken);
+        return TypedJson.ReadLeniently<TAnswer>(BodyOf(answer, command, isNamed: request is not null).Span);
     }
 
     /// <inheritdoc cref="SendAsync{TAnswer}"/>
@@ -143,6 +144,16 @@ public sealed class TypedClient
 
     private static RefusedException Refusal(RefusalKind kind, string message, Exception? cause = null) =>
         new(kind, kind.ToString(), message, cause);
+
+    /// <summary>The replicas do not record this response, so an earlier call with the same id and a later deadline can still run.</summary>
+    private static RefusedException TooLate(string name, bool isNamed) => new(
+        RefusalKind.TooLate,
+        nameof(RefusalKind.TooLate),
+        $"{name} came after its deadline and did not run: the replicas were away, or this clock is behind"
+        + (isNamed ? "; another call with its identifier may still run" : ""))
+    {
+        OtherCallMayRun = isNamed,
+    };
 
     private static HotStuffClientException NotTyped() =>
         new(ClientFailure.WrongChain, "the replicas' answer is not one of a TypedStateMachine; do they run another state machine?")
@@ -226,7 +237,7 @@ public sealed class TypedClient
     private bool MayHaveRunInEarlierCall(byte[] command) => command[0] == (byte)RequestKind.NamedCommand
         && command.Length <= ((_client as ICommandSizeHistory)?.MaxCommandBytesEver ?? int.MaxValue);
 
-    private ReadOnlyMemory<byte> BodyOf(ReadOnlyMemory<byte> answer, object request)
+    private ReadOnlyMemory<byte> BodyOf(ReadOnlyMemory<byte> answer, object request, bool isNamed = false)
     {
         if (answer.Span is [(byte)AnswerKind.Answer, _, ..])
             return answer[1..];
@@ -242,8 +253,7 @@ public sealed class TypedClient
             AnswerKind.Failed => (_client as InMemoryClient)?.LastFailure is { } cause
                 ? Refusal(RefusalKind.Failed, $"{name} failed: {cause.Message}", cause)
                 : Refusal(RefusalKind.Failed, $"{name} failed and changed nothing: the replicas' logs have the exception"),
-            AnswerKind.TooLate => Refusal(
-                RefusalKind.TooLate, $"{name} came after its deadline and did not run: the replicas were away, or this clock is behind"),
+            AnswerKind.TooLate => TooLate(name, isNamed),
             AnswerKind.RequestReused => Refusal(RefusalKind.RequestReused, $"{name} has the identifier of an earlier, different request"),
             AnswerKind.Denied => new HotStuffClientException(ClientFailure.Denied, $"{name}: denied: {text}"),
             _ => (Exception)NotTyped(),

@@ -33,6 +33,24 @@ public sealed class ProblemDetailsTests
         Assert.Equal("413 CommandTooLarge False", await ProblemOfAsync(() => new TypedClient(_chain).SendAsync(command, "order-17")));
     }
 
+    [Theory]
+    [InlineData(null, "503 TooLate False")]
+    [InlineData("order-17", "503 TooLate True")]
+    public async Task A_late_retry_is_no_verdict_on_an_attempt_with_a_later_deadline(string? key, string expected)
+    {
+        var clock = new TestClock();
+        // A TypedClient uses the system clock for any client but an InMemoryClient.
+        var chain = new ClientTests.Unreliable(new InMemoryClient(new Old.Shop(), clock: clock));
+        var (patient, hasty) = (new TypedClient(chain) { Patience = TimeSpan.FromHours(1) }, new TypedClient(chain));
+        clock.Advance(TimeProvider.System.GetUtcNow() + TimeSpan.FromSeconds(80) - clock.GetUtcNow());
+
+        var problem = await ProblemOfAsync(() => hasty.SendAsync(new Old.Stock("tea", 1), key));
+        var delayed = await patient.SendAsync(new Old.Stock("tea", 1), key);
+
+        Assert.Equal(1, delayed.Count);
+        Assert.Equal(expected, problem);
+    }
+
     private static async Task<string> ProblemOfAsync(Func<Task> route)
     {
         await using var services = new ServiceCollection().AddLogging().BuildServiceProvider();

@@ -131,7 +131,8 @@ public static class HotStuffWebExtensions
                     _ => 500,
                 },
                 refusal.Code,
-                refusal.Message),
+                refusal.Message,
+                refusal.OtherCallMayRun),
             HotStuffClientException failure => CommandProblems.Of(
                 failure.Reason switch
                 {
