@@ -49,6 +49,20 @@ public sealed class PutStatusTests
     }
 
     [Fact]
+    public async Task A_writer_that_loses_all_swaps_does_not_get_201_for_a_key_that_another_writer_created()
+    {
+        // Step 0 is the read, and step 8 the eighth swap.
+        await using var chain = new Contended(step => step == 8 ? Delete : KeyValueCommand.Put("a"u8, [(byte)step]));
+        await using var server = await ServerUnderTest.StartAsync(chain);
+
+        using var put = await server.SendAsync(HttpMethod.Put, "/kv/a", [99]);
+
+        Assert.True(chain.HadValue);
+        Assert.Equal(HttpStatusCode.NoContent, put.StatusCode);
+        Assert.Equal([99], chain.Value);
+    }
+
+    [Fact]
     public async Task Values_that_do_not_fit_one_command_together_are_written_and_the_status_is_marked_as_uncertain()
     {
         await using var server = await ServerUnderTest.StartAsync(new FakeGateway());

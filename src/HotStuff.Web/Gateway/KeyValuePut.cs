@@ -23,7 +23,7 @@ internal static class KeyValuePut
         IHotStuffClient client, byte[] key, byte[] value, int maxCommandBytes, CancellationToken cancellation)
     {
         var current = await TryReadAsync(client, key, cancellation);
-        for (var swaps = 0; swaps < MaxSwaps && SwapOf(current, key, value) is { } swap && swap.Length <= maxCommandBytes; swaps++)
+        for (var swaps = 0; MaySwap(swaps) && SwapOf(current, key, value) is { } swap && swap.Length <= maxCommandBytes; swaps++)
         {
             var result = await client.SubmitAsync(swap, cancellation);
             if (KeyValueResult.TryRead(result.Result) is not { Status: KeyValueStatus.Mismatch or KeyValueStatus.NotFound } changed)
@@ -32,6 +32,9 @@ internal static class KeyValuePut
         }
 
         return new PutOutcome(await client.SubmitAsync(KeyValueCommand.Put(key, value), cancellation), HasValue(current), IsCertain: false);
+
+        // A missing key gets one more swap, so that only the writer that creates the key reports it as new.
+        bool MaySwap(int swaps) => swaps < MaxSwaps || (swaps == MaxSwaps && !HasValue(current));
     }
 
     private static bool HasValue(KeyValueResult? current) => current?.Status != KeyValueStatus.NotFound;
