@@ -94,6 +94,12 @@ public class WorldTests(ITestOutputHelper output)
     public void The_one_round_protocol_holds_in_runs_that_once_broke_it(int seed, int replicas) =>
         Assert.Null(World.Run(Planner.Draw((ulong)seed, new WorldSpec { Protocol = "fast", Replicas = replicas })).Violation);
 
+    [Theory]
+    [InlineData(3576)] // Three honest and seven hostile sessions share blocks of four commands.
+    [InlineData(7762)] // The first gateway is Byzantine, and 90 views pass before the client's retry reaches an honest one.
+    public void Commands_are_committed_although_a_flooding_client_makes_many_views_pass(int seed) =>
+        Assert.Null(World.Run(Planner.Draw((ulong)seed, new WorldSpec())).Violation);
+
     [Fact]
     public void Without_faults_nothing_goes_wrong()
     {

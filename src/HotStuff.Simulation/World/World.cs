@@ -9,8 +9,9 @@ public sealed class World
     private static readonly TimeSpan GiveUpAfter = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(2);
 
-    // A batch may wait for a lane for a number of view timeouts, however many views pass meanwhile.
-    private static readonly TimeSpan LaneWait = 2 * LaneContext.MaxWaitTimeouts * WorldPlan.Pacemaker.BaseTimeout;
+    // Some waits are bounded in time, however many views pass meanwhile: for a lane, and, while an attacker keeps the views short, for a
+    // retry at an honest gateway and for a client's share of the blocks.
+    private static readonly TimeSpan MaxWait = 2 * LaneContext.MaxWaitTimeouts * WorldPlan.Pacemaker.BaseTimeout;
 
     private readonly WorldFaults _faults;
     private readonly WorldOperators _operators;
@@ -42,7 +43,8 @@ public sealed class World
         watch?.Invoke(Cluster);
         Invariants = new Invariants(Cluster);
         var hasLanes = Cluster.Replicas.Any(replica => replica.Settings.SpreadAbove > 0);
-        Liveness = new Liveness(Cluster) { Grace = hasLanes ? LaneWait : TimeSpan.Zero };
+        var hasAttacker = plan.Faults.Any(fault => fault is Fault.HostileClient);
+        Liveness = new Liveness(Cluster) { Grace = hasLanes || hasAttacker ? MaxWait : TimeSpan.Zero };
         WorldSync.Attach(Cluster, plan);
         History = new History(Invariants.IsCommitted);
         Cluster.Doing += CountViewChanges;
