@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using BenchmarkDotNet.Attributes;
 using HotStuff.Crypto;
+using HotStuff.Transport;
 
 namespace HotStuff.Benchmarks;
 

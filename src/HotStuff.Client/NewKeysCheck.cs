@@ -18,7 +18,7 @@ internal static class NewKeysCheck
         ClientOptions options, EpochConfiguration present, NextEpoch next, TimeSpan timeout, CancellationToken cancellation)
     {
         var renewed = present.Validators
-            .Where(old => next.Configuration.Find(old.Replica) is { } now && PublicKeys.Of(now) != PublicKeys.Of(old))
+            .Where(old => next.Configuration.Find(old.Replica) is { } now && ReplicaPublicKeys.Of(now) != ReplicaPublicKeys.Of(old))
             .Select(old => old.Replica)
             .ToList();
         // With a single validator, an invitation could already begin the epoch. That validator checks the proposal itself.

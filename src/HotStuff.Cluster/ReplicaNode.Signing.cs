@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Event;
-using HotStuff.Crypto;
+using HotStuff.Signer;
 
 namespace HotStuff.Cluster;
 

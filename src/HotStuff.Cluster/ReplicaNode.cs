@@ -3,6 +3,7 @@ using Akka.Event;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Signer;
 using HotStuff.StateMachine;
 using HotStuff.States;
 using HotStuff.Storage;

@@ -47,3 +47,6 @@ using System.Runtime.CompilerServices;
 [assembly: TypeForwardedTo(typeof(HotStuff.Crypto.SignatureSuites))]
 [assembly: TypeForwardedTo(typeof(HotStuff.Crypto.TokenFile))]
 [assembly: TypeForwardedTo(typeof(HotStuff.Crypto.Validator))]
+
+// A type that this assembly defined in commit c5f6b398.
+[assembly: TypeForwardedTo(typeof(HotStuff.Crypto.TlsMode))]

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
 using HotStuff.Cluster;
-using HotStuff.Crypto;
+using HotStuff.Transport;
 
 namespace HotStuff.Operator;
 

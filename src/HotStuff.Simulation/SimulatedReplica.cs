@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
+using HotStuff.Signer;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation;

@@ -1,4 +1,4 @@
-using HotStuff.Crypto;
+using HotStuff.Transport;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Crypto;
+using HotStuff.Transport;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

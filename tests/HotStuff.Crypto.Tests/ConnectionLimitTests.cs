@@ -1,3 +1,5 @@
+using HotStuff.Transport;
+
 namespace HotStuff.Crypto.Tests;
 
 public sealed class ConnectionLimitTests

@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using HotStuff.Consensus;
+using HotStuff.Transport;
 
 namespace HotStuff.Crypto.Tests;
 

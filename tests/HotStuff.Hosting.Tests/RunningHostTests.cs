@@ -1,6 +1,7 @@
 using HotStuff.Client;
 using HotStuff.Crypto;
 using HotStuff.Hosting.Tests.Support;
+using HotStuff.Signer;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -7,6 +7,7 @@ using Google.Protobuf;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Transport;
 
 namespace HotStuff.Client.Sessions;
 

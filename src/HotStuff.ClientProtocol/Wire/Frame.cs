@@ -4,6 +4,7 @@ using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Transport;
 
 namespace HotStuff.ClientProtocol;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
 using Google.Protobuf;
-using HotStuff.Crypto;
+using HotStuff.Transport;
 
 namespace HotStuff.ClientProtocol;
 

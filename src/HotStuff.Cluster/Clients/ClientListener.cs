@@ -2,7 +2,7 @@ using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using HotStuff.ClientProtocol;
-using HotStuff.Crypto;
+using HotStuff.Transport;
 
 namespace HotStuff.Cluster.Clients;
 

@@ -3,6 +3,7 @@ using System.Security.Authentication;
 using HotStuff.Client.Sessions;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Transport;
 
 namespace HotStuff.Cluster.Clients;
 

@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Signer;
 using HotStuff.Storage;
+using HotStuff.Transport;
 
 namespace HotStuff.Cluster;
 
@@ -292,7 +294,7 @@ internal sealed class NodeEpochs
             return _signer;
         if (own.Find(configuration, validator, LastOf(own, configuration.Epoch)) is { } renewed)
         {
-            (renewed as RemoteSigner)?.Link.Keys = PublicKeys.Of(validator);
+            (renewed as RemoteSigner)?.Link.Keys = ReplicaPublicKeys.Of(validator);
             return _signer = renewed;
         }
 

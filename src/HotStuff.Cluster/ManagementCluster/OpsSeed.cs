@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Akka.Actor;
 using HotStuff.Crypto;
+using HotStuff.Transport;
 
 namespace HotStuff.Cluster;
 

@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using Akka.Configuration;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
+using HotStuff.Signer;
 
 namespace HotStuff.Cluster;
 

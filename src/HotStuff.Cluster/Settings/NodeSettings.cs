@@ -2,6 +2,7 @@ using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Signer;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;

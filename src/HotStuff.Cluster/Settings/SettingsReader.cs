@@ -1,5 +1,5 @@
 using Akka.Configuration;
-using HotStuff.Crypto;
+using HotStuff.Signer;
 
 namespace HotStuff.Cluster;
 
@@ -34,8 +34,8 @@ internal sealed class SettingsReader(Config config)
     /// <summary>The address of a signer process, or null when it is empty.</summary>
     public SignerAddress? SignerAddress(string key) => OptionalText(key) is not { } text
         ? null
-        : Crypto.SignerAddress.TryParse(Units.WithoutQuotes(text), out var problem)
-            ?? throw Refused(key, text, Crypto.SignerAddress.Allowed, problem);
+        : Signer.SignerAddress.TryParse(Units.WithoutQuotes(text), out var problem)
+            ?? throw Refused(key, text, Signer.SignerAddress.Allowed, problem);
 
     /// <summary>One of the allowed words, ignoring case.</summary>
     public string OneOf(string key, params string[] allowed)

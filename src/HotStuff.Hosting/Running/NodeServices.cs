@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using HotStuff.Cluster;
 using HotStuff.Crypto;
 using HotStuff.Operator;
+using HotStuff.Transport;
 using HotStuff.Web;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,7 @@
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Signer;
 
 namespace HotStuff.Hosting;
 

@@ -1,6 +1,6 @@
 using HotStuff.Cluster;
-using HotStuff.Crypto;
 using HotStuff.Operator;
+using HotStuff.Transport;
 using HotStuff.Web;
 
 namespace HotStuff.Hosting;

@@ -1,5 +1,5 @@
 using HotStuff.Cluster;
-using HotStuff.Crypto;
+using HotStuff.Signer;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

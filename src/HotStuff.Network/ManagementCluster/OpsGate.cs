@@ -1,14 +1,15 @@
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
-using HotStuff.Crypto;
+using HotStuff.Transport;
+using AkkaTransport = Akka.Remote.Transport.Transport;
 
 namespace HotStuff.Network;
 
 /// <summary>
 /// Inbound filter of the management cluster. It drops frames that <see cref="OpsFrames"/> rejects and disconnects their senders.
 /// </summary>
-internal sealed class OpsGate(Transport below, ExtendedActorSystem system) : TransportFilter(below, system)
+internal sealed class OpsGate(AkkaTransport below, ExtendedActorSystem system) : TransportFilter(below, system)
 {
     /// <summary>Limit of inbound connections.</summary>
     public const int MaxConnections = 512;

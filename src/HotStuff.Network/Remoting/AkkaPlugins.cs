@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Remote.Transport;
+using AkkaTransport = Akka.Remote.Transport.Transport;
 
 namespace HotStuff.Cluster;
 
@@ -11,7 +12,7 @@ namespace HotStuff.Cluster;
 public sealed class PeerGateProvider : ITransportAdapterProvider
 {
     /// <inheritdoc/>
-    public Transport Create(Transport wrappedTransport, ExtendedActorSystem system) => new PeerGate(wrappedTransport, system);
+    public AkkaTransport Create(AkkaTransport wrappedTransport, ExtendedActorSystem system) => new PeerGate(wrappedTransport, system);
 }
 
 /// <summary>Provides the <see cref="OpsGate"/> for <c>akka.remote.adapters</c>.</summary>
@@ -19,7 +20,7 @@ public sealed class PeerGateProvider : ITransportAdapterProvider
 public sealed class OpsGateProvider : ITransportAdapterProvider
 {
     /// <inheritdoc/>
-    public Transport Create(Transport wrappedTransport, ExtendedActorSystem system) => new OpsGate(wrappedTransport, system);
+    public AkkaTransport Create(AkkaTransport wrappedTransport, ExtendedActorSystem system) => new OpsGate(wrappedTransport, system);
 }
 
 /// <summary>

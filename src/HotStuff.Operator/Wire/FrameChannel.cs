@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using HotStuff.Crypto;
+using HotStuff.Transport;
 
 namespace HotStuff.Operator;
 

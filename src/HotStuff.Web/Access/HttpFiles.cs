@@ -1,6 +1,7 @@
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Crypto;
+using HotStuff.Transport;
 
 namespace HotStuff.Web;
 

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Transport;
 
 namespace HotStuff.Cluster.Tests;
 

@@ -1,6 +1,7 @@
 using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Signer;
 
 namespace HotStuff.Cluster.Tests;
 

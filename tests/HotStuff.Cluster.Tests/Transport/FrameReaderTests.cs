@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using CsCheck;
-using HotStuff.Crypto;
+using HotStuff.Transport;
 
 namespace HotStuff.Cluster.Tests;
 

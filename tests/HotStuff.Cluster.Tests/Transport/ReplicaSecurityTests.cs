@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Akka.Actor;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Transport;
 
 namespace HotStuff.Cluster.Tests;
 

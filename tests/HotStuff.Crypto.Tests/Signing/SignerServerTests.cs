@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using HotStuff.Consensus;
+using HotStuff.Signer;
 
 namespace HotStuff.Crypto.Tests;
 
@@ -226,7 +227,7 @@ public sealed class SignerServerTests : IDisposable
         var opening = OpenAsync(AccessTo(Local));
         await using var impostor = new NetworkStream(await listener.AcceptAsync().WaitAsync(Bound), ownsSocket: true);
         var writer = new SignerFrameWriter(impostor);
-        writer.Add(SignerFrameKind.Greeting, 0, new SignerGreeting(_chain.Id, new ReplicaId(2), PublicKeys.Of(_chain.Signers[2])).Encode());
+        writer.Add(SignerFrameKind.Greeting, 0, new SignerGreeting(_chain.Id, new ReplicaId(2), ReplicaPublicKeys.Of(_chain.Signers[2])).Encode());
         writer.Flush();
         _signer = await opening;
         var complaint = SignedBytes.Complaint(_chain.Id, TestChain.Giving(1));

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using HotStuff.Consensus;
+using HotStuff.Signer;
 
 namespace HotStuff.Crypto.Tests;
 

@@ -1,4 +1,5 @@
 using HotStuff.Consensus;
+using HotStuff.Signer;
 
 namespace HotStuff.Crypto.Tests;
 

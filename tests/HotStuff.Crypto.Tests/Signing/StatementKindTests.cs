@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using HotStuff.Signer;
 
 namespace HotStuff.Crypto.Tests;
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Signer;
 using HotStuff.StateMachine;
 
 namespace HotStuff.CommandLine;

@@ -1,0 +1,136 @@
+using System.Collections.Concurrent;
+using System.Collections.Frozen;
+using System.Text;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Remote;
+using Akka.Remote.Transport;
+using Google.Protobuf;
+using HotStuff.Consensus;
+using AkkaTransport = Akka.Remote.Transport.Transport;
+
+namespace HotStuff.Network;
+
+/// <summary>The peers that a <see cref="PeerGate"/> admits.</summary>
+internal sealed class PeerGateSetup(IReadOnlyList<PeerAddress> peers) : Setup
+{
+    /// <summary>Recipient of peer messages, under <c>/user</c>.</summary>
+    public const string EntryActor = "replica";
+
+    private volatile IReadOnlyList<PeerAddress> _peers = peers;
+
+    public IReadOnlyList<PeerAddress> Peers
+    {
+        get => _peers;
+        set
+        {
+            _peers = value;
+            Changed();
+        }
+    }
+
+    public static PeerGateSetup? Of(ActorSystem system) => system.Settings.Setup.Get<PeerGateSetup>().GetOrElse(null!);
+
+    public ReplicaId? ReplicaAt(Address address) =>
+        _peers.FirstOrDefault(peer => peer.Port == address.Port && HostNames.InAddress(peer.Host) == address.Host)?.Replica;
+
+    /// <summary>Frame limit of the current epoch.</summary>
+    public Func<int> MaxFrameBytes { get; init; } = () => int.MaxValue;
+
+    public Action Changed { get; set; } = () => { };
+}
+
+/// <summary>
+/// Inbound filter between the transport and Akka.Remote. It answers handshakes, parses frames and delivers each <see cref="InboundFrame"/>
+/// to the entry actor. Akka.Remote sees only control frames on its own outbound connections.
+/// </summary>
+/// <remarks>
+/// Akka's handshake only claims an identity; <see cref="PeersActor"/> authenticates later. So connections with the same name coexist,
+/// whereas Akka.Remote would close the older one.
+/// </remarks>
+internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) : TransportFilter(below, system)
+{
+    /// <summary>Limit of unauthenticated connections per claimed replica.</summary>
+    public const int MaxUnproven = 8;
+
+    private readonly ConcurrentDictionary<InboundConnection, bool> _inbound = new();
+    private volatile FrozenSet<Address> _peers = FrozenSet<Address>.Empty;
+    private ICancelable? _ticking;
+    private IActorRef? _entry;
+
+    public PeerGateSetup Setup { get; } = PeerGateSetup.Of(system) ?? new PeerGateSetup([]);
+
+    public OutboundConnections Links { get; } = OutboundConnections.Of(system);
+
+    public ByteString Handshake { get; private set; } = ByteString.Empty;
+
+    public ReadOnlyMemory<byte> EntryPath { get; private set; }
+
+    public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
+    {
+        var (local, above) = await base.Listen();
+        Setup.Changed = () => NotePeers(local);
+        NotePeers(local);
+        EntryPath = Encoding.UTF8.GetBytes($"{PathOf(local)}/user/{PeerGateSetup.EntryActor}");
+        Handshake = AkkaFrameWriter.Associate(local, AddressUidExtension.Uid(System));
+        var remote = System.Settings.Config.GetConfig("akka.remote");
+        var heartbeat = remote.GetTimeSpan("transport-failure-detector.heartbeat-interval");
+        var patience = heartbeat + remote.GetTimeSpan("transport-failure-detector.acceptable-heartbeat-pause");
+        var handshake = remote.GetTimeSpan("handshake-timeout");
+        _ticking = System.Scheduler.Advanced.ScheduleRepeatedlyCancelable(heartbeat, heartbeat, () => Tick(handshake, patience));
+        return (local, above);
+    }
+
+    public override async Task<AssociationHandle> Associate(Address remoteAddress) => IsPeer(remoteAddress)
+        ? new OutboundConnection(await Below.Associate(remoteAddress), this, remoteAddress)
+        : throw new InvalidAssociationException($"{remoteAddress} is not a validator");
+
+    public override Task<bool> Shutdown()
+    {
+        _ticking?.Cancel();
+        return base.Shutdown();
+    }
+
+    public override void Notify(IAssociationEvent ev)
+    {
+        if (ev is not InboundAssociation inbound)
+            return;
+        var link = new InboundConnection(inbound.Association, this);
+        _inbound[link] = true;
+        inbound.Association.ReadHandlerSource.SetResult(link);
+    }
+
+    public static string PathOf(Address address) => $"akka.{address.Protocol}://{address.System}@{address.Host}:{address.Port}";
+
+    public bool IsPeer(Address address) => _peers.Contains(address);
+
+    public void Forget(InboundConnection link) => _inbound.TryRemove(link, out _);
+
+    /// <summary>Evicts the oldest excess unauthenticated connection, so impostors cannot lock a replica out.</summary>
+    public void MakeRoom(Address origin)
+    {
+        var unproven = _inbound.Keys.Where(link => !link.IsProven && origin.Equals(link.Origin)).ToList();
+        if (unproven.Count > MaxUnproven)
+            unproven.MinBy(link => link.Since)!.Refuse(TransportRefusal.Displaced);
+    }
+
+    public void Deliver(InboundFrame frame)
+    {
+        // The actor may start later, then lives as long as the node. Use its local path: Akka.Remote may not know its address yet.
+        if (_entry is null or EmptyLocalActorRef)
+            _entry = ((ExtendedActorSystem)System).Provider.ResolveActorRef($"akka://{System.Name}/user/{PeerGateSetup.EntryActor}");
+        _entry.Tell(frame, ActorRefs.NoSender);
+    }
+
+    private void NotePeers(Address local)
+    {
+        _peers = Setup.Peers.Select(peer => local.WithHost(HostNames.InAddress(peer.Host)).WithPort(peer.Port)).ToFrozenSet();
+        Links.Reconsider();
+    }
+
+    private void Tick(TimeSpan handshake, TimeSpan patience)
+    {
+        foreach (var link in _inbound.Keys)
+            link.Tick(handshake, patience);
+    }
+}

@@ -1,0 +1,157 @@
+using System.Net.Sockets;
+using Akka.Actor;
+using Akka.Remote.Transport;
+using Google.Protobuf;
+using HotStuff.Consensus;
+using HotStuff.Transport;
+
+namespace HotStuff.Network;
+
+/// <summary>A framed TCP connection that owns its stream.</summary>
+internal sealed class SocketConnection : ConnectionHandle
+{
+    public const int HeaderSize = sizeof(int);
+
+    // Large enough that most blocks are sent in one write.
+    private const int PieceBytes = 1024 * 1024;
+
+    private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(200);
+
+    private readonly Stream _stream;
+    private readonly SocketTransport _transport;
+    private readonly FrameReader _reader;
+    private readonly PeerSendQueue _sender;
+    private readonly Task _sending;
+    private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _isClosing;
+    private volatile bool _isTrusted;
+    private bool _keepsLittleUnsent;
+
+    public SocketConnection(SecuredConnection secured, Address local, Address remote, SocketTransport transport)
+        : base(local, remote)
+    {
+        _stream = secured.Stream!;
+        Peer = secured.Peer;
+        IsStranger = secured.IsStranger;
+        _transport = transport;
+        _reader = new FrameReader(PrefixUpTo((int)transport.MaximumPayloadBytes), transport.LongestNow);
+        _sender = new PeerSendQueue(transport.MaxQueuedBytes, PieceBytes, transport.Counters, transport.CatchUp, TimeProvider.System)
+        {
+            AcceptsOneOversized = true,
+        };
+        _sending = SendAsync(transport.Slowed(_stream, remote));
+        // Reading must not start on the registering actor's thread.
+        ReadHandlerSource = new TaskCompletionSource<IHandleEventListener>(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
+    /// <summary>The socket of a connection that this replica opened.</summary>
+    public Socket? Socket { get; init; }
+
+    /// <summary>The replica authenticated by certificate, if any.</summary>
+    public ReplicaId? Peer { get; }
+
+    public bool IsStranger { get; }
+
+    /// <summary>Whether the connection is exempt from eviction: outbound or authenticated.</summary>
+    public bool IsTrusted => _isTrusted;
+
+    public bool IsClosing => Volatile.Read(ref _isClosing) != 0;
+
+    public long WaitingBytes => _sender.QueuedBytes;
+
+    /// <summary>DotNetty's framing.</summary>
+    public static LengthPrefix PrefixUpTo(int maxFrameBytes) => new(HeaderSize, 1, maxFrameBytes, IsLittleEndian: true);
+
+    /// <summary>Sends without blocking; false once closed.</summary>
+    /// <remarks>Dropped frames are reported as sent, because Akka's EndpointWriter would buffer them without bound.</remarks>
+    public override bool Write(ByteString payload) => Write([], payload.Span, []);
+
+    public bool Write(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body, ReadOnlySpan<byte> tail) => Send(new Outgoing(head, body, tail));
+
+    /// <summary>Sends a low-priority frame, which urgent frames overtake; in fragments if <paramref name="mayCut"/>.</summary>
+    public void WriteLater(AkkaFrameWriter envelope, OutboundFrame frame, Urgency urgency, bool mayCut)
+    {
+        if (!_keepsLittleUnsent && Socket is not null)
+            TcpPort.KeepLittleUnsent(Socket);
+        _keepsLittleUnsent = true;
+        _sender.SendLater(envelope, frame, urgency, mayCut);
+    }
+
+    public void Trust() => _isTrusted = true;
+
+    public Task CloseAsync()
+    {
+        Close();
+        return _closed.Task;
+    }
+
+    public async Task RunAsync()
+    {
+        var listener = await ReadHandlerSource.Task;
+        Action deliver = () => Deliver(listener);
+        try
+        {
+            while (!_reader.IsBroken && await _stream.ReadAsync(_reader.Free) is > 0 and var received)
+            {
+                _reader.Advance(received);
+                _transport.Counters.CountReceived(received);
+                InlineTurns.Read(deliver);
+                if (_reader.HasDropped())
+                    _transport.Log.Refuse(TransportRefusal.FrameLength, RemoteAddress);
+            }
+
+            if (_reader.IsBroken)
+                _transport.Log.Refuse(TransportRefusal.FrameLength, RemoteAddress);
+        }
+        catch (Exception exception) when (exception is IOException or ObjectDisposedException or OperationCanceledException)
+        {
+            // Either side closed the connection.
+        }
+        finally
+        {
+            Close();
+            listener.Notify(new Disassociated(DisassociateInfo.Unknown));
+        }
+    }
+
+    private void Deliver(IHandleEventListener listener)
+    {
+        while (_reader.TryRead(out var frame))
+            listener.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(_reader.Retain(frame))));
+    }
+
+    private async Task SendAsync(Stream stream)
+    {
+        await _sender.RunAsync(stream, CancellationToken.None);
+        Close();
+    }
+
+    private bool Send(Outgoing frame)
+    {
+        var sent = _sender.TrySend(frame);
+        if (sent == Sent.Taken)
+            _transport.Counters.CountSent(frame.Size);
+        else if (sent == Sent.QueueFull)
+            _transport.Counters.CountUnsent();
+        return sent != Sent.Ended;
+    }
+
+    /// <summary>Closes after lingering briefly for queued frames.</summary>
+    protected override void Close()
+    {
+        // Callers await _closed instead.
+        if (Interlocked.Exchange(ref _isClosing, 1) == 0)
+            _ = EndAsync();
+    }
+
+    private async Task EndAsync()
+    {
+        _sender.Complete();
+        // The wait times out if the peer is not reading.
+        if (WaitingBytes > 0)
+            await _sending.WaitAsync(Linger).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _stream.DisposeAsync();
+        _transport.Forget(this);
+        _closed.SetResult();
+    }
+}

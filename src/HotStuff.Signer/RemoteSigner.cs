@@ -1,0 +1,83 @@
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+
+namespace HotStuff.Signer;
+
+/// <summary>
+/// Signs through a signer process. While the signer is unavailable, calls block, except for query responses, which could exhaust the
+/// threads. Rejected and abandoned requests return <see cref="Signature.None"/>. Thread-safe.
+/// </summary>
+internal sealed class RemoteSigner(SignerLink link, ReplicaId replica, ReplicaPublicKeys keys) : IEpochSigner, IDisposable
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+
+    /// <inheritdoc/>
+    public ReplicaId Replica => replica;
+
+    /// <inheritdoc/>
+    public string Origin => $"{link.Address}";
+
+    public SignerLink Link => link;
+
+    /// <summary>Connects, retrying while the signer is unavailable. Reports the first failure to <paramref name="waiting"/>.</summary>
+    /// <exception cref="ConfigurationProblemException">The signer belongs to another chain.</exception>
+    public static async Task<RemoteSigner> OpenAsync(SignerAccess access, Action<string> waiting, CancellationToken cancellation)
+    {
+        var isWaiting = false;
+        while (true)
+        {
+            try
+            {
+                // Connecting to a Unix socket blocks the thread.
+                var session = await Task.Run(() => access.ConnectAsync(cancellation), cancellation).ConfigureAwait(false);
+                var greeting = session.Greeting;
+                if (greeting.Chain == access.Chain)
+                    return new RemoteSigner(new SignerLink(access, session), greeting.Replica, greeting.Keys);
+                session.Stream.Dispose();
+                throw new ConfigurationProblemException(
+                    $"the signer at {access.Address} signs for chain {greeting.Chain}; "
+                    + $"allowed: {access.Chain}, the chain of the genesis file");
+            }
+            catch (SignerAwayException away)
+            {
+                if (!isWaiting)
+                    waiting($"waiting: {away.Message}");
+                isWaiting = true;
+            }
+
+            await Task.Delay(Pause, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <inheritdoc/>
+    public bool HasKeysOf(Validator validator) => keys == ReplicaPublicKeys.Of(validator);
+
+    /// <inheritdoc/>
+    public IEpochSigner? Find(EpochConfiguration configuration, Validator validator, Epoch? last)
+    {
+        var wanted = ReplicaPublicKeys.Of(validator);
+        return link.Ask(SignerFrameKind.Find, wanted.Name.Span, SignerFrame.Encode(last), isUrgent: true) is { Refusal: null }
+            ? new RemoteSigner(link, replica, wanted)
+            : null;
+    }
+
+    /// <inheritdoc/>
+    public Signature SignShare(ReadOnlySpan<byte> statement) => Ask(SignerFrameKind.SignShare, statement);
+
+    /// <inheritdoc/>
+    public Signature Sign(ReadOnlySpan<byte> statement) => Ask(SignerFrameKind.Sign, statement);
+
+    /// <summary>Closes the link, which the signers of all epochs share.</summary>
+    public void Dispose() => link.Dispose();
+
+    private Signature Ask(SignerFrameKind kind, ReadOnlySpan<byte> statement)
+    {
+        // Every valid statement fits in a frame.
+        var answer = statement.Length > SignerFrame.MaxContent - ReplicaPublicKeys.NameSize
+            ? new SignerAnswer(Signature.None, SigningRefusal.UnknownStatement)
+            : link.Ask(kind, keys.Name.Span, statement, isUrgent: StatementKind.Of(statement) != StatementKind.Answer);
+        if (answer?.Refusal is { } refusal)
+            link.Refused?.Invoke(refusal);
+        return answer?.Signature ?? Signature.None;
+    }
+}

@@ -1,0 +1,132 @@
+using System.Net;
+using System.Net.Sockets;
+using HotStuff.Crypto;
+using HotStuff.Transport;
+
+namespace HotStuff.Signer;
+
+/// <summary>Listens for nodes at a signer process's address.</summary>
+internal sealed class SignerListener : IDisposable
+{
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const int Backlog = 128;
+    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(10);
+
+    private readonly Socket _socket;
+    private readonly SignerAddress _address;
+    private readonly OwnCertificate _certificate;
+    private readonly string _token;
+
+    private SignerListener(Socket socket, SignerAddress address, OwnCertificate certificate, string token) =>
+        (_socket, _address, _certificate, _token) = (socket, address, certificate, token);
+
+    /// <summary>Starts listening. Certificate and token apply only to TCP; an empty token means none.</summary>
+    /// <exception cref="ConfigurationProblemException">The address cannot be listened on, or needs a token.</exception>
+    public static SignerListener Start(SignerAddress address, OwnCertificate certificate, string token)
+    {
+        if (address is SignerAddress.Remote { IsOfThisMachine: false } && token.Length == 0)
+        {
+            throw new ConfigurationProblemException(
+                $"{address} is reached from other machines, and nodes there need a token: name the file that both have with --token-file");
+        }
+
+        try
+        {
+            var socket = address is SignerAddress.Local local ? ListenOn(local.Path) : ListenOn((SignerAddress.Remote)address);
+            return new SignerListener(socket, address, certificate, token);
+        }
+        // An overlong Unix socket path throws ArgumentOutOfRangeException.
+        catch (Exception e) when (e is SocketException or IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new ConfigurationProblemException($"{address} cannot be listened on: {e.Message.ReplaceLineEndings(" ")}", e);
+        }
+    }
+
+    /// <summary>Waits for a connection; null when the listener was disposed.</summary>
+    public Socket? Accept()
+    {
+        while (true)
+        {
+            try
+            {
+                return _socket.Accept();
+            }
+            catch (SocketException)
+            {
+                Thread.Sleep(TcpPort.AcceptPause);
+            }
+            catch (ObjectDisposedException)
+            {
+                return null;
+            }
+        }
+    }
+
+    /// <summary>Authenticates a connection; null if the caller lacks the token. Unix sockets rely on file permissions alone.</summary>
+    /// <exception cref="IOException">The connection has closed.</exception>
+    /// <exception cref="SocketException">The connection was already closed.</exception>
+    /// <exception cref="System.Security.Authentication.AuthenticationException">The TLS handshake failed.</exception>
+    /// <exception cref="OperationCanceledException">The handshake timed out.</exception>
+    public async Task<Stream?> SecureAsync(NetworkStream connection)
+    {
+        connection.WriteTimeout = (int)Bound.TotalMilliseconds;
+        if (_address is SignerAddress.Local)
+            return connection;
+        SignerAddress.Remote.Prepare(connection.Socket);
+        using var bound = new CancellationTokenSource(Bound);
+        return await SignerHandshake.AcceptAsync(connection, _certificate.Present, _token, bound.Token).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _socket.Dispose();
+        if (_address is SignerAddress.Local { Path: var path })
+            File.Delete(path);
+    }
+
+    private static Socket ListenOn(string path)
+    {
+        RemoveLeftOver(path);
+        Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        socket.Bind(new UnixDomainSocketEndPoint(path));
+        // No race: connections are impossible before Listen.
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(path, OwnerOnly);
+        socket.Listen(Backlog);
+        return socket;
+    }
+
+    private static Socket ListenOn(SignerAddress.Remote address) => TcpPort.Listen(
+        IPAddress.TryParse(address.Host, out var given) ? given : Dns.GetHostAddresses(address.Host)[0], address.Port, Backlog);
+
+    /// <summary>Removes the stale socket of a killed process, but never a regular file or a live socket.</summary>
+    private static void RemoveLeftOver(string path)
+    {
+        if (!File.Exists(path) || IsFile(path))
+            return;
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            socket.Connect(new UnixDomainSocketEndPoint(path));
+        }
+        catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionRefused)
+        {
+            File.Delete(path);
+        }
+    }
+
+    private static bool IsFile(string path)
+    {
+        try
+        {
+            File.OpenHandle(path).Dispose();
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+}

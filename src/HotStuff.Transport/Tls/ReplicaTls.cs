@@ -1,0 +1,103 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+
+namespace HotStuff.Transport;
+
+/// <summary>
+/// TLS for replica connections, authenticated by <see cref="CertificateCheck"/>. Replicas use TLS 1.3 with each other. Clients may use 1.2,
+/// because .NET lacks 1.3 on macOS and before Windows 11 and Server 2022.
+/// </summary>
+/// <remarks>
+/// TLS 1.2 is equally safe here: ECDSA certificates imply ephemeral keys (ECDHE), and connections are neither resumed nor renegotiated. An
+/// attacker cannot downgrade two TLS 1.3 peers (RFC 8446, 4.1.3).
+/// </remarks>
+internal static class ReplicaTls
+{
+    /// <summary>Bytes needed to detect TLS.</summary>
+    public const int FirstBytes = 3;
+
+    /// <summary>How long a fallback to plaintext lasts before TLS is retried.</summary>
+    public static readonly TimeSpan PlainPeriod = TimeSpan.FromMinutes(1);
+
+    private const SslProtocols BetweenReplicas = SslProtocols.Tls13;
+    private const SslProtocols WithOthers = SslProtocols.Tls12 | SslProtocols.Tls13;
+
+    /// <summary>Detects a TLS handshake record of version 3.x. Read as a frame length, these bytes would exceed any first frame.</summary>
+    public static bool IsHandshake(ReadOnlySpan<byte> first) => first is [0x16, 0x03, > 0, ..];
+
+    /// <summary>Whether both ends are on this machine, which rules out eavesdropping on the network.</summary>
+    public static bool IsOnThisMachine(Socket socket)
+    {
+        var (local, remote) = ((socket.LocalEndPoint as IPEndPoint)?.Address, (socket.RemoteEndPoint as IPEndPoint)?.Address);
+        return remote is not null && (IPAddress.IsLoopback(remote) || remote.Equals(local));
+    }
+
+    public static string WhyNot(AuthenticationException problem)
+    {
+        var why = problem.GetBaseException().Message;
+        return OperatingSystem.IsMacOS() || (OperatingSystem.IsWindows() && !OperatingSystem.IsWindowsVersionAtLeast(10, 0, 20348))
+            ? $"{why} (replicas of earlier releases need TLS 1.3, which .NET does not have on this system)"
+            : why;
+    }
+
+    /// <summary>Starts TLS towards a replica. <paramref name="own"/> is null for a client.</summary>
+    /// <exception cref="AuthenticationException">The certificate is rejected, or the TLS versions are incompatible.</exception>
+    /// <exception cref="IOException">The connection closed, perhaps because the peer lacks TLS.</exception>
+    public static Task<SslStream> ConnectAsync(
+        Stream stream, CertificateCheck check, SslStreamCertificateContext? own, CancellationToken cancellation)
+    {
+        var options = new SslClientAuthenticationOptions
+        {
+            // Unused: certificates name replicas, not hosts.
+            TargetHost = "replica",
+            EnabledSslProtocols = own is null ? WithOthers : BetweenReplicas,
+            ClientCertificateContext = own,
+            CertificateChainPolicy = WithoutDownloads(),
+            RemoteCertificateValidationCallback = check.Check,
+            AllowTlsResume = false,
+        };
+        return SecureAsync(stream, secured => secured.AuthenticateAsClientAsync(options, cancellation));
+    }
+
+    /// <summary>Accepts TLS. A null <paramref name="check"/> admits anonymous callers. Throws like <see cref="ConnectAsync"/>.</summary>
+    public static Task<SslStream> AcceptAsync(
+        Stream stream, SslStreamCertificateContext own, CertificateCheck? check, CancellationToken cancellation)
+    {
+        var options = new SslServerAuthenticationOptions
+        {
+            EnabledSslProtocols = check is null ? WithOthers : BetweenReplicas,
+            ServerCertificateContext = own,
+            ClientCertificateRequired = check is not null,
+            CertificateChainPolicy = WithoutDownloads(),
+            RemoteCertificateValidationCallback = check is null ? null : check.Check,
+            AllowTlsResume = false,
+            AllowRenegotiation = false,
+        };
+        return SecureAsync(stream, secured => secured.AuthenticateAsServerAsync(options, cancellation));
+    }
+
+    private static async Task<SslStream> SecureAsync(Stream stream, Func<SslStream, Task> authenticate)
+    {
+        var secured = new SslStream(stream);
+        try
+        {
+            await authenticate(secured);
+            return secured;
+        }
+        catch
+        {
+            await secured.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Prevents server-side request forgery. By default, before validation, .NET would fetch the issuer from any address that the peer's
+    /// certificate names, even one behind the firewall.
+    /// </summary>
+    private static X509ChainPolicy WithoutDownloads() =>
+        new() { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
+}
