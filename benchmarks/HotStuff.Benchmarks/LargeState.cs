@@ -4,7 +4,7 @@ using System.Diagnostics;
 using System.Globalization;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
-using HotStuff.States;
+using HotStuff.StateStore;
 using HotStuff.Storage;
 
 namespace HotStuff.Benchmarks;

@@ -5,7 +5,7 @@ using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Signer;
 using HotStuff.StateMachine;
-using HotStuff.States;
+using HotStuff.StateStore;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;

@@ -22,7 +22,7 @@ internal abstract record SyncRequest : SyncMessage
 
     public sealed record Chunk(Digest Snapshot, int Index) : OfSnapshot(Snapshot);
 
-    /// <summary>Entries of an incremental snapshot. <paramref name="Runs"/> is an encoded <see cref="States.PageRequest"/>.</summary>
+    /// <summary>Entries of an incremental snapshot. <paramref name="Runs"/> is an encoded <see cref="StateStore.PageRequest"/>.</summary>
     public sealed record Pages(Digest Snapshot, ReadOnlyMemory<byte> Runs) : OfSnapshot(Snapshot);
 }
 

@@ -26,8 +26,8 @@ public class ArchitectureTests
             "HotStuff.Consensus", "HotStuff.Curves", "HotStuff.Bls12381", "HotStuff.Signatures", "HotStuff.Configuration", "HotStuff.Transport",
         ],
         ["HotStuff.StateMachine"] = ["HotStuff.Consensus"],
-        ["HotStuff.States"] = ["HotStuff.StateMachine", "HotStuff.Storage"],
-        ["HotStuff.Sync"] = ["HotStuff.Consensus", "HotStuff.Crypto", "HotStuff.States", "HotStuff.Storage"],
+        ["HotStuff.StateStore"] = ["HotStuff.StateMachine", "HotStuff.Storage"],
+        ["HotStuff.Sync"] = ["HotStuff.Consensus", "HotStuff.Crypto", "HotStuff.StateStore", "HotStuff.Storage"],
         ["HotStuff.ClientProtocol"] = ["HotStuff.Consensus", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Transport"],
         ["HotStuff.Client"] = ["HotStuff.Consensus", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.ClientProtocol", "HotStuff.Transport"],
         ["HotStuff.Simulation"] = ["HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Sync", "HotStuff.Signer"],
@@ -35,7 +35,7 @@ public class ArchitectureTests
         ["HotStuff.Cluster"] =
         [
             "HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.ClientProtocol", "HotStuff.Client", "HotStuff.Network",
-            "HotStuff.States", "HotStuff.Sync", "HotStuff.Transport", "HotStuff.Signer",
+            "HotStuff.StateStore", "HotStuff.Sync", "HotStuff.Transport", "HotStuff.Signer",
         ],
         ["HotStuff.Operator"] = ["HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Client", "HotStuff.Cluster"],
         ["HotStuff.Web"] = ["HotStuff.Consensus", "HotStuff.Storage", "HotStuff.Crypto", "HotStuff.StateMachine", "HotStuff.Client", "HotStuff.Cluster"],

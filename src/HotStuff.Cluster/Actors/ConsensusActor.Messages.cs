@@ -56,7 +56,7 @@ public sealed partial class ConsensusActor
         internal bool RecordsMetrics { get; init; } = true;
 
         /// <summary>Prefetches the state keys that a block needs while the block is being voted on.</summary>
-        internal States.StoredState? Stored { get; init; }
+        internal StateStore.StoredState? Stored { get; init; }
     }
 }
 

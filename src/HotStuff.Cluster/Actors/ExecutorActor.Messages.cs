@@ -31,7 +31,7 @@ public sealed partial class ExecutorActor
         internal ExecutedHeight? Height { get; init; }
 
         /// <summary>Null unless the state machine keeps its state in entries.</summary>
-        internal States.StoredState? Stored { get; init; }
+        internal StateStore.StoredState? Stored { get; init; }
 
         internal TimeProvider Time { get; init; } = TimeProvider.System;
     }

@@ -21,7 +21,7 @@ public sealed partial class SnapshotActor
     {
         internal Func<Epoch, ProtocolLimits> LimitsIn { get; init; } = _ => Limits;
 
-        internal States.StoredState? Stored { get; init; }
+        internal StateStore.StoredState? Stored { get; init; }
 
         internal Sync.ServedCheckpoints? Served { get; init; }
     }

@@ -5,7 +5,7 @@ using HotStuff.ClientProtocol;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
-using HotStuff.States;
+using HotStuff.StateStore;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;

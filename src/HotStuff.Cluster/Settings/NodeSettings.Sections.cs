@@ -145,7 +145,7 @@ public sealed record SyncSettings(int MaxResponseBytes, TimeSpan RequestTimeout,
 public sealed record StateSettings(bool IsOnDisk = false, long CacheBytes = 512 * 1024 * 1024)
 {
     /// <summary>Lets a test crash the process at a write of the state.</summary>
-    internal Action<States.StatePoint>? Passes { get; init; }
+    internal Action<StateStore.StatePoint>? Passes { get; init; }
 }
 
 /// <summary>The file that the log goes to.</summary>

@@ -68,7 +68,7 @@ public sealed class SyncActor : UntypedActor, IWithTimers
         internal Func<Epoch, ProtocolLimits> LimitsIn { get; init; } = _ => Limits;
 
         /// <summary>Null unless the state machine keeps its state in entries.</summary>
-        internal States.Checkpoints? Checkpoints { get; init; }
+        internal StateStore.Checkpoints? Checkpoints { get; init; }
 
         internal ServedCheckpoints? Served { get; init; }
     }

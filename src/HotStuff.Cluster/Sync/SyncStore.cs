@@ -1,5 +1,5 @@
 using HotStuff.Consensus;
-using HotStuff.States;
+using HotStuff.StateStore;
 using HotStuff.Storage;
 using HotStuff.Sync;
 

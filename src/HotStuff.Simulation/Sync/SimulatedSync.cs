@@ -1,6 +1,6 @@
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.States;
+using HotStuff.StateStore;
 using HotStuff.Storage;
 using HotStuff.Sync;
 

@@ -1,5 +1,5 @@
 using System.Buffers;
-using HotStuff.States;
+using HotStuff.StateStore;
 
 namespace HotStuff.Sync;
 

@@ -22,6 +22,6 @@ internal interface IServedStore
 
     ReadOnlyMemory<byte> ReadChunk(SnapshotManifest manifest, int chunk);
 
-    /// <summary>Answers an untrusted <see cref="States.PageRequest"/>.</summary>
+    /// <summary>Answers an untrusted <see cref="StateStore.PageRequest"/>.</summary>
     ReadOnlyMemory<byte> ReadPages(SnapshotManifest manifest, ReadOnlyMemory<byte> runs);
 }

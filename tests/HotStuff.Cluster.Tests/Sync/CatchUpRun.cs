@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.States;
+using HotStuff.StateStore;
 using HotStuff.Storage;
 using HotStuff.Sync;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using RocksDbSharp;
 
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>
 /// Entries in a RocksDB database. Keys with the prefix byte 0 hold the progress record, and entry keys have the prefix byte 1.

@@ -1,6 +1,6 @@
 using System.Runtime.ExceptionServices;
 
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>The entries of a database, overlaid with the changes not yet written to it. Used on the executor's thread.</summary>
 /// <param name="database">The entries as of the last write batch.</param>

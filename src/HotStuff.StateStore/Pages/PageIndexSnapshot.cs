@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>
 /// Writes the page index of a database. Given an earlier index, it reads only the pages that contain keys changed since then.

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Numerics;
 
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>A page in the index of a checkpoint: all entries with a common prefix (docs/states.md, "Pages").</summary>
 /// <remarks>

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>Databases in memory, for replicas without a data directory. Copies share an immutable tree.</summary>
 internal sealed class MemoryDisk : IStateDisk

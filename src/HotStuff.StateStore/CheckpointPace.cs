@@ -1,4 +1,4 @@
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>Throttles the checkpoint thread while commands are arriving, to leave most CPU time and disk bandwidth to them.</summary>
 /// <remarks>

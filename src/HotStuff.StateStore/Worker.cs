@@ -1,4 +1,4 @@
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>A thread that runs jobs in order. It sleeps without spinning, and starts with its first job.</summary>
 /// <param name="name">The thread's name; null to run each job synchronously on the caller's thread, as seeded tests need.</param>

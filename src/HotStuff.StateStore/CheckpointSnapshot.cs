@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>
 /// The state machine's part of a snapshot, read from a copy of the database on the checkpoint thread. The snapshot begins once the writer

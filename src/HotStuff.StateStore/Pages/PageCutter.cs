@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>
 /// Splits entries into pages. Unchanged pages of an earlier index may stand in for their entries. All input must be in key order.

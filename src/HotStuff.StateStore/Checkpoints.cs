@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>
 /// Stores the entries of incremental snapshots (paged checkpoints). The snapshot holds the page index, and a database named after the

@@ -1,5 +1,5 @@
 using HotStuff.StateMachine;
-using HotStuff.States;
+using HotStuff.StateStore;
 
 namespace HotStuff.Storage.Tests;
 

@@ -1,4 +1,4 @@
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>A directory of named databases. Each change is atomic and durable. Failures are <see cref="StoreException"/>s.</summary>
 /// <remarks>A database must be closed before it is renamed or deleted. Several threads may work on different names.</remarks>

@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>
 /// The keys changed by the latest write batches, in memory. Without them a checkpoint must read all entries. Thread-safe.

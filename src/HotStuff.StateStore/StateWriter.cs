@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>A point in writing the state at which a test can crash the replica.</summary>
 internal enum StatePoint

@@ -1,4 +1,4 @@
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>
 /// Prefetches the keys of a block's commands before the block is executed, so the executor finds them in the cache. Thread-safe.

@@ -1,4 +1,4 @@
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>
 /// Fills a new database with the pages of a certified index, in order. Pages found in an older checkpoint or an interrupted fetch are

@@ -1,6 +1,6 @@
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
-using HotStuff.States;
+using HotStuff.StateStore;
 
 namespace HotStuff.Storage.Tests;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>
 /// A request for entries of a checkpoint: bytes to skip (4), then for each run of pages the length of its start (LEB128), the start, and

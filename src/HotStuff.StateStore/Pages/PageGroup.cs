@@ -1,4 +1,4 @@
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>
 /// Consecutive pages of a fetch. The missing pages fit into one response, except that a single page may need several. Not thread-safe.

@@ -1,7 +1,7 @@
 using System.Buffers;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
-using HotStuff.States;
+using HotStuff.StateStore;
 
 namespace HotStuff.Storage.Tests;
 

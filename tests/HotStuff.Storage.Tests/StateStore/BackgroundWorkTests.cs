@@ -1,4 +1,4 @@
-using HotStuff.States;
+using HotStuff.StateStore;
 
 namespace HotStuff.Storage.Tests;
 

@@ -1,6 +1,6 @@
 using System.Runtime.ExceptionServices;
 
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>
 /// Keeps the entries of a <see cref="ReplicatedState"/> in a database, and takes its snapshots from copies of that database.

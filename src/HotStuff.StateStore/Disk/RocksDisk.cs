@@ -1,6 +1,6 @@
 using RocksDbSharp;
 
-namespace HotStuff.States;
+namespace HotStuff.StateStore;
 
 /// <summary>
 /// A directory with one RocksDB database per subdirectory. The databases share one cache. The directory is created on first use.
