@@ -1,0 +1,87 @@
+namespace HotStuff.Configuration.Tests;
+
+/// <summary>Which replicas operators write into the draft of a next epoch.</summary>
+public sealed class MemberChangesTests
+{
+    private static readonly EpochConfiguration Present = EpochConfiguration.Of(
+        KeyGenerator.Generate("test", 4, i => new ReplicaAddress($"h{i}", PortPlan.Default.Of(0))).Genesis);
+
+    [Fact]
+    public void New_replicas_have_unused_numbers_and_ports_of_their_own_on_a_shared_host()
+    {
+        var drafted = new MemberChanges { Replaced = "3", Added = 1, Removed = "0", Hosts = "h1,h1" }.Make(Present);
+
+        var members = drafted.Keys!.Validators.OrderBy(validator => validator.Replica).ToList();
+        Assert.Equal([1, 2, 4, 5], members.Select(validator => validator.Replica.Index));
+        Assert.Equal(
+            [new ReplicaAddress("h1", PortPlan.Default.Of(1)), new ReplicaAddress("h1", PortPlan.Default.Of(2))],
+            members[2..].Select(validator => validator.Address));
+        Assert.Equal([4, 5], drafted.Renewed.Select(replica => replica.Index));
+    }
+
+    [Fact]
+    public void A_draft_says_which_ports_a_new_replica_has_and_they_are_those_of_the_chain()
+    {
+        var present = EpochConfiguration.Of(KeyGenerator.Generate("test", 4, PortPlan.From(20_000).Local).Genesis);
+        var drafted = new MemberChanges { Replaced = "3", Rotated = "1" }.Make(present);
+
+        Assert.Equal(
+            "r4: on 127.0.0.1 with the ports 20104 (replicas), 20204 (clients), 20004 (management cluster), 20304 (HTTP) and "
+            + "20404 (operator commands); --base-port gives it others",
+            Assert.Single(drafted.Addresses(drafted.Keys!.Validators)));
+        Assert.Equal(30_104, new MemberChanges { Added = 1, BasePort = 30_000 }.Make(present).Keys!.Validators[^1].Address.Ports.Consensus);
+    }
+
+    [Fact]
+    public void The_new_keys_of_a_replica_that_stays_wait_beside_the_ones_that_it_has()
+    {
+        var directory = Directory.CreateTempSubdirectory("hotstuff-drafts-").FullName;
+        try
+        {
+            var drafted = new MemberChanges { Rotated = "2" }.Make(Present);
+            var file = Path.Combine(directory, "next.json");
+
+            var written = drafted.Save(file, NextEpoch.Draft(Present, drafted.Keys!.Validators));
+
+            Assert.Equal($"{directory}/replica-2.key.next: private, for r2 only", written[1]);
+            ReplicaKeyFile.Load(Path.Combine(directory, "replica-2.key.next"), NextEpoch.Load(file).Configuration).Dispose();
+        }
+        finally
+        {
+            Directory.Delete(directory, recursive: true);
+        }
+    }
+
+    [Theory]
+    [InlineData(null, "replica-4.key", "delete it if its epoch was never submitted, or another one began in its place")]
+    [InlineData("2", "replica-2.key.next", RenewedKeyFile.WhatToDo)]
+    public void Keys_of_a_draft_that_was_given_up_are_named_and_nothing_is_written(string? rotated, string keyFile, string whatToDo)
+    {
+        var directory = Directory.CreateTempSubdirectory("hotstuff-drafts-");
+        try
+        {
+            var key = Path.Combine(directory.FullName, keyFile);
+            File.WriteAllText(key, "");
+            var drafted = new MemberChanges { Added = 1, Rotated = rotated }.Make(Present);
+            var next = NextEpoch.Draft(Present, drafted.Keys!.Validators);
+            var file = Path.Combine(directory.FullName, "epoch-1.json");
+
+            var refused = Assert.Throws<ConfigurationProblemException>(() => drafted.Save(file, next));
+
+            Assert.StartsWith(
+                $"{key}: the file exists, and keys are never overwritten; {whatToDo}", refused.Message, StringComparison.Ordinal);
+            Assert.Equal([key], directory.GetFiles().Select(file => file.FullName));
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
+    [Fact]
+    public void Without_a_change_of_members_no_key_is_made()
+    {
+        Assert.Null(new MemberChanges().Make(Present).Keys);
+        Assert.NotNull(new MemberChanges().Make(Present, renewsShares: true).Keys);
+    }
+}

@@ -1,0 +1,138 @@
+using System.Text;
+using HotStuff.Storage;
+
+namespace HotStuff.Configuration.Tests;
+
+/// <summary>Files as editors and shells save them.</summary>
+public sealed class SavedFileTests : IDisposable
+{
+    private readonly TestDirectory _directory = new();
+
+    public static TheoryData<string, bool> Encodings => new()
+    {
+        { "utf-8", true },
+        { "utf-16", true },
+        { "utf-16", false },
+        { "utf-16BE", true },
+        { "utf-16BE", false },
+        { "utf-32", true },
+    };
+
+    public void Dispose() => _directory.Dispose();
+
+    [Theory]
+    [MemberData(nameof(Encodings))]
+    public void Genesis_key_token_and_certificate_files_are_read_in_whatever_Unicode_they_were_saved(string encoding, bool isMarked)
+    {
+        var chain = KeyGenerator.Generate("saved", 4);
+        var (genesisFile, keyFile) = (_directory.File("genesis.json"), _directory.File("r0.key"));
+        var (tokenFile, pemFile) = (_directory.File("token"), _directory.File("ca.pem"));
+        chain.Genesis.Save(genesisFile);
+        ReplicaKeyFile.Save(keyFile, chain.Keys[0]);
+        File.Copy(keyFile, tokenFile);
+        File.WriteAllText(tokenFile, "a+b/c=\r\n");
+        File.WriteAllText(pemFile, "-----BEGIN CERTIFICATE-----\n");
+        foreach (var file in (string[])[genesisFile, keyFile, tokenFile, pemFile])
+            SaveAgain(file, Encoding.GetEncoding(encoding), isMarked);
+
+        var genesis = Genesis.Load(genesisFile);
+        Assert.Equal(chain.Genesis.ChainId, genesis.ChainId);
+        using var signer = ReplicaKeyFile.Load(keyFile, genesis);
+        Assert.Equal(0, signer.Replica.Index);
+        Assert.Equal("a+b/c=", TokenFile.Load(tokenFile));
+        Assert.StartsWith("-----BEGIN", PemFile.Read(pemFile, 1024, isSecret: false), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_longest_token_may_be_saved_in_UTF_16()
+    {
+        var file = _directory.File("token");
+        ReplicaKeyFile.Save(file, KeyGenerator.Generate("saved", 1).Keys[0]);
+        File.WriteAllText(file, new string('t', TokenFile.MaxLength) + "\r\n", Encoding.Unicode);
+
+        Assert.Equal(TokenFile.MaxLength, TokenFile.Load(file).Length);
+    }
+
+    [Fact]
+    public void A_link_stays_and_the_file_that_it_names_is_replaced()
+    {
+        if (OperatingSystem.IsWindows())
+            return;
+        var (shared, link) = (_directory.File("shared.json"), _directory.File("link.json"));
+        File.WriteAllText(shared, "old");
+        File.CreateSymbolicLink(link, "shared.json");
+
+        ConfigurationFile.Replace(link, "new"u8.ToArray());
+
+        Assert.NotNull(File.ResolveLinkTarget(link, returnFinalTarget: false));
+        Assert.Equal("new", File.ReadAllText(shared));
+    }
+
+    [Fact]
+    public void A_directory_is_refused_and_nothing_is_left_beside_it()
+    {
+        var directory = Directory.CreateDirectory(_directory.File("folder")).FullName;
+
+        Assert.Throws<ConfigurationProblemException>(() => ConfigurationFile.Replace(directory, "new"u8.ToArray()));
+
+        Assert.Equal([directory], Directory.GetFileSystemEntries(Path.GetDirectoryName(directory)!));
+    }
+
+    [Fact]
+    public async Task A_pipe_gets_the_content_and_stays_a_pipe()
+    {
+        var pipe = _directory.File("pipe");
+        if (!OperatingSystem.IsLinux() || SystemProgram.Run("mkfifo", pipe) != 0)
+            return;
+        // Opening a pipe waits for the other end.
+        var reading = Task.Run(() => File.ReadAllText(pipe));
+
+        await Task.Run(() => ConfigurationFile.Replace(pipe, "content"u8.ToArray())).Soon();
+
+        Assert.Equal("content", await reading.Soon());
+        Assert.True(FileStatus.IsPipeOrDevice(pipe));
+    }
+
+    [FailingFsyncFact]
+    public void A_key_whose_fsync_failed_is_reported_and_can_be_created_again()
+    {
+        var (file, key) = (_directory.File("r0.key"), KeyGenerator.Generate("saved", 1).Keys[0]);
+
+        var problem = Assert.Throws<ConfigurationProblemException>(() => FailingFsync.Run(() => ReplicaKeyFile.Save(file, key)));
+
+        Assert.Contains(file, problem.Message, StringComparison.Ordinal);
+        Assert.False(File.Exists(file));
+    }
+
+    [FailingFsyncFact]
+    public void A_secret_is_not_replaced_by_one_whose_fsync_failed()
+    {
+        var (file, next, retired) = (_directory.File("key"), _directory.File("key.next"), _directory.File("key.retired"));
+        ConfigurationFile.CreateSecret(file, "old"u8.ToArray());
+        ConfigurationFile.CreateSecret(retired, "old"u8.ToArray());
+        ConfigurationFile.CreateSecret(next, "new"u8.ToArray());
+
+        Assert.Throws<ConfigurationProblemException>(() => FailingFsync.Run(() => ConfigurationFile.ReplaceSecret(file, "new"u8.ToArray())));
+        Assert.Throws<ConfigurationProblemException>(() => FailingFsync.Run(() => ConfigurationFile.Supersede(file, next, retired)));
+
+        Assert.Equal(("old", "new"), (File.ReadAllText(file), File.ReadAllText(next)));
+    }
+
+    [FailingFsyncFact]
+    public void A_file_is_not_replaced_by_one_whose_fsync_failed()
+    {
+        var file = _directory.File("epoch.json");
+        ConfigurationFile.Replace(file, "old"u8.ToArray());
+
+        Assert.Throws<ConfigurationProblemException>(() => FailingFsync.Run(() => ConfigurationFile.Replace(file, "new"u8.ToArray())));
+
+        Assert.Equal("old", File.ReadAllText(file));
+        Assert.Equal([file], Directory.GetFiles(Path.GetDirectoryName(file)!));
+    }
+
+    private static void SaveAgain(string file, Encoding encoding, bool isMarked)
+    {
+        var text = File.ReadAllText(file);
+        File.WriteAllBytes(file, [.. isMarked ? encoding.GetPreamble() : [], .. encoding.GetBytes(text)]);
+    }
+}

@@ -1,0 +1,166 @@
+using System.Buffers.Binary;
+using System.Text;
+using HotStuff.Cluster;
+
+namespace HotStuff.Network.Tests;
+
+/// <summary>The order and timing of frames on a slow link, in virtual time.</summary>
+public sealed class UplinkTests : IDisposable
+{
+    private const int Megabyte = 1_000_000;
+
+    private static readonly AkkaFrameWriter Envelope = new("akka.tcp://hotstuff@127.0.0.1:1/user/entry");
+
+    private readonly ManualTime _time = new();
+    private readonly TransportCounters _counters = new();
+    private readonly MemoryStream _arrived = new();
+    private readonly SlowUplink _uplink;
+    private readonly CatchUpClock _catchUp;
+
+    public UplinkTests() => (_uplink, _catchUp) = (new SlowUplink(Megabyte, _time), new CatchUpClock(_time));
+
+    public void Dispose() => _arrived.Dispose();
+
+    [Fact]
+    public void Connections_share_the_bandwidth_and_bytes_arrive_after_their_delay()
+    {
+        using var far = new MemoryStream();
+        Connect(_arrived).SendLater(Envelope, Frame(Megabyte), Urgency.Lane, mayCut: true);
+        Connect(far, delayMs: 200).SendLater(Envelope, Frame(Megabyte), Urgency.Lane, mayCut: true);
+
+        Run(199);
+        Assert.Equal(0, far.Length);
+        Run(801);
+        Assert.InRange(_arrived.Length, 480_000, 520_000);
+        Assert.InRange(far.Length, 380_000, 420_000);
+    }
+
+    [Fact]
+    public void A_vote_overtakes_a_megabyte_that_has_begun_to_leave_and_the_megabyte_arrives_whole()
+    {
+        var (queue, large) = (Connect(_arrived), new OutboundFrame(Manifests.Spread, Frame(Megabyte).Bytes) { Suffix = [1, 2, 3] });
+        queue.SendLater(Envelope, large, Urgency.Lane, mayCut: true);
+        Run(100);
+
+        Span<byte> head = stackalloc byte[Envelope.MaxHeadSize];
+        queue.TrySend(new Outgoing(head[..Envelope.WriteHead(head, Manifests.Vote, 1)], [7], AkkaFrameWriter.TailOf(Manifests.Vote)));
+        Run(25);
+        Assert.Equal([7], Assert.Single(Messages()));
+
+        Run(1_000);
+        Assert.Equal(large.Bytes, Messages()[1]);
+    }
+
+    [Fact]
+    public void Blocks_for_a_peer_that_is_behind_go_before_waiting_batches()
+    {
+        var queue = Connect(_arrived);
+        foreach (var (size, urgency) in new[] { (50_001, Urgency.Lane), (50_002, Urgency.Lane), (50_003, Urgency.CatchUp) })
+            queue.SendLater(Envelope, Frame(size), urgency, mayCut: true);
+        Run(200);
+
+        Assert.Equal([50_001, 50_003, 50_002], Messages().Select(message => message.Length));
+    }
+
+    [Fact]
+    public void A_peer_that_is_behind_gets_more_of_a_full_link_and_the_others_get_all_of_it_afterwards()
+    {
+        using var other = new MemoryStream();
+        Connect(other).SendLater(Envelope, Frame(2 * Megabyte), Urgency.Lane, mayCut: true);
+        Connect(_arrived).SendLater(Envelope, Frame(Megabyte), Urgency.CatchUp, mayCut: true);
+
+        Run(1_000);
+        Assert.InRange(other.Length, 150_000, 330_000);
+        Run(1_100);
+        var before = other.Length;
+        Run(500);
+        Assert.InRange(other.Length - before, 480_000, 520_000);
+    }
+
+    [Fact]
+    public void A_frame_that_became_obsolete_while_it_waited_is_dropped_and_frees_its_room()
+    {
+        var (queue, isObsolete) = (Connect(_arrived), false);
+        queue.SendLater(Envelope, Frame(50_001), Urgency.Lane, mayCut: true);
+        queue.SendLater(Envelope, new(Manifests.Spread, new byte[1_900_000]) { IsObsolete = () => isObsolete }, Urgency.Lane, mayCut: true);
+        isObsolete = true;
+        Run(100);
+        foreach (var size in new[] { 100_002, 100_003 })
+            queue.SendLater(Envelope, Frame(size), Urgency.Lane, mayCut: true);
+        Run(300);
+
+        Assert.Equal([50_001, 100_002, 100_003], Messages().Select(message => message.Length));
+    }
+
+    [Fact]
+    public void A_peer_that_knows_no_fragments_gets_whole_frames()
+    {
+        Connect(_arrived).SendLater(Envelope, Frame(100_000), Urgency.CatchUp, mayCut: false);
+        Run(200);
+
+        Assert.Equal(100_000, Assert.Single(Frames()).Payload.Length);
+    }
+
+    [Fact]
+    public void The_queue_for_a_slow_link_is_bounded_and_dropped_frames_are_counted()
+    {
+        var queue = Connect(_arrived);
+        for (var i = 0; i < 5; i++)
+            queue.SendLater(Envelope, Frame(Megabyte), Urgency.Lane, mayCut: true);
+        Run(6_000);
+
+        Assert.Equal((2, 3), (Messages().Count, _counters.Unsent));
+    }
+
+    [Fact]
+    public void Fragments_without_a_beginning_or_beyond_the_limit_make_no_message()
+    {
+        var fragments = new Fragments();
+        byte[] first = [1, 0, 0, 11], middle = [0, 0, 0, 12], last = [2, 0, 0, 13];
+
+        Assert.All([middle, last, first, middle, middle, last], fragment => Assert.Null(fragments.Add(fragment, maxBytes: 3)));
+        Assert.All([first, first, middle], fragment => Assert.Null(fragments.Add(fragment, maxBytes: 3)));
+        Assert.Equal([11, 12, 13], fragments.Add(last, maxBytes: 3)!.Value.ToArray());
+    }
+
+    private static OutboundFrame Frame(int size) =>
+        new(Manifests.BlockResponse, [.. Enumerable.Range(0, size).Select(i => (byte)(i % 251))]);
+
+    private PeerSendQueue Connect(Stream below, int delayMs = 0)
+    {
+        // Without the test's synchronization context, the queue continues inline in each step of the uplink, as it does on the uplink's
+        // thread.
+        SynchronizationContext.SetSynchronizationContext(null);
+        var queue = new PeerSendQueue(2 * Megabyte, Megabyte, _counters, _catchUp, _time);
+        _ = queue.RunAsync(_uplink.Connect(below, TimeSpan.FromMilliseconds(delayMs)), CancellationToken.None);
+        return queue;
+    }
+
+    private void Run(int milliseconds)
+    {
+        for (var i = 0; i < milliseconds; i++)
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(1));
+            _uplink.Advance();
+        }
+    }
+
+    private IEnumerable<AkkaFrame> Frames()
+    {
+        var bytes = _arrived.ToArray().AsMemory();
+        while (bytes.Length >= 4 && BinaryPrimitives.ReadInt32LittleEndian(bytes.Span) is var length && bytes.Length >= 4 + length)
+        {
+            yield return AkkaFrame.TryParse(bytes.Slice(4, length))!.Value;
+            bytes = bytes[(4 + length)..];
+        }
+    }
+
+    private List<byte[]> Messages()
+    {
+        var fragments = new Fragments();
+        var messages = Frames().Select(frame => Encoding.UTF8.GetString(frame.Manifest.Span) == Manifests.Fragment
+            ? fragments.Add(frame.Payload.Span, int.MaxValue)
+            : frame.Payload);
+        return [.. messages.OfType<ReadOnlyMemory<byte>>().Select(message => message.ToArray())];
+    }
+}
