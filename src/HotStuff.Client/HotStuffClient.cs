@@ -192,7 +192,7 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
     /// <inheritdoc/>
     public async Task<ProvenCommand> SubmitWithReceiptAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
     {
-        if (!_session.IsSigned)
+        if (!_session.Format.HasReceipts)
             throw Failures.NoReceipts();
         var request = new ReceiptRequest();
         var result = await _session.Commands.SubmitAsync(command, request, cancellationToken);
@@ -264,7 +264,7 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellation = default) =>
         AskAsync(
             least => _session.Questions.QueryAsync(query, least, cancellation),
-            _session.IsSigned ? atLeast : Height.Genesis,
+            _session.Format.HasQueryHeights ? atLeast : Height.Genesis,
             cancellation);
 
     /// <inheritdoc/>
@@ -315,7 +315,8 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
         {
             return await SubmitAsync(command, cancellation) is { Status: CommandStatus.Executed } result ? result : null;
         }
-        catch (HotStuffClientException exception) when (exception.Reason == ClientFailure.SessionExpired && _session.IsSigned && !isLast)
+        catch (HotStuffClientException exception)
+            when (exception.Reason == ClientFailure.SessionExpired && _session.Format.ExpiresSessions && !isLast)
         {
             // The client has begun a new session.
             return null;

@@ -82,9 +82,9 @@ internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClien
         }
     }
 
-    // With signed commands the client renews its session itself.
+    // On a chain whose sessions expire, the client renews its session itself.
     private bool IsOver(ClientFailure reason) => reason == ClientFailure.Closed
-        || (reason is ClientFailure.SessionExpired or ClientFailure.Rejected && !options.Genesis.Limits.SignedCommands);
+        || (reason is ClientFailure.SessionExpired or ClientFailure.Rejected && !options.Genesis.Limits.Format.ExpiresSessions);
 
     private async Task EndAsync(HotStuffClient? client)
     {

@@ -144,7 +144,7 @@ public sealed partial class ReplicaNode : IAsyncDisposable
                 replicaAt => new ReplicaSecurity(
                     settings.Tls, genesis.ChainId, epochs.Certificate, epochs.Verify, replicaAt, TimeProvider.System)
                 {
-                    MayKnowNoTls = !genesis.Limits.SignedCommands,
+                    MayKnowNoTls = genesis.Limits.Format.AllowsPlaintextFallback,
                 },
                 loggers);
         }

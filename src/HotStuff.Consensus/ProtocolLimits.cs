@@ -47,7 +47,7 @@ public sealed record ProtocolLimits
     public ClientAuthorities? Authorities { get; init; }
 
     /// <summary>Whether blocks carry timestamps; false on chains whose clients do not sign commands.</summary>
-    public bool TimedBlocks => SignedCommands;
+    public bool TimedBlocks => Format.HasBlockTime;
 
     /// <summary>
     /// Whether leaders write blocks of version 3 (<c>blocks</c> in the genesis file). Their payload digest reuses the digests that clients
@@ -60,6 +60,8 @@ public sealed record ProtocolLimits
 
     /// <summary>Snapshot chunk size: the block payload limit, at most 256 KiB.</summary>
     public int SnapshotChunkBytes => Math.Min(MaxBlockBytes, 256 * 1024);
+
+    internal ChainFormat Format => new(SignedCommands, BatchDigests);
 
     /// <summary>Widest limits of any epoch, for data already verified or of an unknown epoch.</summary>
     internal ProtocolLimits Largest => this with

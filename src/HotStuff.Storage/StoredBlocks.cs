@@ -216,13 +216,10 @@ internal sealed class BlockTable(RocksDatabase database, BlockFiles files, Chain
 
     public StoreException Missing(Height height, BlockId id) => database.Damaged($"block {id} {height} is missing");
 
-    /// <remarks>
-    /// A file costs an fsync, so only writes that are fsynced anyway use one. Data formats 1 and 2 (commits 3908e13 and beb443a) cannot
-    /// read the files, but they reject the genesis file of a chain with <see cref="ProtocolLimits.BatchDigests"/>.
-    /// </remarks>
+    /// <remarks>A file costs an fsync, so only writes that are fsynced anyway use one.</remarks>
     public void Put(WriteBatch batch, Block block, bool isFlushed)
     {
-        var usesFile = isFlushed && limits.BatchDigests && block.Size > VoteLog.MaxBatchBytes;
+        var usesFile = isFlushed && limits.Format.AllowsBlockFiles && block.Size > VoteLog.MaxBatchBytes;
         Span<byte> key = stackalloc byte[RocksKeys.BlockSize];
         RocksKeys.Write(key, block.Height, block.Id);
         batch.Put(key, usesFile ? files.Write(batch, block) : block.Encoded.Span, database.Blocks);

@@ -39,7 +39,7 @@ public sealed class Receipt
         ArgumentNullException.ThrowIfNull(genesis);
         if (ProofChecks.FindEpoch(genesis, Content.Chain, Content.Epoch, Content.Handovers, out problem) is not { } epoch)
             return null;
-        if (!genesis.Limits.SignedCommands)
+        if (!genesis.Limits.Format.HasReceipts)
         {
             problem = "the chain's clients do not sign their commands, so its replicas give no receipts";
             return null;

@@ -28,7 +28,7 @@ internal sealed partial class CommandSession
             }
 
             var position = _links.Present.PositionOf(link);
-            if (position < 0 || (IsSigned && WireValues.Digest(rejected.Commands) != segment.Commands))
+            if (position < 0 || (Format.HasSignedCommands && WireValues.Digest(rejected.Commands) != segment.Commands))
                 return;
             _segments.TryPostpone(segment, link, TimeSpan.Zero);
             if (rejected.Reason == ClientProtocol.Rejected.Types.Reason.Expired)
@@ -93,7 +93,7 @@ internal sealed partial class CommandSession
                 _window.Vote(position, batch[i], deliveries);
             }
 
-            if (_window.IsSpent && IsSigned)
+            if (_window.IsSpent && Format.ExpiresSessions)
                 Renew(deliveries);
             Admit();
             Flush();
@@ -108,7 +108,8 @@ internal sealed partial class CommandSession
         for (var i = 0; i < batch.Length; i++)
         {
             var segment = replies.Segments[i];
-            if ((IsSigned ? WireValues.SignedResults(client, segment) : WireValues.Results(client, segment)) is not { } results)
+            var results = Format.HasReceipts ? WireValues.SignedResults(client, segment) : WireValues.Results(client, segment);
+            if (results is null)
                 return null;
             batch[i] = results;
         }
@@ -116,7 +117,7 @@ internal sealed partial class CommandSession
         return batch;
     }
 
-    private byte[] Statement(Epoch epoch, ReplicaId replica, ClientId client, SegmentResults[] batch) => IsSigned
+    private byte[] Statement(Epoch epoch, ReplicaId replica, ClientId client, SegmentResults[] batch) => Format.HasReceipts
         ? SignedBytes.Reply(_options.Genesis.ChainId, epoch, replica, client, SegmentResults.ReceiptsOf(batch))
         : SignedBytes.Reply(_options.Genesis.ChainId, replica, client, SegmentResults.DigestOf(batch));
 
@@ -156,7 +157,7 @@ internal sealed partial class CommandSession
             return;
 
         _window.Fail(segment, ClientFailure.SessionExpired, isFinal: true, deliveries);
-        if (IsSigned)
+        if (Format.ExpiresSessions)
             Renew(deliveries);
         else
             _ended ??= Failures.Gap(segment.FirstSequence, segment.Count);

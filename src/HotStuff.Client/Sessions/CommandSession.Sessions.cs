@@ -62,7 +62,7 @@ internal sealed partial class CommandSession
     private void TakeHeight(ReplicaLink link)
     {
         // A salvage may have rolled the chain back below an earlier epoch's height.
-        if (IsSigned && link.Welcome is { } welcome && WireValues.Epoch(welcome.Epoch) >= _links.Present.Epoch)
+        if (Format.ExpiresSessions && link.Welcome is { } welcome && WireValues.Epoch(welcome.Epoch) >= _links.Present.Epoch)
             _heights.Report(_links.Present.PositionOf(link), WireValues.Height(welcome.Height));
     }
 
@@ -92,7 +92,7 @@ internal sealed partial class CommandSession
     /// </summary>
     private void RenewAfterIdle()
     {
-        if (!IsSigned || _isBeginning || !_window.IsEmpty || _time.GetElapsedTime(_usedAt) < LongestIdle)
+        if (!Format.ExpiresSessions || _isBeginning || !_window.IsEmpty || _time.GetElapsedTime(_usedAt) < LongestIdle)
             return;
         _isBeginning = true;
         Begun = RenewAfterIdleAsync();

@@ -53,7 +53,7 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
 
     private Committee Committee => _links.Present.Committee;
 
-    private bool IsSigned => _options.Genesis.Limits.SignedCommands;
+    private ChainFormat Format => _options.Genesis.Limits.Format;
 
     public ClientId Client => _identity?.Client ?? default;
 

@@ -78,7 +78,7 @@ internal sealed class ReplicaLink(Validator validator, ClientOptions options, Cl
 
     public long Malformed { get; private set; }
 
-    private bool IsSigned => _genesis.Limits.SignedCommands;
+    private bool IsAuthenticated => _genesis.Limits.Format.AuthenticatesConnections;
 
     public bool TrySend(FrameType type, IMessage message) => _connection?.Sender.TrySend(type, message) ?? false;
 
@@ -137,7 +137,7 @@ internal sealed class ReplicaLink(Validator validator, ClientOptions options, Cl
         var sender = new FrameSender(MaxQueuedBytes) { AcceptsOneOversized = true };
         var sending = Task.CompletedTask;
         Refusal = null;
-        _nonce = IsSigned ? ConnectionStatements.NewNonce() : ByteString.Empty;
+        _nonce = IsAuthenticated ? ConnectionStatements.NewNonce() : ByteString.Empty;
         try
         {
             await using var connection = await options.Runtime.ConnectAsync(_dialer, _validator, handshaking.Token);
@@ -232,7 +232,7 @@ internal sealed class ReplicaLink(Validator validator, ClientOptions options, Cl
     /// </remarks>
     private bool Handle(FrameType type, ReadOnlySequence<byte> bytes, FrameSender sender)
     {
-        if (!IsSigned
+        if (!IsAuthenticated
             || type is FrameType.Refused or FrameType.Replies or FrameType.EpochBegan or FrameType.Handovers or FrameType.AddressNotices)
             return HandleMessage(type, bytes, sender);
         if (type == FrameType.Rejected && IsUp && Frame.TryParse(Parsers.Rejected, bytes, out var rejected) && rejected.IsPostponement())
@@ -317,7 +317,7 @@ internal sealed class ReplicaLink(Validator validator, ClientOptions options, Cl
     private bool Accept(Welcome welcome, FrameSender sender)
     {
         var isOther = welcome.Replica != Replica.Index || (welcome.Epoch == 0 && welcome.N != _genesis.Committee.Size);
-        if (isOther || (IsSigned && welcome.Nonce.Length != ConnectionStatements.NonceSize))
+        if (isOther || (IsAuthenticated && welcome.Nonce.Length != ConnectionStatements.NonceSize))
             return false;
 
         Problem = "connected";
@@ -369,7 +369,7 @@ internal sealed class ReplicaDialer(TlsMode mode, Genesis genesis, IIdentityKeys
         {
             throw new IOException(check.Problem is { } problem ? $"it {problem}" : ReplicaTls.WhyNot(exception), exception);
         }
-        catch (IOException exception) when (mode == TlsMode.Auto && !genesis.Limits.SignedCommands)
+        catch (IOException exception) when (mode == TlsMode.Auto && genesis.Limits.Format.AllowsPlaintextFallback)
         {
             // Replicas of data format 1 mistake the handshake for an oversized frame.
             _plainSince = time.GetTimestamp();

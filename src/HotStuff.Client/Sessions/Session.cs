@@ -27,7 +27,7 @@ internal sealed class Session : IAsyncDisposable
         _options = options;
         var genesis = options.Genesis;
         _heights = new ChainHeights(genesis.Committee);
-        var identity = IsSigned ? null : ClientIdentity.Unsigned(genesis.ChainId, _heights, options.ClientId);
+        var identity = Format.HasSignedCommands ? null : ClientIdentity.Unsigned(genesis.ChainId, _heights, options.ClientId);
         Links = new Links(options, ReadGuide(options), identity?.Client, this);
         _follower = new EpochFollower(EpochChain.Of(genesis), Links, options.TimeProvider);
         Questions = new Questions(options, Links);
@@ -53,7 +53,7 @@ internal sealed class Session : IAsyncDisposable
     /// <summary>The fatal error if f+1 replicas have another chain or protocol version.</summary>
     private Exception? Hopeless => _enough.Task.Exception?.InnerException;
 
-    public bool IsSigned => _options.Genesis.Limits.SignedCommands;
+    public ChainFormat Format => _options.Genesis.Limits.Format;
 
     /// <summary>Waits until f+1 replicas are connected and commands may be submitted.</summary>
     public async Task BeginAsync(CancellationToken cancellation)
@@ -68,7 +68,7 @@ internal sealed class Session : IAsyncDisposable
             throw Failures.NoQuorum(Links.Up, Links.Present.Committee.OneHonest, Links.Problems);
         }
 
-        if (!IsSigned)
+        if (!Format.HasSignedCommands)
             return;
         await Task.WhenAny(_options.Runtime.Relay(_quorum.Task), Task.Delay(LongestWaitForQuorum, _options.TimeProvider, cancellation));
         cancellation.ThrowIfCancellationRequested();

@@ -53,7 +53,7 @@ internal sealed class NodeEpochs
             AdmitsMembersOnly = true,
             Secret = secret,
             // A secret is configured only when all members support it.
-            MayKnowNoTls = !genesis.Limits.SignedCommands && secret is null,
+            MayKnowNoTls = genesis.Limits.Format.AllowsPlaintextFallback && secret is null,
         };
         ClientKeys = genesis.Limits.SignedCommands ? new ClientKeys() : null;
         Known = new KnownEpochs(genesis, store.Handovers);

@@ -101,12 +101,12 @@ public sealed record ClientListenerOptions
     /// The batch size limit of a chain. Each batch costs signatures and messages, so larger batches are cheaper per command.
     /// </summary>
     /// <remarks>
-    /// A gateway sends a batch to all peers, so larger committees get smaller batches. The largest still fits one fragment. Chains without
-    /// batch digests keep the 128 KiB limit of data formats 1 and 2: they may include replicas of those formats, which would reject larger
-    /// batches.
+    /// A gateway sends a batch to all peers, so larger committees get smaller batches. The largest still fits one fragment.
     /// </remarks>
     internal static int SegmentBytesOf(ProtocolLimits limits, int replicas) =>
-        limits.BatchDigests ? Math.Max(ReleasedSegmentBytes, 3 * 255 * 1024 / Math.Max(3, replicas - 1)) : ReleasedSegmentBytes;
+        limits.Format.AllowsLargeBatches
+            ? Math.Max(ReleasedSegmentBytes, 3 * 255 * 1024 / Math.Max(3, replicas - 1))
+            : ReleasedSegmentBytes;
 
     private int SegmentBytesIn(ProtocolLimits limits)
     {

@@ -32,7 +32,7 @@ public sealed partial class GatewayActor
         var connections = ClientOf(id).Connections;
         if (connections.Count == MaxConnections)
         {
-            if (!_setup.SignedCommands)
+            if (!_setup.Format.AuthenticatesConnections)
                 return;
             connections.RemoveAt(0);
         }

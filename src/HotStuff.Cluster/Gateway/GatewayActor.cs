@@ -65,6 +65,9 @@ public sealed partial class GatewayActor : UntypedActor
         /// <summary>The limits of the first epoch.</summary>
         internal ProtocolLimits Limits { get; init; } = new();
 
+        // Callers outside this assembly can set the flag, but not the limits.
+        internal ChainFormat Format => new(SignedCommands, Limits.BatchDigests);
+
         internal ExecutedHeight? Height { get; init; }
 
         internal TimeProvider Time { get; init; } = TimeProvider.System;
@@ -209,7 +212,7 @@ public sealed partial class GatewayActor : UntypedActor
                 .TakeWhile((results, i) => (room -= results.Encoded.Length + ReplyOverhead) >= 0 || i == 0)
                 .ToList();
             first += batch.Count;
-            var statement = _setup.SignedCommands
+            var statement = _setup.Format.HasReceipts
                 ? SignedBytes.Reply(_setup.Chain, _setup.Epoch, _setup.Signer.Replica, client, SegmentResults.ReceiptsOf(batch))
                 : SignedBytes.Reply(_setup.Chain, _setup.Signer.Replica, client, SegmentResults.DigestOf(batch));
             var signature = _setup.Signer.Sign(statement);

@@ -15,9 +15,10 @@ public sealed class Block
     /// <summary>Maximum bytes excluding payload and time.</summary>
     public const int MaxOverhead = FixedHeader + (byte.MaxValue * SuspensionSize) + Signature.MaxSize + 4;
 
-    private const byte Untimed = 1;
-    private const byte Timed = 2;
-    private const byte WithBatchDigests = 3;
+    internal const byte Untimed = 1;
+    internal const byte Timed = 2;
+    internal const byte WithBatchDigests = 3;
+
     private const int TimeSize = 8;
     private const int FixedHeader = 1 + 8 + 8 + 8 + 4 + 1 + (8 + 8 + 32 + 1 + 2) + Digest.Size;
     private const int SuspensionSize = 4 + 8 + 1;
@@ -233,7 +234,7 @@ public sealed class Block
         var payloadStart = reader.Position;
         reader.Take(batches is null ? payloadLength : 0);
         // An epoch's opening block has version 2 on all timed chains.
-        var isOfChain = version == (limits.TimedBlocks ? Timed : Untimed) || (version == WithBatchDigests && limits.BatchDigests);
+        var isOfChain = version == limits.Format.BlockVersion || (version == Timed && limits.TimedBlocks);
         if (!reader.AtEnd || !isOfChain || time is < 0 or > MaxTime
             || signatureLength > Signature.MaxSize || certified.Phase > Phase.Status
             || payloadLength > limits.MaxBlockBytes)

@@ -66,7 +66,7 @@ internal sealed class ReplicaService(
             var machine = stateMachine();
             if ((Typed = machine as TypedStateMachine) is { } typed)
                 typed.Failed = new TypedFailures(_log).Add;
-            if (Typed is not null && !_identity.Genesis.Limits.SignedCommands)
+            if (Typed is not null && !_identity.Genesis.Limits.TimedBlocks)
                 throw new SettingsException("a TypedStateMachine needs the time of blocks, which this chain lacks: make one with keygen");
             var setup = new ReplicaSetup(settings, files, _identity, machine, log, log);
             _replica = await HostedReplica.StartAsync(setup, cancellationToken);

@@ -33,7 +33,7 @@ public sealed partial class ClientTable
     {
         var writer = new CanonicalWriter(destination.GetSpan(1 + 8 + 4 + 4));
         writer.Byte(Version);
-        if (_limits.SignedCommands)
+        if (_limits.Format.ExpiresSessions)
             writer.Int64(_forgottenBirth);
         writer.Int32(_sessions.Count);
         writer.Int32(_kept.Count);
@@ -84,7 +84,7 @@ public sealed partial class ClientTable
     {
         var table = new ClientTable(limits) { Counters = counters, Access = access };
         var version = reader.Byte();
-        if (limits.SignedCommands)
+        if (limits.Format.ExpiresSessions)
             table._forgottenBirth = reader.Int64();
         var sessions = reader.Int32();
         var kept = reader.Int32();
@@ -141,7 +141,7 @@ public sealed partial class ClientTable
         var client = new ClientId(reader.UInt128());
         var first = reader.Int64();
         var count = reader.Int32();
-        Execution? execution = _limits.SignedCommands ? new Execution(new Height(reader.Int64()), reader.Digest()) : null;
+        Execution? execution = _limits.Format.HasReceipts ? new Execution(new Height(reader.Int64()), reader.Digest()) : null;
         var encoded = reader.Take(reader.Int32());
         if (reader.Failed || !_sessions.TryGetValue(client, out var session)
             || SegmentResults.TryRead(client, first, count, encoded.ToArray(), execution) is not { } results

@@ -149,7 +149,7 @@ public sealed partial class ClientTable
     }
 
     private SegmentResults ResultsOf(CommandSegment segment, ReadOnlyMemory<byte> encoded, Execution execution) =>
-        new(segment.Client, segment.FirstSequence, segment.Count, encoded, _limits.SignedCommands ? execution : null);
+        new(segment.Client, segment.FirstSequence, segment.Count, encoded, _limits.Format.HasReceipts ? execution : null);
 
     // Marks the session as most recently used. Returns null if the session is new and none of the commands may run.
     private ClientSession? FindOrOpen(CommandSegment segment, Height height, out CommandStatus refusal)
@@ -162,7 +162,7 @@ public sealed partial class ClientTable
             return session;
         }
 
-        if (_limits.SignedCommands && (segment.Client.Birth.Number <= _forgottenBirth || segment.Client.Birth > height))
+        if (_limits.Format.ExpiresSessions && (segment.Client.Birth.Number <= _forgottenBirth || segment.Client.Birth > height))
         {
             refusal = CommandStatus.SessionExpired;
             return null;
@@ -189,7 +189,7 @@ public sealed partial class ClientTable
             Forget(session.Kept[0]);
         _byActivity.Remove(session.Activity);
         _sessions.Remove(session.Client);
-        if (_limits.SignedCommands)
+        if (_limits.Format.ExpiresSessions)
             _forgottenBirth = Math.Max(_forgottenBirth, session.Client.Birth.Number);
         Counters.SessionsEvicted++;
     }

@@ -21,7 +21,7 @@ internal sealed class ReplyWriter(ProtocolLimits limits)
     private readonly ResultWriter _sent = new();
     private readonly int _maxKept = limits.MaxBlockBytes;
     private readonly int _maxSent = Math.Max(limits.MaxBlockBytes, ClientTable.MaxLongBytes);
-    private readonly bool _keepsAll = !limits.SignedCommands;
+    private readonly bool _keepsAll = !limits.Format.BudgetsAllResults;
     private long _room;
     private bool _differ;
 

@@ -1,0 +1,46 @@
+namespace HotStuff.Consensus;
+
+/// <summary>
+/// The capabilities that a chain's genesis file fixes for all epochs. Each came with a data format (docs/compatibility.md), and a chain
+/// lacks it if binaries of an older format may take part in the chain. Code asks for the capability that it needs, not for the entry of the
+/// genesis file that implies it.
+/// </summary>
+/// <param name="signedCommands">Whether the genesis file has a <c>clients</c> entry, which format 1 rejects.</param>
+/// <param name="batchDigests">Whether the genesis file has a <c>blocks</c> entry, which formats 1 and 2 reject.</param>
+internal readonly struct ChainFormat(bool signedCommands, bool batchDigests)
+{
+    /// <summary>Clients sign their batches.</summary>
+    public bool HasSignedCommands => signedCommands;
+
+    /// <summary>A client and a replica prove their identities to each other when they connect.</summary>
+    public bool AuthenticatesConnections => signedCommands;
+
+    /// <summary>
+    /// A session's id contains the height at which it started. An evicted session never opens again, so its client starts a new one.
+    /// </summary>
+    public bool ExpiresSessions => signedCommands;
+
+    /// <summary>Replicas sign a result together with its command and height, so that it convinces a third party.</summary>
+    public bool HasReceipts => signedCommands;
+
+    /// <summary>A client can demand a minimum height for a query.</summary>
+    public bool HasQueryHeights => signedCommands;
+
+    /// <summary>The budget for long results also applies to a result that would fit into a block.</summary>
+    public bool BudgetsAllResults => signedCommands;
+
+    /// <summary>With <c>tls = auto</c>, a failed TLS handshake falls back to plaintext, because format 1 has no TLS.</summary>
+    public bool AllowsPlaintextFallback => !signedCommands;
+
+    /// <summary>Blocks carry a timestamp.</summary>
+    public bool HasBlockTime => signedCommands;
+
+    /// <summary>The version of the blocks that leaders propose.</summary>
+    public byte BlockVersion => !HasBlockTime ? Block.Untimed : batchDigests ? Block.WithBatchDigests : Block.Timed;
+
+    /// <summary>Batches may exceed the 128 KiB that formats 1 and 2 accept.</summary>
+    public bool AllowsLargeBatches => batchDigests;
+
+    /// <summary>Large blocks may be stored in files, which formats 1 and 2 cannot read.</summary>
+    public bool AllowsBlockFiles => batchDigests;
+}
