@@ -1,11 +1,14 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
+using HotStuff.Typed;
 
 namespace HotStuff.Released.Tests;
 
@@ -27,10 +30,7 @@ public sealed class StoredDataTests : IAsyncLifetime
     public async Task A_chain_of_the_release_opens_whole_in_memory_and_on_disk_and_goes_on(string name, int onDisk)
     {
         _onDisk = onDisk;
-        var archive = Path.Combine(AppContext.BaseDirectory, "Data", $"{name}.tar.gz");
-        await using (var content = new GZipStream(File.OpenRead(archive), CompressionMode.Decompress))
-            await TarFile.ExtractToDirectoryAsync(content, _files.Path, overwriteFiles: false);
-        var directory = new ClusterDirectory(_files.File(name));
+        var directory = await ExtractAsync("Data", name);
         var genesis = Relocated(Genesis.Load(directory.GenesisFile));
         genesis.Save(directory.GenesisFile);
         var replicas = genesis.Validators.Select(validator => validator.Replica).ToArray();
@@ -67,6 +67,74 @@ public sealed class StoredDataTests : IAsyncLifetime
         await client.SubmitAsync(KeyValueCommand.Increment("visits"u8, 1));
         entries["visits"] = "30";
         Assert.Equal(entries, await EntriesAsync(client));
+    }
+
+    // Both chains have changed their epoch once. Replica 2 was killed, and the others were stopped.
+    [Theory]
+    [Trait("Run", "long")]
+    [InlineData("chained-memory-whole", 0)]
+    [InlineData("hotstuff2-disk-pages", 4)]
+    public async Task A_key_value_chain_of_format_3_keeps_its_entries_and_executes_new_commands(string name, int onDisk)
+    {
+        _onDisk = onDisk;
+        var directory = await ExtractAsync("Data/format-3", name);
+        var genesis = Genesis.Load(directory.GenesisFile);
+        var replicas = genesis.Validators.Select(validator => validator.Replica).ToArray();
+
+        foreach (var replica in replicas)
+            await StartAsync(directory, genesis, replica);
+        await using var client = await HotStuffClient.ConnectAsync(new ClientOptions { Genesis = genesis, ConnectTimeout = Bound });
+
+        Assert.StartsWith(await ScanDigestAsync(client), await File.ReadAllTextAsync(_files.File($"{name}.expected")), StringComparison.Ordinal);
+        var visits = await client.SubmitAsync(KeyValueCommand.Increment("visits"u8, 7));
+        Assert.Equal("35", Text(KeyValueResult.TryRead(visits.Result)!.Value));
+        await StateAsync(genesis, replicas);
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_typed_chain_of_format_3_keeps_its_rows_changes_and_pending_timer_and_executes_new_commands()
+    {
+        var directory = await ExtractAsync("Data/format-3", "auctions-memory");
+        string[] Lines(string file) => File.ReadAllLines(Path.Combine(directory.Root, file));
+        var genesis = Genesis.Load(directory.GenesisFile);
+        var replicas = genesis.Validators.Select(validator => validator.Replica).ToArray();
+
+        Directory.CreateDirectory(Path.Combine(directory.Root, "data"));
+        foreach (var replica in replicas)
+        {
+            Directory.Move(Path.Combine(directory.Root, $"data-{replica.Index}"), directory.DataDirectory(replica));
+            await StartAsync(directory, genesis, replica, new AuctionHouse());
+        }
+
+        await using var client = await HotStuffClient.ConnectAsync(new ClientOptions { Genesis = genesis, ConnectTimeout = Bound });
+        var house = new TypedClient(client);
+
+        foreach (var lot in Lines("rows.expected").Select(Parse<Lot>))
+            Assert.Equal(lot, await house.ReadAsync(new GetLot(lot.Id)));
+
+        // The file holds the server-sent events of the change feed.
+        var expected = Lines("changes.expected")
+            .Where(line => line.StartsWith("data: ", StringComparison.Ordinal))
+            .Select(line => Parse<ChangedLot>(line["data: ".Length..]))
+            .ToList();
+        using var bound = new CancellationTokenSource(Bound);
+        var changes = await house.ChangesAsync(0, bound.Token).Take(expected.Count).ToListAsync(bound.Token);
+        Assert.Equal(expected, changes.Select(change => new ChangedLot(change.Height.Number, change.Time, Parse<Lot>(Text(change.Answer)))));
+
+        // This lot was still open when the chain stopped.
+        var ended = await house.ReadAsync(new GetLot(Guid.Parse(Lines("timer.id")[0])));
+        Assert.True(ended.IsClosed);
+        Assert.Equal("new", (await house.SendAsync(new OpenLot("new", 1, 5))).Item);
+        await StateAsync(genesis, replicas);
+    }
+
+    private async Task<ClusterDirectory> ExtractAsync(string folder, string name)
+    {
+        var archive = Path.Combine(AppContext.BaseDirectory, folder, $"{name}.tar.gz");
+        await using var content = new GZipStream(File.OpenRead(archive), CompressionMode.Decompress);
+        await TarFile.ExtractToDirectoryAsync(content, _files.Path, overwriteFiles: false);
+        return new ClusterDirectory(_files.File(name));
     }
 
     /// <summary>The last replica leaves and a new one comes; where keys belong together another variant of the protocol begins.</summary>
@@ -126,12 +194,12 @@ public sealed class StoredDataTests : IAsyncLifetime
         return settings with { Ops = settings.Ops with { Enabled = false }, State = new StateSettings(IsOnDisk: id.Index < _onDisk) };
     }
 
-    private async Task<ReplicaNode> StartAsync(ClusterDirectory directory, Genesis genesis, ReplicaId id)
+    private async Task<ReplicaNode> StartAsync(ClusterDirectory directory, Genesis genesis, ReplicaId id, IStateMachine? stateMachine = null)
     {
         var settings = SettingsOf(directory, id);
         var signer = ReplicaKeyFile.Load(settings.KeyFile, genesis);
         _signers.Add(signer);
-        var node = await ReplicaNode.StartAsync(settings, genesis, signer, new KeyValueStore(), []);
+        var node = await ReplicaNode.StartAsync(settings, genesis, signer, stateMachine ?? new KeyValueStore(), []);
         _nodes.Add(node);
         return node;
     }
@@ -143,6 +211,25 @@ public sealed class StoredDataTests : IAsyncLifetime
         Assert.False(result.HasMore);
         return result.Entries.ToDictionary(entry => Text(entry.Key), entry => Text(entry.Value));
     }
+
+    /// <summary>The SHA-256 of the output of <c>hotstuff kv scan --hex</c>.</summary>
+    private static async Task<string> ScanDigestAsync(HotStuffClient client)
+    {
+        var lines = new List<string>();
+        var scan = KeyValueCommand.ScanPrefix([], KeyValueCommand.MaxScanEntries);
+        while (true)
+        {
+            var result = KeyValueResult.TryRead((await client.ReadAsync(scan)).Result)!;
+            lines.AddRange(result.Entries.Select(entry => $"{Hex(entry.Key)}\t{Hex(entry.Value)}\n"));
+            if (!result.HasMore)
+                return Hex(SHA256.HashData(Encoding.ASCII.GetBytes(string.Concat(lines))));
+            scan = KeyValueCommand.Scan([.. result.Entries[^1].Key.Span, 0], [], KeyValueCommand.MaxScanEntries);
+        }
+    }
+
+    private static T Parse<T>(string json) => JsonSerializer.Deserialize<T>(json, JsonSerializerOptions.Web)!;
+
+    private static string Hex(ReadOnlyMemory<byte> bytes) => Convert.ToHexStringLower(bytes.Span);
 
     private static string Text(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
 
@@ -169,4 +256,6 @@ public sealed class StoredDataTests : IAsyncLifetime
             genesis.Validators.Select(validator => validator with { Address = ports.Local(validator.Replica.Index) }),
             genesis.Commitments);
     }
+
+    private sealed record ChangedLot(long Height, DateTimeOffset Time, Lot Answer);
 }

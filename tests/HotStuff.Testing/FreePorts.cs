@@ -6,6 +6,9 @@ namespace HotStuff.Testing;
 /// <summary>Chooses base ports, so that tests, also those of other processes, can run in parallel.</summary>
 public static class FreePorts
 {
+    // Stored epochs contain addresses, so the chains in HotStuff.Released.Tests/Data/format-3 cannot move to other ports.
+    private const int StoredChainsBasePort = 18_500;
+
     // A port plan has five kinds of port, with a range of a hundred ports each. Ten plans share these ranges, with ten ports each.
     private const int Uses = 5;
     private const int Stride = 100;
@@ -32,7 +35,7 @@ public static class FreePorts
             {
                 var plan = (int)((uint)_next++ % Plans);
                 var basePort = First + (plan / (Stride / Room) * Uses * Stride) + (plan % (Stride / Room) * Room);
-                if (TryReserve(basePort) is not { } reservation)
+                if (basePort == StoredChainsBasePort || TryReserve(basePort) is not { } reservation)
                     continue;
                 Reservations.Enqueue(reservation);
                 if (Reservations.Count > MostReservations)
