@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -6,6 +7,7 @@ namespace HotStuff.Client;
 /// <summary>Status of a chain, as its replicas report it.</summary>
 /// <param name="Configuration">The latest verified epoch, with its validators and their addresses.</param>
 /// <param name="Replicas">One status per validator, in order; null if it did not answer in time.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList<NodeStatus?> Replicas)
 {
     /// <summary>All epochs so far, with their handovers.</summary>
@@ -83,6 +85,7 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
 /// <summary>A future validator.</summary>
 /// <param name="Replica">Its number and address.</param>
 /// <param name="Status">Its status; null if it did not answer in time.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Follower(Validator Replica, NodeStatus? Status)
 {
     /// <summary>Whether it is at most 1,000 blocks below <paramref name="height"/>, the validators' executed height.</summary>
@@ -96,4 +99,5 @@ public sealed record Follower(Validator Replica, NodeStatus? Status)
 /// <param name="Replica">The replica.</param>
 /// <param name="IsReached">Whether it answered.</param>
 /// <param name="Problem">Why it did not answer, or why the epoch cannot begin, such as missing approvals; null if accepted.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProposalAnswer(ReplicaId Replica, bool IsReached, string? Problem);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using HotStuff.Consensus;
@@ -52,6 +53,7 @@ public sealed class ClientCredentials : IDisposable
 }
 
 /// <summary>A grant as JSON: fields for human readers, and the signed grant, which alone is authoritative.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GrantFile
 {
     private const int MaxFileBytes = 16 * 1024;

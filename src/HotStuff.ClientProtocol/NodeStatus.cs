@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Client;
 
 /// <summary>A replica's self-reported, unverified status.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeStatus
 {
     /// <summary>The reporting replica.</summary>
@@ -110,6 +112,7 @@ public sealed record NodeStatus
 }
 
 /// <summary>A node's resource usage since process start. CPU, memory and GC metrics cover the whole process.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeResources
 {
     /// <summary>The user-mode part of <see cref="NodeStatus.CpuSeconds"/>, in seconds.</summary>

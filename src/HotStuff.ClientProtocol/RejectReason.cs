@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.Client;
 
 /// <summary>Why a replica rejected commands.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RejectReason
 {
     /// <summary>Unknown to this version.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Cluster.Clients;
@@ -12,6 +13,7 @@ namespace HotStuff.Cluster;
 
 /// <summary>How a node stopped.</summary>
 /// <param name="Failure">The one-line reason for a failure; null after a clean stop.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeExit(string? Failure);
 
 /// <summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
@@ -6,6 +7,7 @@ namespace HotStuff.Consensus;
 /// An action requested by the replica. Effects run in order, and each <see cref="Persist"/> must complete before later ones start.
 /// Combining votes or complaints and broadcasting <see cref="NextView"/> need not wait: they do not depend on the record.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record Effect
 {
     /// <summary>Write record and block atomically and durably.</summary>
@@ -128,6 +130,7 @@ public abstract record Effect
 }
 
 /// <summary>Cause of a view entry.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum EntryReason
 {
     /// <summary>The node started in this view.</summary>
@@ -144,6 +147,7 @@ public enum EntryReason
 }
 
 /// <summary>Replica timers, at most one of each kind.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum TimerKind
 {
     /// <summary>View timeout.</summary>
@@ -178,4 +182,5 @@ public enum TimerKind
 }
 
 /// <summary>Timer identity. Epoch and view reveal stale ticks.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct TimerKey(TimerKind Kind, Epoch Epoch, View View);

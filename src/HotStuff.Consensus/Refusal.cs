@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>Reason for rejecting an input. Rejections are normal: counted, never thrown.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum Refusal
 {
     /// <summary>Not a protocol message.</summary>

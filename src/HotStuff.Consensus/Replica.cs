@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
@@ -9,6 +10,7 @@ namespace HotStuff.Consensus;
 /// <remarks>
 /// Each Replica.*.cs file covers one part of the protocol. Parts with private state are objects that share the outbox.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class Replica
 {
     private readonly Committee _committee;

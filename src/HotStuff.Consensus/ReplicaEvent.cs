@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
 /// <summary>Input to a replica. Peer messages are <see cref="Verified{T}"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record ReplicaEvent
 {
     /// <summary>Target epoch, since events may be in flight during a change; null for any.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.Operator;
 
 /// <summary>Finds and runs commands. Palette names must be unique.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CommandCatalog(IReadOnlyList<ICommandPalette> palettes)
 {
     /// <summary>The palettes.</summary>
@@ -42,6 +45,7 @@ public sealed class CommandCatalog(IReadOnlyList<ICommandPalette> palettes)
 }
 
 /// <summary>The palettes of a node.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class OperatorPalettes
 {
     /// <summary>All palettes.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net.Sockets;
 using System.Security.Authentication;
 
@@ -8,6 +9,7 @@ namespace HotStuff.Operator;
 /// <param name="Port">Its command port.</param>
 /// <param name="Token">Optional access token.</param>
 /// <param name="Security">The certificates; null: no TLS.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CommandEndpoint(string Host, int Port, string? Token = null, CommandSecurity? Security = null)
 {
     /// <inheritdoc/>
@@ -15,6 +17,7 @@ public sealed record CommandEndpoint(string Host, int Port, string? Token = null
 }
 
 /// <summary>A connection failure, with a one-line message.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CommandConnectionException : HotStuffException
 {
     /// <summary>Creates the exception.</summary>
@@ -31,6 +34,7 @@ public sealed class CommandConnectionException : HotStuffException
 }
 
 /// <summary>A connection to a node's command port. One command at a time.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CommandClient : IAsyncDisposable
 {
     private static readonly TimeSpan ConnectBound = TimeSpan.FromSeconds(5);

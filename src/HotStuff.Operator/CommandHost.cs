@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
@@ -11,6 +12,7 @@ namespace HotStuff.Operator;
 /// <remarks>
 /// It listens beyond loopback only with authentication, and serves nothing before that succeeds. Bad input closes only its own connection.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CommandHost : IAsyncDisposable
 {
     private readonly CommandHostOptions _options;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net;
 using HotStuff.Cluster;
 using HotStuff.Crypto;
@@ -5,6 +6,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Operator;
 
 /// <summary>Address, credentials and limits of the command port.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CommandHostOptions
 {
     /// <summary>The name or address to listen on.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HotStuff.Operator;
 
 /// <summary>A named group of operator commands, such as <c>cluster</c>.</summary>
@@ -7,6 +9,7 @@ namespace HotStuff.Operator;
 /// <see cref="CommandCatalog.RunAsync"/> and send a <c>CommandResponse</c> per line of <see cref="ResultText.Lines"/> or
 /// <see cref="LineStream"/>.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ICommandPalette
 {
     /// <summary>The first word of its commands.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HotStuff.Cluster;
 
 namespace HotStuff.Operator;
@@ -6,6 +7,7 @@ namespace HotStuff.Operator;
 /// <param name="Member">The process, with or without a replica.</param>
 /// <param name="Log">The process's log.</param>
 /// <param name="Kill">Kills the process without cleanup.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OperatorContext(IOpsMember Member, ILogControl Log, Action Kill)
 {
     /// <summary>The replica's name, or <c>seed</c>.</summary>
@@ -20,6 +22,7 @@ public sealed record OperatorContext(IOpsMember Member, ILogControl Log, Action 
 }
 
 /// <summary>Thread-safe access to a process's log.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILogControl
 {
     /// <summary>Maximum past lines of <see cref="TailAsync"/>.</summary>

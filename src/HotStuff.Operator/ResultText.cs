@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using HotStuff.Cluster;
@@ -5,6 +6,7 @@ using HotStuff.Cluster;
 namespace HotStuff.Operator;
 
 /// <summary>Formats untrusted results as lines without control characters.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ResultText
 {
     private const int HashDigits = 64;

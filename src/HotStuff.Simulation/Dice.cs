@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Numerics;
 
 namespace HotStuff.Simulation;
@@ -6,6 +7,7 @@ namespace HotStuff.Simulation;
 /// The simulator's random generator: xoshiro256** (Blackman and Vigna, "Scrambled linear pseudorandom number generators", 2018), seeded by
 /// SplitMix64. Integer arithmetic makes it reproducible across machines and runtimes.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Dice
 {
     private ulong _a;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -10,10 +11,12 @@ namespace HotStuff.Simulation;
 /// <param name="Signer">Its keys.</param>
 /// <param name="Replica">Its honest core, kept up to date.</param>
 /// <param name="Options">Its options.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ByzantineContext(
     Committee Committee, IProtocolRules Rules, ILeaderElection Leaders, IReplicaSigner Signer, Replica Replica, ReplicaOptions Options);
 
 /// <summary>Rewrites an honest replica's effects. Independent of the simulator, so real nodes can misbehave too.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IBehaviour
 {
     /// <summary>Number of protocol deviations.</summary>
@@ -29,4 +32,5 @@ public interface IBehaviour
 /// <summary>Delays a Byzantine effect. Stopping the replica cancels it.</summary>
 /// <param name="After">The non-negative delay.</param>
 /// <param name="Effect">The delayed effect.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Later(TimeSpan After, Effect Effect) : Effect;

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.Simulation;
 
 /// <summary>Progress of many simulations, readable while they run.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISimulatedRange
 {
     /// <summary>Total simulations.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.Simulation;
 
 /// <summary>An invariant of docs/protocol.md does not hold. The message starts with its name.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InvariantBrokenException : Exception
 {
     /// <summary>Reports an unnamed violation.</summary>

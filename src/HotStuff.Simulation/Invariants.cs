@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.Simulation.Model;
 using HotStuff.StateMachine;
@@ -9,6 +10,7 @@ namespace HotStuff.Simulation;
 /// Checks the invariants of docs/protocol.md after every step and before every effect. The violating step throws
 /// <see cref="InvariantBrokenException"/>. Signatures and commits are remembered across restarts and disk losses.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Invariants
 {
     [ThreadStatic]

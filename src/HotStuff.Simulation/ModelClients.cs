@@ -1,10 +1,12 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 
 /// <summary>A simulated client session with <see cref="ModelScheme"/> signatures.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ModelClientSigner : IClientSigner
 {
     private readonly byte[] _key = new byte[SegmentProof.KeySize];
@@ -34,6 +36,7 @@ public sealed class ModelClientSigner : IClientSigner
 }
 
 /// <summary>Verifies <see cref="ModelClientSigner"/> signatures.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ModelClientKeys : IClientKeys
 {
     /// <inheritdoc/>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -8,6 +9,7 @@ namespace HotStuff.Simulation;
 /// Simulated changes of the committee's epoch. A configuration holds the protocol variant, members, an optional limit of commands per
 /// block, and approvals as <see cref="ModelScheme"/> certificates.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ModelEpochs(Committee committee) : IEpochChanges
 {
     private const int Head = 8 + 1 + 1;

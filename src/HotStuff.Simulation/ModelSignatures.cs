@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -8,6 +9,7 @@ namespace HotStuff.Simulation;
 /// Simulated signatures: 64-bit hashes of signer and statement that cost nanoseconds. They are forgeable, so simulated adversaries must
 /// refrain from forging them. Quorums, distinct signers and statements are checked as usual.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ModelScheme(Committee committee) : IQuorumScheme
 {
     private const int ShareSize = 8;
@@ -96,6 +98,7 @@ public sealed class ModelScheme(Committee committee) : IQuorumScheme
 }
 
 /// <summary>The keys of a simulated replica.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ModelSigner(ReplicaId replica) : IReplicaSigner
 {
     /// <inheritdoc/>
@@ -109,6 +112,7 @@ public sealed class ModelSigner(ReplicaId replica) : IReplicaSigner
 }
 
 /// <summary>The identity keys of simulated replicas.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ModelIdentityKeys : IIdentityKeys
 {
     /// <inheritdoc/>

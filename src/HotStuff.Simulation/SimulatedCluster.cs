@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
@@ -12,6 +13,7 @@ namespace HotStuff.Simulation;
 /// </param>
 /// <param name="FromNode">The sender's index in <see cref="SimulatedCluster.Replicas"/>.</param>
 /// <param name="ToNode">The receiver's index in <see cref="SimulatedCluster.Replicas"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Envelope(ReplicaId From, ReplicaId To, object Message, int FromNode, int ToNode)
 {
     /// <summary>The actual request or response behind an <see cref="Effect.FetchBlocks"/>.</summary>
@@ -22,6 +24,7 @@ public readonly record struct Envelope(ReplicaId From, ReplicaId To, object Mess
 /// A deterministic, single-threaded cluster in virtual time. Replicas, verifiers and state machines are real; network, timers and disks are
 /// simulated.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SimulatedCluster
 {
     // Far above any healthy cluster's load.

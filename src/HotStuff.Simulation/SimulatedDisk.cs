@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -5,6 +6,7 @@ namespace HotStuff.Simulation;
 /// <summary>
 /// A simulated write-ahead log. <see cref="Persist"/> fsyncs all writes. A power failure may lose unsynced writes, newest first.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SimulatedDisk(ChainId chain)
 {
     private readonly Block _genesis = Block.Genesis(chain);

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 
 /// <summary>The keys of a simulated committee.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SimulatedKeys(Committee Committee, IReadOnlyList<IReplicaSigner> Signers, Func<MessageVerifier> CreateVerifier)
 {
     // Enough for a simulation; a node's default covers minutes of full load.

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.Signer;
 using HotStuff.StateMachine;
@@ -6,6 +7,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Simulation;
 
 /// <summary>Runs a replica against a simulated network, disk and clock.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class SimulatedReplica
 {
     /// <summary>The rate of an accurate <see cref="Clock"/>.</summary>

@@ -1,8 +1,10 @@
 using System.Buffers;
+using System.ComponentModel;
 
 namespace HotStuff.StateMachine;
 
 /// <summary>A buffer for large snapshots, which grows without copying.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SegmentedBuffer : IBufferWriter<byte>
 {
     private const int SegmentBytes = 1024 * 1024;

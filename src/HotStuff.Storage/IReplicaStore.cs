@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
 /// <summary>Storage for the <see cref="SafetyRecord"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISafetyStore
 {
     /// <summary>Loads the last record; null if none.</summary>
@@ -11,6 +13,7 @@ public interface ISafetyStore
 }
 
 /// <summary>Block storage. Reads may run concurrently with writes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IBlockStore
 {
     /// <summary>Finds a block; null if absent.</summary>
@@ -49,6 +52,7 @@ public interface IBlockStore
 }
 
 /// <summary>Storage for evidence of protocol violations.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IEvidenceStore
 {
     /// <summary>Maximum entries per culprit; later ones are dropped.</summary>
@@ -64,6 +68,7 @@ public interface IEvidenceStore
 }
 
 /// <summary>A replica's stores, combined for atomic writes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IReplicaStore : ISafetyStore, IBlockStore, IEvidenceStore, IDisposable
 {
     /// <summary>Known handovers, from epoch 0.</summary>
@@ -107,6 +112,7 @@ public interface IReplicaStore : ISafetyStore, IBlockStore, IEvidenceStore, IDis
 }
 
 /// <summary>Durability level of writes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum Durability
 {
     /// <summary>Fsynced to disk: survives power loss.</summary>
@@ -120,6 +126,7 @@ public enum Durability
 }
 
 /// <summary>A storage failure. The one-line message gives cause, location and remedy.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreException : HotStuffException
 {
     /// <summary>With a message.</summary>
@@ -142,6 +149,7 @@ public sealed class StoreException : HotStuffException
 }
 
 /// <summary>Opens stores by <see cref="Durability"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ReplicaStores
 {
     /// <summary>Opens or creates a store, given any epoch's limits. <see cref="Durability.Memory"/> needs no directory.</summary>

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
 /// <summary>Volatile store. Evicts the oldest committed blocks beyond a byte limit, but never the last. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryStore : IReplicaStore
 {
     /// <summary>Default retention: 48 MiB.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HotStuff.Typed;
 
 /// <summary>A record that may change the state. Its type name, without the namespace, identifies it and must never change.</summary>
@@ -12,6 +14,7 @@ public interface ICommand : ICommand<Nothing>;
 public interface IQuery<TAnswer>;
 
 /// <summary>The empty response of an <see cref="ICommand"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Nothing;
 
 /// <summary>The request that <see cref="TypedStateMachine.WhyDenied"/> receives when a client reads the change feed.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text;
 using System.Text.RegularExpressions;
 
@@ -8,6 +9,7 @@ namespace HotStuff.Web;
 /// Each module becomes a function returning its exports, in dependency order. Modules may use only named imports of sibling files, one per
 /// line, and named exports of declarations.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static partial class ModuleBundle
 {
     /// <summary>Bundles the entry module, which runs last, with its imports.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.Web;
 
 /// <summary>The live page as one standalone file that replays a finished run.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ReplayPage
 {
     /// <summary>Creates the page.</summary>

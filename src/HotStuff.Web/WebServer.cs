@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -20,6 +21,7 @@ namespace HotStuff.Web;
 /// <summary>
 /// A node's HTTP port: live page, health, metrics, read-only API and optional command gateway. <see cref="AccessRule"/> guards it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WebServer : IAsyncDisposable
 {
     internal const int RoomForHeaders = 64 * 1024;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Security.Cryptography;
 using HotStuff.Consensus;
@@ -11,6 +12,7 @@ namespace HotStuff.Cluster;
 /// The trace id is a hash of the client and the batch's first sequence number, and it decides sampling. So all replicas trace the same
 /// commands, and a collector can join their spans without context propagation.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CommandTraces
 {
     /// <summary>The name of the ActivitySource.</summary>

@@ -12,6 +12,7 @@ namespace HotStuff.Cluster;
 /// The only interface through which operator commands, the live page and dashboards access a running node. No operation can make the
 /// replica break its signing rules. Thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IOperatedNode : IOpsMember
 {
     /// <summary>This replica's id.</summary>
@@ -90,6 +91,7 @@ public interface IOperatedNode : IOpsMember
 /// <summary>A replica's status for operators.</summary>
 /// <param name="Status">The part that clients can see too.</param>
 /// <param name="Holdings">Sizes of its buffers of peer messages; null during start-up.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeReport(NodeStatus Status, Holdings? Holdings)
 {
     /// <summary>The protocol's status; null during start-up.</summary>

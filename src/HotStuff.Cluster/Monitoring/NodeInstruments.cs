@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.Metrics;
 using HotStuff.Consensus;
 
@@ -7,6 +8,7 @@ namespace HotStuff.Cluster;
 /// Instruments of the meter <c>HotStuff</c> that record each event, labelled by <c>replica</c>. They do no work without a listener. See
 /// docs/metrics.md.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class NodeInstruments
 {
     /// <summary>The meter's name.</summary>

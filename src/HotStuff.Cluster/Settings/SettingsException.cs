@@ -6,6 +6,7 @@ namespace HotStuff.Cluster;
 /// <summary>
 /// A node's configuration is invalid. The one-line message names the key, its value and the allowed values. The process exits with code 2.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SettingsException : HotStuffException
 {
     /// <summary>Creates the exception.</summary>

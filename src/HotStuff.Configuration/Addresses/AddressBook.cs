@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>The latest address notice of each replica. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AddressBook
 {
     private ImmutableDictionary<ReplicaId, AddressNotice> _notices = ImmutableDictionary<ReplicaId, AddressNotice>.Empty;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Bls12381;
 using HotStuff.Consensus;
 using HotStuff.Curves;
@@ -18,6 +19,7 @@ namespace HotStuff.Crypto;
 /// </remarks>
 /// <param name="state">The state of an operator that has published its enrolment.</param>
 /// <param name="board">The source of all operators' messages.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class Ceremony(CeremonyState state, ICeremonyBoard board)
 {
     private readonly SortedDictionary<ReplicaId, string> _disqualified = [];

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>An operator's next step.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record CeremonyStep
 {
     private CeremonyStep()
@@ -40,6 +42,7 @@ public abstract record CeremonyStep
 /// <summary>A disqualified dealer.</summary>
 /// <param name="Dealer">The dealer.</param>
 /// <param name="Reason">A short explanation.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Disqualification(ReplicaId Dealer, string Reason)
 {
     /// <inheritdoc/>

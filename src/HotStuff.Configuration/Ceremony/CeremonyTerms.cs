@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HotStuff.Bls12381;
 using HotStuff.Consensus;
 
@@ -9,6 +10,7 @@ namespace HotStuff.Crypto;
 /// <param name="Protocol">One of <see cref="ProtocolRules.Names"/>.</param>
 /// <param name="Leaders">One of <see cref="LeaderElections.Names"/>.</param>
 /// <param name="Limits">The protocol limits.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CeremonyTerms(string Chain, int Replicas, string Protocol, string Leaders, ProtocolLimits Limits)
 {
     /// <summary>

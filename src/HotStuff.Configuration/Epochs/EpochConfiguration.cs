@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -7,6 +8,7 @@ namespace HotStuff.Crypto;
 /// Validators, protocol and limits of one epoch. Epoch 0 comes from the genesis file; each later one was approved in its predecessor
 /// (<see cref="NextEpoch"/>). Immutable and valid by construction.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EpochConfiguration
 {
     private readonly IdentityKeys _identities;

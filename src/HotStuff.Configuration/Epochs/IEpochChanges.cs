@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>Validates epoch changes. Stateless, so all replicas reach the same decision.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IEpochChanges
 {
     /// <summary>Whether the change is valid and approved by quorums of both epochs. Never throws on peer input.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -7,6 +8,7 @@ namespace HotStuff.Crypto;
 /// A proposed configuration and its approvals. It needs identity signatures from n-f validators of both the current and the next epoch.
 /// Immutable.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NextEpoch
 {
     /// <summary>Maximum file size in bytes.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using System.Text;
 
 namespace HotStuff.Crypto;
 
 /// <summary>A file with certificates or a key in PEM.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PemFile
 {
     /// <summary>Reads the file's text.</summary>

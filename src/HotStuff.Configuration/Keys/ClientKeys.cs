@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.Curves;
 using NSec.Cryptography;
@@ -9,6 +10,7 @@ namespace HotStuff.Crypto;
 /// each later one seven times as fast. Other keys use libsodium, which accepts the same signatures.
 /// </summary>
 /// <remarks>Keeps at most <c>2 * Generation</c> keys, evicted as in <see cref="DigestCache"/>. A table takes 52 KiB.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClientKeys : IClientKeys
 {
     private const int Generation = 128;
@@ -64,6 +66,7 @@ public sealed class ClientKeys : IClientKeys
 }
 
 /// <summary>Verifies client session signatures with the keys that accompany commands. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IClientKeys
 {
     /// <summary>Verifies a signature. Never throws on malformed input.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>The validators' public identity keys. Immutable and thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IIdentityKeys
 {
     /// <summary>Verifies a replica's signature. Never throws on unknown replicas or malformed input.</summary>
@@ -10,6 +12,7 @@ public interface IIdentityKeys
 }
 
 /// <summary>Verifies identity signatures on proposals, replies and handshakes. Immutable and thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class IdentityKeys : IIdentityKeys
 {
     private readonly Ed25519PublicKeys _keys;

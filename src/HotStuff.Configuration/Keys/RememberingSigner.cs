@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -6,6 +7,7 @@ namespace HotStuff.Crypto;
 /// Adds the signature shares that it creates to the verifier's cache, so they need no verification when they come back in quorums and
 /// certificates.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RememberingSigner(IReplicaSigner signer, IShareCache known) : IReplicaSigner
 {
     /// <inheritdoc/>

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Security.Cryptography;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>A replica's private keys: the share key for certificates, and the identity key for everything else.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReplicaKeys
 {
     /// <summary>Size of a private key in bytes.</summary>

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 using NSec.Cryptography;
 
 namespace HotStuff.Crypto;
 
 /// <summary>Signs with a replica's keys. Ed25519 keys live in memory that is neither swapped nor dumped. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReplicaSigner : IReplicaSigner, IDisposable
 {
     private readonly Key _identity;

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
 /// <summary>Result of adding a share.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum Collected
 {
     /// <summary>Counted, without a new quorum.</summary>
@@ -25,6 +27,7 @@ public enum Collected
 /// Collects one share per signer and step. Retains each signer's latest <paramref name="stepsPerSigner"/> steps, so a Byzantine replica
 /// evicts only its own shares.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ShareCollector<TStatement>(int quorum, int stepsPerSigner, Func<TStatement, Step> stepOf)
     where TStatement : struct, IEquatable<TStatement>
 {

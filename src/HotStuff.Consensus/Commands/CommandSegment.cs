@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 
 namespace HotStuff.Consensus;
 
 /// <summary>Identity of a client batch. Clients never reuse sequence numbers.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SegmentKey(ClientId Client, long FirstSequence, int Count)
 {
     /// <summary>Clients choose sequence numbers, too (see <see cref="ClientId.GetHashCode"/>).</summary>
@@ -18,6 +20,7 @@ public readonly record struct SegmentKey(ClientId Client, long FirstSequence, in
 /// Encoding, big-endian: client (16 bytes), first sequence (8), count (4), body length (4), body. The body holds each command's length
 /// (LEB128, at most 5 bytes) and bytes. Signed batches set the count's highest bit and have a <see cref="SegmentProof"/> before the body.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CommandSegment
 {
     /// <summary>Bytes before proof and body.</summary>

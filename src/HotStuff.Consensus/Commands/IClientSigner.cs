@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>A client session's key.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IClientSigner
 {
     /// <summary>The session's identifier, bound to <see cref="PublicKey"/>.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
@@ -7,6 +8,7 @@ namespace HotStuff.Consensus;
 /// origin can displace another. Within an origin, clients share equally. Batches stay until committed, because their block may be
 /// abandoned.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Mempool
 {
     private const int RememberedCommits = 8_192;

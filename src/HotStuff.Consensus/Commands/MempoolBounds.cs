@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>Mempool capacity by origin.</summary>
@@ -5,6 +7,7 @@ namespace HotStuff.Consensus;
 /// <param name="OwnBytes">Bytes of local clients.</param>
 /// <param name="PeerCommands">Commands per peer.</param>
 /// <param name="PeerBytes">Bytes per peer.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MempoolBounds(int OwnCommands, long OwnBytes, int PeerCommands, long PeerBytes)
 {
     /// <summary>

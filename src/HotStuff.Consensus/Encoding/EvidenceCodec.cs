@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>Disk and wire encoding of <see cref="Evidence"/>.</summary>
@@ -6,6 +8,7 @@ namespace HotStuff.Consensus;
 /// Proposals and votes: twice epoch (8), view (8), block (32), phase (1), signature length (2), signature. Processes: two numbers (16
 /// each).
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class EvidenceCodec
 {
     private const byte Version = 1;

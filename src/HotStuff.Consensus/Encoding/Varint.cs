@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>Lengths in LEB128: seven bits a byte, least significant first. Zero takes one byte.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Varint
 {
     /// <summary>Maximum encoded bytes.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>Statement that an epoch's closing block was executed.</summary>
@@ -6,6 +8,7 @@ namespace HotStuff.Consensus;
 /// <param name="Closing">Closing block.</param>
 /// <param name="Opening">Next epoch's <see cref="Block.Opening"/>.</param>
 /// <param name="Change">Digest of the epoch change.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct EndStatement(Epoch Epoch, Height Height, BlockId Closing, BlockId Opening, Digest Change)
 {
     /// <summary>The statement for a committed closing block.</summary>
@@ -19,6 +22,7 @@ public readonly record struct EndStatement(Epoch Epoch, Height Height, BlockId C
 /// <summary>One replica's part of an end certificate.</summary>
 /// <param name="Statement">Signed statement.</param>
 /// <param name="Share">The partial signature over <see cref="SignedBytes.End"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EndShare(EndStatement Statement, SignatureShare Share) : ConsensusMessage
 {
     /// <inheritdoc/>
@@ -35,6 +39,7 @@ public sealed record EndShare(EndStatement Statement, SignatureShare Share) : Co
 /// </summary>
 /// <param name="Statement">Signed statement.</param>
 /// <param name="Signature">Combined signature of n-f replicas.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EndCertificate(EndStatement Statement, Signature Signature)
 {
     /// <summary>The epoch that ended.</summary>
@@ -51,6 +56,7 @@ public sealed record EndCertificate(EndStatement Statement, Signature Signature)
 /// <summary>Proof of an epoch change, verifiable without blocks. Handovers link the genesis file to the current epoch.</summary>
 /// <param name="End">Old epoch's certificate.</param>
 /// <param name="Change">New configuration.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Handover(EndCertificate End, CommandSegment Change)
 {
     /// <summary>Whether the certificate is about this change.</summary>
@@ -60,6 +66,7 @@ public sealed record Handover(EndCertificate End, CommandSegment Change)
 /// <summary>Tells a lagging replica how its epoch ended.</summary>
 /// <param name="Sender">Sender, irrelevant to validity.</param>
 /// <param name="Handover">The proof.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EpochEnd(ReplicaId Sender, Handover Handover) : ConsensusMessage
 {
     /// <inheritdoc/>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>
@@ -10,6 +12,7 @@ namespace HotStuff.Consensus;
 /// Encoded before the configuration in the change: tag "hotstuff/salvage/1", view (8, big-endian), certificate
 /// (<see cref="CertificateCodec"/>).
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Salvage(View View, QuorumCertificate From)
 {
     private const int Header = 1 + 18 + 8;

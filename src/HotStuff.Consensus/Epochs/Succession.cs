@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>Keeps handovers and answers messages of other epochs, which must not reach the <see cref="Replica"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Succession(ReplicaId self)
 {
     // Shorter than the retry interval.

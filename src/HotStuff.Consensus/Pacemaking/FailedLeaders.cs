@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace HotStuff.Consensus;
 /// network needs more, so every eighth rotation grants the full timeout; after 64 failures, every 64th.
 /// </summary>
 /// <remarks>The view number selects that rotation. Local counters would differ, and no quorum would wait long enough.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FailedLeaders
 {
     private const int Part = 8;

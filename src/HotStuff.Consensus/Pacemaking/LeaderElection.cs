@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
 /// <summary>Derives a view's leader deterministically from the certificate that opens it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILeaderElection
 {
     /// <summary>Name in genesis file and command line.</summary>
@@ -29,6 +31,7 @@ public interface ILeaderElection
 }
 
 /// <summary>Replica v mod n leads view v.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RoundRobin(Committee committee) : ILeaderElection
 {
     /// <inheritdoc/>
@@ -50,6 +53,7 @@ public sealed class RoundRobin(Committee committee) : ILeaderElection
 }
 
 /// <summary>Registry of leader elections.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class LeaderElections
 {
     /// <summary>Default election for new chains.</summary>

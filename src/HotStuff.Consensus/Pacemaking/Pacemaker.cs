@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>Tracks the current view, its timeout and the recipients of complaints.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Pacemaker(Committee committee, ILeaderElection leaders, PacemakerSettings settings)
 {
     /// <summary>Blocks until JIT warm-up is over.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>Local pacemaker durations. Differences between replicas affect only performance.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PacemakerSettings
 {
     /// <summary>View timeout without back-off. Positive.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
@@ -6,6 +7,7 @@ namespace HotStuff.Consensus;
 /// <param name="Replica">Excluded replica.</param>
 /// <param name="Until">Last excluded view. Views opened by a TC are exempt.</param>
 /// <param name="Failures">Failures since its last block, 1 to <see cref="Reputation.MaxFailures"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Suspension(ReplicaId Replica, View Until, byte Failures);
 
 /// <summary>
@@ -23,6 +25,7 @@ public readonly record struct Suspension(ReplicaId Replica, View Until, byte Fai
 /// because highest blocks may then differ. This preserves liveness.
 /// </para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Reputation(Committee committee) : ILeaderElection
 {
     /// <summary>First exclusion length, in views per committee member.</summary>

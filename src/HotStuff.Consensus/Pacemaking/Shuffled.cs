@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Security.Cryptography;
 
 namespace HotStuff.Consensus;
@@ -15,6 +16,7 @@ namespace HotStuff.Consensus;
 /// not apply to deputies, because highest blocks may differ after a timeout.
 /// </para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Shuffled(Committee committee) : ILeaderElection
 {
     /// <summary>Shortest exclusion, in views per committee member.</summary>

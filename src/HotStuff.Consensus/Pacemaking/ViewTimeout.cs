@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>View timeout with exponential back-off.</summary>
@@ -8,6 +10,7 @@ namespace HotStuff.Consensus;
 /// <param name="Base">Duration without back-off.</param>
 /// <param name="Cap">Maximum duration.</param>
 /// <param name="Steps">Timeouts minus committed blocks, never negative.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ViewTimeout(TimeSpan Base, TimeSpan Cap, int Steps = 0)
 {
     /// <summary>Growth factor per step.</summary>

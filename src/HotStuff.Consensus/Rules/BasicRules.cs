@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>Basic HotStuff (paper, algorithm 2): prepare, pre-commit and commit in one view.</summary>
@@ -13,6 +15,7 @@ namespace HotStuff.Consensus;
 /// 5. So w extends b: a contradiction.
 /// </para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BasicRules : IProtocolRules
 {
     /// <inheritdoc/>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>Chained HotStuff (paper, algorithm 3): one vote per view; each QC advances its ancestors' phases.</summary>
@@ -14,6 +16,7 @@ namespace HotStuff.Consensus;
 /// 5. So w extends b: a contradiction.
 /// </para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ChainedRules : IProtocolRules
 {
     /// <inheritdoc/>

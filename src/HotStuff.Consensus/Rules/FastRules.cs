@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>
@@ -7,6 +9,7 @@ namespace HotStuff.Consensus;
 /// <remarks>
 /// Votes are broadcast, so each replica forms the QC. Statuses replace the lock; <see cref="StatusCertificate"/> has the safety argument.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FastRules : IProtocolRules
 {
     /// <inheritdoc/>

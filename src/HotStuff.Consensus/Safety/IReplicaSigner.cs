@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>
 /// A replica's deterministic signer. Stateful signers return <see cref="Signature.None"/> for conflicting statements, which are then not
 /// sent.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IReplicaSigner
 {
     /// <summary>Key owner.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>State that prevents equivocation. Must be durable before dependent signatures are sent (<see cref="SafetyRules"/>).</summary>
@@ -11,6 +13,7 @@ namespace HotStuff.Consensus;
 /// <param name="Floor">
 /// Highest view of possibly lost signatures, or 0. Proposals, votes and the voted blocks' justifies must be above it.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SafetyRecord(
     Epoch Epoch,
     Vote? LastVote,

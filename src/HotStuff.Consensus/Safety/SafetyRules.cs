@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
@@ -18,6 +19,7 @@ namespace HotStuff.Consensus;
 /// <see cref="HotStuff2Rules"/>, <see cref="BasicRules"/>.
 /// </para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class SafetyRules(Committee committee, IProtocolRules rules, IReplicaSigner signer, SafetyRecord record)
 {
     private View? _lowestJustifyView;

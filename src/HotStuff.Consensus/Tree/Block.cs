@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Security.Cryptography;
 
 namespace HotStuff.Consensus;
@@ -10,6 +11,7 @@ namespace HotStuff.Consensus;
 /// signature), payload digest (32), payload length (4), payload. The header ends before the payload length. The payload digest is
 /// <see cref="Payload.DigestOfBatches"/> in version 3, and <see cref="Payload.DigestOfBytes"/> before.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Block
 {
     /// <summary>Maximum bytes excluding payload and time.</summary>

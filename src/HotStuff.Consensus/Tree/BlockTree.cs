@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
 /// <summary>The last committed block and its descendants.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BlockTree
 {
     private readonly Dictionary<BlockId, Node> _nodes = [];

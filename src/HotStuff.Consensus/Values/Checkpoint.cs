@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>Signed content of a checkpoint.</summary>
@@ -5,6 +7,7 @@ namespace HotStuff.Consensus;
 /// <param name="Height">Last included block's height, at least 1.</param>
 /// <param name="Block">That block.</param>
 /// <param name="Snapshot">Manifest digest, covering all bytes.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct CheckpointStatement(Epoch Epoch, Height Height, BlockId Block, Digest Snapshot)
 {
     /// <inheritdoc/>
@@ -14,6 +17,7 @@ public readonly record struct CheckpointStatement(Epoch Epoch, Height Height, Bl
 /// <summary>A replica's attestation of its own snapshot.</summary>
 /// <param name="Statement">Signed statement.</param>
 /// <param name="Share">The partial signature over <see cref="SignedBytes.Checkpoint"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CheckpointShare(CheckpointStatement Statement, SignatureShare Share);
 
 /// <summary>
@@ -21,6 +25,7 @@ public sealed record CheckpointShare(CheckpointStatement Statement, SignatureSha
 /// </summary>
 /// <param name="Statement">Signed statement.</param>
 /// <param name="Signature">Combined signature of n-f replicas.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CheckpointCertificate(CheckpointStatement Statement, Signature Signature)
 {
     /// <summary>Last included block's height.</summary>

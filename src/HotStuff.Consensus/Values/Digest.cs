@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Security.Cryptography;
 
 namespace HotStuff.Consensus;
@@ -7,6 +8,7 @@ namespace HotStuff.Consensus;
 /// <remarks>
 /// Uses four 64-bit fields, because .NET cannot precompile methods that depend on a layout containing <see cref="UInt128"/>.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Digest
 {
     /// <summary>Bytes of a digest.</summary>

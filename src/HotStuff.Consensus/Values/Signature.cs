@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.Consensus;
 
 /// <summary>Signature bytes, compared by content. Only the signature scheme interprets them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct Signature : IEquatable<Signature>
 {
     /// <summary>Maximum bytes: 256 Ed25519 signatures and a bitmap.</summary>
@@ -39,4 +42,5 @@ public readonly struct Signature : IEquatable<Signature>
 /// <summary>One replica's part of a certificate.</summary>
 /// <param name="Signer">Signing replica.</param>
 /// <param name="Signature">The partial signature.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SignatureShare(ReplicaId Signer, Signature Signature);

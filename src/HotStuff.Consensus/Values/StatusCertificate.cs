@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
@@ -26,6 +27,7 @@ namespace HotStuff.Consensus;
 /// statuses (signer 4, block index 1, signature length 1, signature). Indexes start at 1; 0 means none.
 /// </para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StatusCertificate(View View, ImmutableArray<SignedStatus> Statuses)
 {
     /// <summary>Largest committee for which every certificate fits a <see cref="Signature"/>.</summary>

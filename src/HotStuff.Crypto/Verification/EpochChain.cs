@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>All known epochs since genesis, each certified by its predecessor's validators. Immutable.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EpochChain
 {
     private readonly ImmutableArray<EpochConfiguration> _configurations;

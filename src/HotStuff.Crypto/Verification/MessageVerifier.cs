@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -11,6 +12,7 @@ namespace HotStuff.Crypto;
 /// Bounded caches hold valid certificates by statement and signature, and shares also by signer. A repeated certificate is thus verified
 /// once, and verified votes are not verified again when combined.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class MessageVerifier
 {
     private const int MaxCertificates = 1_024;

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>Verification result: exactly one of <see cref="Value"/> and <see cref="Reason"/> is set.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Verification<T>
     where T : class
 {
@@ -21,6 +23,7 @@ public readonly record struct Verification<T>
 }
 
 /// <summary>Result of combining shares: a certificate, or the signers of invalid shares.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Combination<T>
     where T : class
 {

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using HotStuff.Cluster;
 using static HotStuff.Operator.OperatorPalettes;
 
 namespace HotStuff.Operator;
 
 /// <summary><c>actor</c>: actors of consensus (<c>hotstuff</c>) and of the management cluster (<c>ops</c>).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ActorPalette : ICommandPalette
 {
     private const int MaxLines = 10_000;

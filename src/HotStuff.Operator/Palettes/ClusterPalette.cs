@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using HotStuff.Cluster;
 using static HotStuff.Operator.OperatorPalettes;
@@ -5,6 +6,7 @@ using static HotStuff.Operator.OperatorPalettes;
 namespace HotStuff.Operator;
 
 /// <summary><c>cluster</c>: the management cluster, which does not affect consensus.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClusterPalette : ICommandPalette
 {
     private static readonly CommandOption Downed = new(

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
@@ -6,6 +7,7 @@ using static HotStuff.Operator.OperatorPalettes;
 namespace HotStuff.Operator;
 
 /// <summary><c>hotstuff</c>: the replica.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HotStuffPalette : ICommandPalette
 {
     private static readonly CommandOption Digest = new(

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using HotStuff.Cluster;
 using static HotStuff.Operator.OperatorPalettes;
 
 namespace HotStuff.Operator;
 
 /// <summary><c>log</c>: the log of the node's process.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LogPalette : ICommandPalette
 {
     private static readonly CommandOption Past = new(

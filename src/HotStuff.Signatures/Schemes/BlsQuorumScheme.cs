@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HotStuff.Bls12381;
 using HotStuff.Consensus;
 
@@ -9,6 +10,7 @@ namespace HotStuff.Crypto;
 /// invalid shares are identified, and their signers' later shares are verified on arrival. The connection must therefore authenticate the
 /// signer.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class BlsQuorumScheme : IQuorumScheme
 {
     private readonly ParticipantKeys _keys;

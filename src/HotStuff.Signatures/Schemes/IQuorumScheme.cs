@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>Combines signature shares into certificates. Immutable and thread-safe. Never throws on malformed peer input.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IQuorumScheme
 {
     /// <summary>Name in the genesis file and options, such as <c>ed25519</c>.</summary>
@@ -27,6 +29,7 @@ public interface IQuorumScheme
 }
 
 /// <summary>Result of combining shares.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record CombineResult
 {
     /// <summary>A valid combined signature.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>Generates, validates and imports the keys of a quorum signature scheme. Stateless.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISignatureSuite
 {
     /// <summary>Name in the genesis file and options, such as <c>ed25519</c>.</summary>
@@ -36,9 +38,11 @@ public interface ISignatureSuite
 /// <param name="Secrets">Each replica's private share key, 32 bytes.</param>
 /// <param name="ShareKeys">The public keys, in lower-case hex.</param>
 /// <param name="Commitments">Group commitments, if the scheme has any.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record QuorumKeys(IReadOnlyList<byte[]> Secrets, IReadOnlyList<string> ShareKeys, IReadOnlyList<string> Commitments);
 
 /// <summary>Signs certificate shares. Thread-safe; disposing wipes the key.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IShareSigner : IDisposable
 {
     /// <summary>The public key, in lower-case hex.</summary>
@@ -49,6 +53,7 @@ public interface IShareSigner : IDisposable
 }
 
 /// <summary>Registry of signature suites. Add new ones here.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SignatureSuites
 {
     private static readonly ISignatureSuite[] All = [new Ed25519Suite(), new BlsThresholdSuite(), new BlsMultiSuite()];

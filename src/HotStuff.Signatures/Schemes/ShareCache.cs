@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>Bounded cache of valid shares, keyed by SHA-256.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ShareCache : IShareCache
 {
     /// <summary>Default capacity: thousands of views for small committees, tens for large ones.</summary>
@@ -35,6 +37,7 @@ public sealed class ShareCache : IShareCache
 }
 
 /// <summary>Thread-safe cache of verified and locally signed shares. It may evict entries, but must have no false positives.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IShareCache
 {
     /// <summary>

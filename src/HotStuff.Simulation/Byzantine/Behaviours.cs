@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.Simulation;
 
 /// <summary>Registry of Byzantine behaviours.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Behaviours
 {
     private const string MixedName = "mixed";

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Collects votes but forms no QC, which delays the next proposal.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CertificateWithholder(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     /// <inheritdoc/>

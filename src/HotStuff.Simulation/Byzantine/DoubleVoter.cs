@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -6,6 +7,7 @@ namespace HotStuff.Simulation;
 /// Sends all peers conflicting votes: for every proposal and its parent in all phases, and for every statement that peers vote for. Each
 /// vote is sent once, or two double voters would echo each other forever.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DoubleVoter(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private readonly HashSet<VoteStatement> _said = [];

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -5,6 +6,7 @@ namespace HotStuff.Simulation;
 /// <summary>
 /// Follows the protocol, but also sends invalid blocks, forged or misplaced signatures, and messages with a wrong sender, epoch or chain.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Forger(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private readonly CertificateForger _certificates = new(notes, random);

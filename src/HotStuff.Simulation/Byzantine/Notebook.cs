@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Recent messages, from which a Byzantine replica builds forks and forgeries.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Notebook
 {
     /// <summary>Entries kept per kind.</summary>

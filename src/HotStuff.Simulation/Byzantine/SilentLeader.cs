@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Withholds its proposals and certificate broadcasts.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SilentLeader(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     /// <inheritdoc/>

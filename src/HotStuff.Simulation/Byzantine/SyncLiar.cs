@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Answers most block requests with a wrong block or none.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SyncLiar(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     /// <inheritdoc/>

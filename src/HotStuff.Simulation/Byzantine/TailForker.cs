@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -6,6 +7,7 @@ namespace HotStuff.Simulation;
 /// Orphans the block before its own view (tail forking: Giridharan et al., "BeeGees: stayin' alive in chained BFT", arXiv 2205.11652). It
 /// forms a TC instead of the QC, then proposes a rival block to one replica to replace its last vote.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TailForker(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     /// <inheritdoc/>

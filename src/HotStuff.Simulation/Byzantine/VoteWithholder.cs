@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Withholds its votes, even from its complaints.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class VoteWithholder(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     /// <inheritdoc/>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -8,6 +9,7 @@ namespace HotStuff.Simulation;
 /// <param name="Returned">Response time. If null, the command may take effect at any time after sending.</param>
 /// <param name="Command">The encoded command.</param>
 /// <param name="Result">The response; empty if none arrived.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HistoryOperation(
     ClientId Client, long Invoked, long? Returned, ReadOnlyMemory<byte> Command, ReadOnlyMemory<byte> Result)
 {
@@ -18,6 +20,7 @@ public sealed record HistoryOperation(
 }
 
 /// <summary>A thread-safe history of client invocations and responses.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CommandHistory
 {
     private readonly Lock _lock = new();

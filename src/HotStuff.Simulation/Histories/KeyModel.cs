@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 using HotStuff.Consensus;
@@ -7,6 +8,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Simulation;
 
 /// <summary>A key's value, or null. Bytes are held as Latin-1 text for value equality.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct KeyState(string? Value)
 {
     /// <inheritdoc/>
@@ -14,6 +16,7 @@ public readonly record struct KeyState(string? Value)
 }
 
 /// <summary>An independent specification of one key of <see cref="KeyValueStore"/>. Scans span keys and are unsupported.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyModel : ISequentialModel<KeyState>
 {
     /// <inheritdoc/>

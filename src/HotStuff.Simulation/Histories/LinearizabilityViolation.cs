@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HotStuff.Simulation;
 
 /// <summary>The first response that no linearization explains.</summary>
@@ -5,6 +7,7 @@ namespace HotStuff.Simulation;
 /// <param name="UnderWay">The other operations pending at that time.</param>
 /// <param name="Before">The latest completed operations, in completion order.</param>
 /// <param name="States">A sample of the states possible before the response.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LinearizabilityViolation(
     HistoryOperation Impossible,
     IReadOnlyList<HistoryOperation> UnderWay,

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.Simulation;
 
 /// <summary>A trace as a Mermaid sequence diagram.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MermaidDiagram
 {
     /// <summary>Renders the diagram without a code fence. Writes are omitted, since one precedes every signature.</summary>

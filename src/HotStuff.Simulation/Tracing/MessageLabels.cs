@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.Sync;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Message labels for traces, named as in the papers.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MessageLabels(IProtocolRules rules)
 {
     /// <summary>Labels a message.</summary>

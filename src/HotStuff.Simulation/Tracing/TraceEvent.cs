@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.Simulation;
 
 /// <summary>Kinds of trace events.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum TraceKind
 {
     /// <summary>A message arrives.</summary>
@@ -40,4 +43,5 @@ public enum TraceKind
 /// <param name="From">The affected or sending replica, or -1.</param>
 /// <param name="To">The receiver, or -1.</param>
 /// <param name="Text">The label.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TraceEvent(TimeSpan At, TraceKind Kind, int From, int To, string Text);

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Takes leaders from a table starting at view 1, then round-robin.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ScheduledLeaders(Committee committee, ImmutableArray<ReplicaId> table) : ILeaderElection
 {
     /// <inheritdoc/>

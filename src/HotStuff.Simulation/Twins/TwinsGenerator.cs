@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -21,6 +22,7 @@ namespace HotStuff.Simulation;
 /// 3! x 2, or 2 x 2 after unpartitioned rounds). The round-robin views that follow are not symmetric, and thus only sampled.
 /// </para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TwinsGenerator
 {
     private const int Size = 4;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -10,6 +11,7 @@ namespace HotStuff.Simulation;
 /// <param name="Stale">Twins' proposals on the genesis block.</param>
 /// <param name="ReachedEnd">Whether all rounds ended before the network healed.</param>
 /// <param name="Violation">The violation, or null.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TwinsResult(TwinsScenario Scenario, long Steps, int Commits, long Stale, bool ReachedEnd, string? Violation)
 {
     /// <inheritdoc/>
@@ -24,6 +26,7 @@ public sealed record TwinsResult(TwinsScenario Scenario, long Steps, int Commits
 /// The paper partitions each message by its own round. Here complaints are repeated and carry votes. Under the paper's rule, a node that
 /// forms a view's TC could also form its QC, so no QC would ever be hidden.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TwinsRun
 {
     private const int BlocksToHeal = 16;

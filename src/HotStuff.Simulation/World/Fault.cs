@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using HotStuff.Consensus;
 
@@ -7,6 +8,7 @@ namespace HotStuff.Simulation;
 /// <param name="From">Start, in virtual time.</param>
 /// <param name="Until">End.</param>
 /// <param name="Chance">Random seed.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
 {
     /// <summary>One of <see cref="FaultKinds.Names"/>.</summary>
@@ -298,6 +300,7 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
 }
 
 /// <summary>The kinds of faults by name.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FaultKinds
 {
     internal const string Loss = "loss";
@@ -334,6 +337,7 @@ public static class FaultKinds
 }
 
 /// <summary>Message kinds that faults can target.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MessageKind
 {
     /// <summary><see cref="Consensus.Proposal"/>.</summary>

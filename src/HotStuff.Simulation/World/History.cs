@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
@@ -9,6 +10,7 @@ namespace HotStuff.Simulation;
 /// (ExecutedOnce), exceed all results acknowledged before its submission (Linearizable), and belong to a committed command
 /// (AcknowledgedIsKept).
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class History(Func<ClientId, long, bool> isCommitted)
 {
     private readonly HashSet<long> _told = [];

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -6,6 +7,7 @@ namespace HotStuff.Simulation;
 /// Checks liveness after GST with at most f faulty replicas. Honest replicas must synchronize views (ViewSync), execute all commands
 /// (EventualCommit) and reach equal states (SameState).
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Liveness
 {
     /// <summary>Deadline for view synchronization after GST.</summary>

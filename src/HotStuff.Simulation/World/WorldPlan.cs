@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>A simulation run's parameters, apart from its seed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WorldSpec
 {
     /// <summary>One of <see cref="ProtocolRules.Names"/>.</summary>
@@ -36,6 +38,7 @@ public sealed record WorldSpec
 /// <param name="Gst">Global stabilization time, when the network becomes synchronous.</param>
 /// <param name="Clients">The workload.</param>
 /// <param name="Faults">The injected faults.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WorldPlan(
     ulong Seed,
     WorldSpec Spec,
@@ -113,4 +116,5 @@ public sealed record WorldPlan(
 /// <summary>One client's sequential commands. An extra command follows GST.</summary>
 /// <param name="Client">Client number, from 1.</param>
 /// <param name="Commands">Think time before each command.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientPlan(int Client, ImmutableArray<TimeSpan> Commands);

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace HotStuff.Simulation;
 
 /// <summary>A simulation run's outcome.</summary>
 /// <param name="Plan">The plan.</param>
 /// <param name="Counters">The event counts.</param>
 /// <param name="Violation">The violation, or null.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WorldResult(WorldPlan Plan, WorldCounters Counters, Violation? Violation);
 
 /// <summary>An invariant that did not hold.</summary>
@@ -11,6 +14,7 @@ public sealed record WorldResult(WorldPlan Plan, WorldCounters Counters, Violati
 /// <param name="Step">The step number.</param>
 /// <param name="At">The virtual time.</param>
 /// <param name="Message">The details.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Violation(string Invariant, long Step, TimeSpan At, string Message)
 {
     /// <inheritdoc/>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using System.Text;
 using HotStuff.Consensus;
 
@@ -28,6 +29,7 @@ namespace HotStuff.StateMachine;
 /// <para>With unsigned commands an evicted client looks new, so its delayed or resent commands may run again. The limit must then exceed
 /// the number of clients active within the longest delay.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ClientTable
 {
     /// <summary>Bytes added to each result buffer's size to account for its objects.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.StateMachine;
 
 /// <summary>Monitoring counters of a <see cref="ClientTable"/> since process start. Not replicated.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClientTableCounters
 {
     /// <summary>Commands executed.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
@@ -7,6 +8,7 @@ namespace HotStuff.StateMachine;
 /// The state machine together with the client table, which ensures exactly-once execution. The same blocks yield the same results and
 /// <see cref="Digest"/>. Not thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ReplicatedState
 {
     private readonly IStateMachine _machine;

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HotStuff.StateMachine;
 
 /// <summary>First byte of a <see cref="KeyValueStore"/> result.</summary>
@@ -29,6 +31,7 @@ public enum KeyValueStatus : byte
 }
 
 /// <summary>A key and its value.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct KeyValueEntry(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value);
 
 /// <summary>A decoded <see cref="KeyValueStore"/> result.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text;
 using HotStuff.Consensus;
 
@@ -141,6 +142,7 @@ public sealed record ClientGrant
 }
 
 /// <summary>Verifies a signature with an Ed25519 public key. It must not throw for any input.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public delegate bool SignatureCheck(ReadOnlySpan<byte> key, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature);
 
 /// <summary>A client's permissions.</summary>

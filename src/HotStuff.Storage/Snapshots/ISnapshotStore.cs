@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
@@ -6,6 +7,7 @@ namespace HotStuff.Storage;
 /// <summary>A complete stored snapshot.</summary>
 /// <param name="Manifest">Its manifest.</param>
 /// <param name="Certificate">Checkpoint certificate, if known.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredSnapshot(SnapshotManifest Manifest, CheckpointCertificate? Certificate)
 {
     /// <summary>Last included block's height.</summary>
@@ -16,6 +18,7 @@ public sealed record StoredSnapshot(SnapshotManifest Manifest, CheckpointCertifi
 /// Storage for complete snapshots and one partial download. Corrupt snapshots count as missing, since they are replaceable. Thread-safe;
 /// chunk I/O is slow.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISnapshotStore
 {
     /// <summary>Complete snapshots, lowest first.</summary>
@@ -58,6 +61,7 @@ public interface ISnapshotStore
 }
 
 /// <summary>Writer of a local snapshot. Not thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISnapshotWriter : IDisposable
 {
     /// <summary>Bytes written.</summary>
@@ -73,6 +77,7 @@ public interface ISnapshotWriter : IDisposable
 }
 
 /// <summary>A snapshot download, resumable after crashes. Not thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPartialSnapshot : IDisposable
 {
     /// <summary>Expected manifest.</summary>

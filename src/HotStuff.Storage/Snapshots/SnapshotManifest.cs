@@ -10,6 +10,7 @@ namespace HotStuff.Storage;
 /// Digests of a snapshot's chunks (<see cref="ProtocolLimits.SnapshotChunkBytes"/>), making each verifiable alone. Replicas sign its
 /// <see cref="Digest"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotManifest
 {
     /// <summary>Largest snapshot that fits one array (<see cref="ISnapshotStore.ReadAll"/>).</summary>

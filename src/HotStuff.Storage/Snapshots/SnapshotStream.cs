@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
 /// <summary>Streams a snapshot, buffering one chunk.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotStream : Stream
 {
     private readonly ISnapshotStore _store;

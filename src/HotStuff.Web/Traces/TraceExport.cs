@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using OpenTelemetry;
@@ -8,6 +9,7 @@ using OpenTelemetry.Trace;
 namespace HotStuff.Web;
 
 /// <summary>Sends the spans of <see cref="CommandTraces"/> to a collector, by OTLP over HTTP.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TraceExport
 {
     /// <summary>Starts exporting; null if traces are disabled or have no endpoint.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.Bls12381;
 
 /// <summary>A public key: a G2 point of order r. Caches its pairing lines (about 17 KB) on first use. Immutable and thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BlsPublicKey : IEquatable<BlsPublicKey>
 {
     /// <summary>Compressed size in bytes.</summary>

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 
 namespace HotStuff.Bls12381;
 
 /// <summary>A secret key or key share, from 1 to r - 1, in pinned memory. Thread-safe, except during <see cref="Dispose"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BlsSecretKey : IDisposable
 {
     /// <summary>Length of the big-endian encoding, in bytes.</summary>

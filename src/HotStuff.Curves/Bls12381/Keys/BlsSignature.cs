@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HotStuff.Bls12381;
 
 /// <summary>Signatures are G1 points: 48 bytes compressed, or 96 uncompressed, which saves the reader a square root.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class BlsSignature
 {
     /// <summary>Size of a compressed signature in bytes.</summary>

@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace HotStuff.Bls12381;
 
 /// <summary>A message hashed to G1. Reuse it for all shares and certificates.</summary>
 /// <remarks>Signing or verifying the default value throws <see cref="ArgumentException"/>.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct HashedMessage
 {
     internal readonly Point<Fp> Point;

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HotStuff.Bls12381;
 
 /// <summary>
@@ -8,6 +10,7 @@ namespace HotStuff.Bls12381;
 /// Sound only with proofs of possession (Ristenpart, Yilek, 2007): otherwise a rogue key can cancel the others. Aggregate keys and their
 /// pairing lines (about 17 KB) are cached for up to 256 signer sets.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MultiSignatureKeys : ParticipantKeys
 {
     /// <summary>Maximum group size.</summary>

@@ -1,10 +1,12 @@
 using System.Buffers;
+using System.ComponentModel;
 
 namespace HotStuff.Bls12381;
 
 /// <summary>
 /// Public keys of a threshold group. Verifies and combines shares, and identifies invalid ones. Thread-safe; never throws on peer input.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class ParticipantKeys
 {
     private readonly BlsPublicKey[] _shareKeys;

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace HotStuff.Bls12381;
 
 /// <summary>
 /// Public commitments to a polynomial f: the generator times each coefficient (Feldman, 1987). They determine all public share keys, and
 /// show that the shares lie on one polynomial of degree threshold - 1. Immutable.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FeldmanCommitments
 {
     private readonly BlsPublicKey[] _coefficients;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 
@@ -7,6 +8,7 @@ namespace HotStuff.Bls12381;
 /// A dealer's polynomial f of degree threshold - 1 (Shamir, 1979), in pinned memory. The secret is f(0). Participant i's share is f(i),
 /// never zero.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SecretPolynomial : IDisposable
 {
     private readonly Fr[] _coefficients;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Security.Cryptography;
 
 namespace HotStuff.Bls12381;
@@ -6,6 +7,7 @@ namespace HotStuff.Bls12381;
 /// Generates group keys by secret sharing (Shamir, 1979). The dealer is trusted to erase the secret, which is never needed again. The
 /// commitments make everything else publicly verifiable.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ThresholdDealer
 {
     /// <summary>Deals shares of a new secret.</summary>
@@ -22,6 +24,7 @@ public static class ThresholdDealer
 /// <summary>A dealer's output. Disposing clears the shares.</summary>
 /// <param name="Shares">The share of participant i at index i - 1.</param>
 /// <param name="Commitments">The public commitments.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ThresholdDeal(IReadOnlyList<BlsSecretKey> Shares, FeldmanCommitments Commitments) : IDisposable
 {
     /// <summary>The group's public keys.</summary>

@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace HotStuff.Bls12381;
 
 /// <summary>Public keys of a dealt group. Any set of shares that reaches the threshold yields a signature under the group key.</summary>
 /// <remarks>Signatures are unique: every set of shares yields the same one.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ThresholdKeys : ParticipantKeys
 {
     /// <summary>Maximum group size.</summary>

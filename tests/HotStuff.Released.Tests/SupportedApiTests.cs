@@ -1,0 +1,44 @@
+using System.ComponentModel;
+using System.Reflection;
+
+namespace HotStuff.Released.Tests;
+
+/// <summary>Keeps docs/api.md equal to the types that editors suggest.</summary>
+public sealed class SupportedApiTests
+{
+    [Fact]
+    public void Every_public_type_is_either_on_the_api_page_or_hidden_from_editors()
+    {
+        var listed = ListedTypes().ToList();
+        var visible = Libraries()
+            .SelectMany(library => library.GetExportedTypes())
+            .Where(type => !type.IsNested && !IsHidden(type))
+            .Select(NameOf)
+            .ToList();
+
+        var unlisted = visible.Except(listed).ToList();
+        Assert.True(unlisted.Count == 0, $"Add to docs/api.md, or hide with EditorBrowsableState.Never: {string.Join(", ", unlisted)}");
+        Assert.Equal(visible.Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
+    }
+
+    // A row starts with a type and its namespace, both in backquotes.
+    private static IEnumerable<string> ListedTypes() =>
+        from line in Checkout.Read("docs/api.md").Split('\n')
+        where line.StartsWith("| `", StringComparison.Ordinal)
+        let parts = line.Split('`')
+        select $"{parts[3]}.{parts[1]}";
+
+    // Only the compiler loads the analyzers.
+    private static IEnumerable<Assembly> Libraries() =>
+        from folder in Directory.GetDirectories(Path.Combine(Checkout.Root, "src"))
+        let name = Path.GetFileName(folder)
+        where name != "HotStuff.Analyzers" && File.Exists(Path.Combine(folder, "PublicAPI.Shipped.txt"))
+        select Assembly.Load(name);
+
+    private static bool IsHidden(Type type) =>
+        type.GetCustomAttribute<EditorBrowsableAttribute>(inherit: false) is { State: EditorBrowsableState.Never };
+
+    private static string NameOf(Type type) => type.IsGenericType
+        ? $"{type.FullName!.Split('`')[0]}<{string.Join(", ", type.GetGenericArguments().Select(argument => argument.Name))}>"
+        : type.FullName!;
+}
