@@ -34,41 +34,6 @@ public abstract record PeerMessage : IPeerTraffic, IOwnedTraffic
     };
 }
 
-/// <summary>An unverified proposal.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InboundProposal(Unverified<Proposal> Message) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override ReplicaId From => Message.Value.From;
-}
-
-/// <summary>
-/// An unverified vote. It needs a token because some schemes verify shares only when combined: a forgery could displace the real share.
-/// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InboundVote(UInt128 Token, Unverified<Vote> Message) : TokenMessage(Token, Message.Value.From);
-
-/// <summary>An unverified complaint. It needs a token, like a vote.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InboundComplaint(UInt128 Token, Unverified<Complaint> Message) : TokenMessage(Token, Message.Value.From);
-
-/// <summary>An unverified forwarded proposal.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InboundForwardedProposal(UInt128 Token, Unverified<ForwardedProposal> Message)
-    : TokenMessage(Token, Message.Value.From);
-
-/// <summary>An unverified report of a replica's last vote.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InboundStatus(UInt128 Token, Unverified<ViewStatus> Message) : TokenMessage(Token, Message.Value.From);
-
-/// <summary>Unverified certificates.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InboundNextView(Unverified<NextView> Message) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override ReplicaId From => Message.Value.From;
-}
-
 /// <summary>A message authenticated by the sender's handshake token (see <see cref="PeersSnapshot"/>).</summary>
 /// <param name="Token">The secret for one direction of one link.</param>
 /// <param name="From">The sender.</param>
@@ -79,26 +44,6 @@ public abstract record TokenMessage(UInt128 Token, ReplicaId From) : PeerMessage
     public override ReplicaId From { get; } = From;
 
     internal override UInt128? LinkToken => Token;
-}
-
-/// <summary>A recovery request.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InboundInquiry(UInt128 Token, Unverified<Inquiry> Message) : TokenMessage(Token, Message.Value.From);
-
-/// <summary>An unverified recovery response. The token ensures that each peer counts once.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InboundRecollection(UInt128 Token, Unverified<Recollection> Message) : TokenMessage(Token, Message.Value.From);
-
-/// <summary>An unverified share, sent after executing an epoch's closing block. It needs a token, like a vote.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InboundEndShare(UInt128 Token, Unverified<EndShare> Message) : TokenMessage(Token, Message.Value.From);
-
-/// <summary>An unverified epoch handover.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InboundEpochEnd(Unverified<EpochEnd> Message) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override ReplicaId From => Message.Value.From;
 }
 
 /// <summary>Commands forwarded to an upcoming leader: well-formed client batches, within block limits.</summary>

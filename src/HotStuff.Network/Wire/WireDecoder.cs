@@ -34,7 +34,7 @@ public sealed class WireDecoder
     public bool TryDecode(InboundFrame frame, [NotNullWhen(true)] out PeerMessage? message, out Refusal refusal)
     {
         var decoded = Decode(frame, out refusal);
-        message = decoded is ProtocolMessage protocol ? Released(protocol) : decoded;
+        message = decoded is ProtocolMessage protocol ? InboundMessages.Wrap(protocol) : decoded;
         return message is not null;
     }
 
@@ -65,23 +65,4 @@ public sealed class WireDecoder
         var codec = _codec;
         return codec.Read(assembled);
     }
-
-    /// <summary>
-    /// Wraps a message in its public type from the API of data formats 1 and 2. The node does not use these types, so new messages get
-    /// none.
-    /// </summary>
-    private static PeerMessage Released(ProtocolMessage inbound) => inbound.Message switch
-    {
-        Proposal proposal => new InboundProposal(new(proposal)),
-        Vote vote => new InboundVote(inbound.Token, new(vote)),
-        Complaint complaint => new InboundComplaint(inbound.Token, new(complaint)),
-        NextView next => new InboundNextView(new(next)),
-        ViewStatus status => new InboundStatus(inbound.Token, new(status)),
-        ForwardedProposal forwarded => new InboundForwardedProposal(inbound.Token, new(forwarded)),
-        Inquiry inquiry => new InboundInquiry(inbound.Token, new(inquiry)),
-        Recollection recollection => new InboundRecollection(inbound.Token, new(recollection)),
-        EndShare share => new InboundEndShare(inbound.Token, new(share)),
-        EpochEnd end => new InboundEpochEnd(new(end)),
-        _ => inbound,
-    };
 }
