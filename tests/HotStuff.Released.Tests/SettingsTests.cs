@@ -7,17 +7,21 @@ public sealed class SettingsTests
 {
     private static readonly Dictionary<string, string> Nothing = [];
 
-    [Fact]
-    public void The_released_reference_is_still_a_valid_file_with_every_key()
+    [Theory]
+    [InlineData("hotstuff.conf")]
+    [InlineData("hotstuff-format-3.conf")]
+    public void The_released_reference_is_still_a_valid_file(string name)
     {
-        var file = Path.Combine(AppContext.BaseDirectory, "Lists", "hotstuff.conf");
+        var file = Path.Combine(AppContext.BaseDirectory, "Lists", name);
 
         // A key that does not exist any more, or a value that is not allowed any more, is refused.
         var settings = NodeSettings.From(NodeConfiguration.Load(file, Nothing));
 
         Assert.Equal("genesis.json", settings.GenesisFile);
-        ReleasedList.Holds("settings.txt", NodeConfiguration.Keys);
     }
+
+    [Fact]
+    public void Every_released_key_still_exists() => ReleasedList.Holds("settings.txt", NodeConfiguration.Keys);
 
     [Fact]
     public void Every_value_that_a_key_took_it_still_takes() => Assert.All(ReleasedList.Read("setting-values.txt"), line =>
