@@ -14,14 +14,14 @@ public sealed class CertificateMutations(ITestOutputHelper output) : MutationTes
     internal static readonly Mutant[] Mutants =
     [
         new(
-            "a quorum of one less",
+            "the quorum is one too small",
             Committee,
             "public int Quorum => Size - MaxFaulty;",
             "public int Quorum => Size - MaxFaulty - 1;",
             ["worlds chained"],
             ["CommitsLinear", "AtMostOneQcPerView"]),
         new(
-            "one vote too few makes a certificate",
+            "a certificate is formed with one vote too few",
             "src/HotStuff.Consensus/Collecting/ShareCollector.cs",
             "pending.Shares.Count < quorum)",
             "pending.Shares.Count < quorum - 1)",
@@ -118,7 +118,7 @@ public sealed class CertificateMutations(ITestOutputHelper output) : MutationTes
             ["forgeries ed25519"],
             ["Authentic"]),
         new(
-            "a certificate's bitmap is of fewer signers than a quorum",
+            "a certificate's bitmap has fewer signers than a quorum",
             "src/HotStuff.Signatures/Schemes/SignerBitmap.cs",
             "return signers.Count == committee.Quorum ? signers : null;",
             "return signers;",

@@ -12,7 +12,7 @@ public sealed class CommandMutations(ITestOutputHelper output) : MutationTests(o
     internal static readonly Mutant[] Mutants =
     [
         new(
-            "clients' signatures are believed",
+            "clients' signatures are not verified",
             Verifier,
             """
 
@@ -29,28 +29,28 @@ public sealed class CommandMutations(ITestOutputHelper output) : MutationTests(o
             ["commands of another key"],
             ["OnlyWhatWasGiven"]),
         new(
-            "unsigned commands are taken where clients sign",
+            "unsigned commands are accepted on a chain with signed commands",
             Verifier,
             "return _clients is null ? null : Refusal.UnsignedCommands;",
             "return null;",
             ["commands unsigned"],
             ["OnlyWhatWasGiven"]),
         new(
-            "commands are ordered after their last height",
+            "expired commands are ordered",
             Verifier,
             "if (block.Segments.Any(segment => segment.ValidUntil < block.Height))",
             "if (block.Height < Height.Genesis)",
             ["commands expired"],
             ["OnlyWhatWasGiven"]),
         new(
-            "voters leave commands to the gateways",
+            "voters do not verify the commands in a block",
             Verifier,
             "EpochChange.In(block) is not null ? [] : block.Segments;",
             "EpochChange.In(block) is not null ? [] : Array.Empty<CommandSegment>();",
             ["commands damaged"],
             ["OnlyWhatWasGiven"]),
         new(
-            "a forgotten session is opened anew",
+            "an evicted session can be opened again",
             Table,
             "segment.Client.Birth.Number <= _forgottenBirth || ",
             "",

@@ -88,7 +88,7 @@ public sealed class CommitMutations(ITestOutputHelper output) : MutationTests(ou
             ["wrong height"],
             ["CommitOldestFirst"]),
         new(
-            "a command runs again when it comes with another",
+            "a command runs again when it arrives in another batch",
             Clients,
             " && !window.Contains(sequence))",
             ")",

@@ -22,7 +22,7 @@ public sealed class ElectionMutations(ITestOutputHelper output) : MutationTests(
             ["withheld certificates chained"],
             ["Service"]),
         new(
-            "nobody takes over",
+            "no replica takes over from a failed leader",
             Certificates,
             "_leaders.AllowsTakeover && _safety.HighTc?.View.Next == _pacemaker.View;",
             "false;",

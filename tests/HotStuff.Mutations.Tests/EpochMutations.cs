@@ -35,7 +35,7 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
             ["worlds chained"],
             Standstill),
         new(
-            "the old epoch goes on after its end",
+            "the old epoch continues after its end",
             Replica,
             """
             if (EndEpoch())
@@ -45,14 +45,14 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
             ["worlds chained"],
             ["OneEpochAtATime", "NeverThrows"]),
         new(
-            "what was executed is said once",
+            "the signature on an epoch's end is not resent",
             Epochs,
             "_outbox.StartTimer(TimerKind.End, _options.Pacemaker.ComplaintRetry);",
             "",
             ["lost ends"],
             Standstill),
         new(
-            "what others executed is not committed",
+            "a certified end of the epoch does not commit the closing block",
             Epochs,
             """
             if (_tree.Find(end.Closing) is { } closing)
@@ -65,7 +65,7 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
             ["worlds chained"],
             Standstill),
         new(
-            "who missed the end of an epoch is not told",
+            "a replica that missed the end of an epoch is not told",
             Succession,
             "return new EpochEnd(self, end);\n        }\n\n        if",
             "return null;\n        }\n\n        if",
@@ -79,14 +79,14 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
             ["worlds chained"],
             Standstill),
         new(
-            "an end that nobody signed is believed",
+            "the certificate of an epoch's end is not verified",
             Verifier,
             "(IsCertified(SignedBytes.End(_committee.Chain, certificate.Statement), certificate.Signature) ? null : Refusal.BadCertificate)",
             "null",
             ["forgeries model"],
             ["Authentic"]),
         new(
-            "one replica says for another what it executed",
+            "signatures on an epoch's end are not verified",
             Verifier,
             "_scheme.VerifyShare(SignedBytes.End(_committee.Chain, share.Statement), share.Share) ? null",
             "!share.Share.Signature.Bytes.IsEmpty ? null",
@@ -100,21 +100,21 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
             ["forgeries model"],
             ["Authentic"]),
         new(
-            "the floor holds back what operators decide",
+            "the floor blocks a salvage",
             "src/HotStuff.Consensus/Epochs/SalvageRules.cs",
             "safety.ReplaceLostLock(salvage.From.View);",
             "_ = salvage;",
             ["decision of operators chained"],
             Standstill),
         new(
-            "who is told what operators decide tells nobody",
+            "a salvage is not forwarded to other replicas",
             Epochs,
             "_outbox.Add(new Effect.PassOn(peer, [change]));",
             "_ = peer;",
             ["decision of operators chained"],
             Standstill),
         new(
-            "a complaint about views that operators gave up is refused",
+            "a complaint about the last view that a salvage skipped is rejected",
             "src/HotStuff.Consensus/Replica.ViewChange.cs",
             " && !_salvage.IsLastSkipped(view))",
             ")",

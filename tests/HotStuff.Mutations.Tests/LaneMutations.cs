@@ -35,12 +35,12 @@ public sealed class LaneMutations(ITestOutputHelper output) : MutationTests(outp
             ["worlds of clients that sign again"],
             ["EventualCommit"]),
         new(
-            "any lane holds a batch back",
+            "any lane delays a batch",
             [.. RestartedWaitBlocksQueue, new(Router, "waiting.Delivery != Delivery.Retry && entry.Lane.Position != origin", "origin < 0")],
             ["worlds of improvisers"],
             ["EventualCommit"]),
         new(
-            "nobody asks for parts",
+            "missing parts of a compact block are not requested",
             Assembler,
             "context.Send(proposal.From, new PartsRequest(proposal.Id, wanted));",
             "_ = wanted;",
@@ -53,8 +53,8 @@ public sealed class LaneMutations(ITestOutputHelper output) : MutationTests(outp
             "route == Route.Stalled",
             ["lost marks"],
             ["EventualCommit"]),
-        new("the lowest marks decide", Marks, OfQuorum, ".Last()", ["low marks"], ["LinksOnce"]),
-        new("the highest marks decide", Marks, OfQuorum, ".First()", ["high marks"], ["LinksOnce"]),
+        new("the lowest watermarks decide", Marks, OfQuorum, ".Last()", ["low marks"], ["LinksOnce"]),
+        new("the highest watermarks decide", Marks, OfQuorum, ".First()", ["high marks"], ["LinksOnce"]),
         new(
             "tags of lanes are not compared",
             "src/HotStuff.Consensus/Dissemination/UnfinishedProposal.cs",
@@ -63,7 +63,7 @@ public sealed class LaneMutations(ITestOutputHelper output) : MutationTests(outp
             ["two contents under one number"],
             ["ShortViews"]),
         new(
-            "a leader rests while batches are on their way",
+            "a leader stays idle while batches are in flight",
             "src/HotStuff.Consensus/Replica.Proposals.cs",
             "if (_awaitsLanes)",
             "if (false)",

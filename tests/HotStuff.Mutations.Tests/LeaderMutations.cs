@@ -14,7 +14,7 @@ public sealed class LeaderMutations(ITestOutputHelper output) : MutationTests(ou
     internal static readonly Mutant[] Mutants =
     [
         new(
-            "anybody leads",
+            "proposals from any replica are accepted",
             Proposals,
             "if (!isRegular && !(mayReplace && _leaders.LeaderAfterTimeout(block.View) == block.Proposer))",
             "if (false)",
@@ -28,7 +28,7 @@ public sealed class LeaderMutations(ITestOutputHelper output) : MutationTests(ou
             ["turmoil chained mixed", "turmoil hotstuff2 mixed", "turmoil basic mixed"],
             ["ProposalsMonotone"]),
         new(
-            "everybody proposes",
+            "every replica proposes",
             Proposals,
             """
             if (Leader != _self || HasVotedForRival(view))
@@ -39,14 +39,14 @@ public sealed class LeaderMutations(ITestOutputHelper output) : MutationTests(ou
             ["one dead of four"],
             ["EventualCommit"]),
         new(
-            "with nothing to do leaders propose all the same",
+            "idle leaders keep proposing",
             Proposals,
             "if (segments.IsEmpty && !_recovery.IsUpToFloor(parent.Justify) && StayIdleOrAnnounce(justify, parent))",
             "if (false)",
             ["unfit command"],
             ["Rest"]),
         new(
-            "commands that fit no block wait",
+            "commands that fit in no block are queued",
             Commands,
             "!FitsBlock(segment) || ",
             "",
@@ -60,7 +60,7 @@ public sealed class LeaderMutations(ITestOutputHelper output) : MutationTests(ou
             ["everybody excluded"],
             ["NeverThrows"]),
         new(
-            "a proposal needs no certificate of the view before",
+            "a proposal needs no certificate of the previous view",
             Proposals,
             "if (!byCertificate && !byTimeout)",
             "if (false)",
@@ -74,14 +74,14 @@ public sealed class LeaderMutations(ITestOutputHelper output) : MutationTests(ou
             ["turmoil chained mixed"],
             ["ProposalsMonotone"]),
         new(
-            "suspensions are believed",
+            "suspensions are not verified",
             Proposals,
             "if (!block.Suspensions.SequenceEqual(_leaders.SuspensionsAfter(parent, block.View, block.Proposer, _rules.EndsView(block.Justify))))",
             "if (false)",
             ["everybody excluded"],
             ["NeverThrows"]),
         new(
-            "lost blocks are kept for ever",
+            "abandoned blocks are never pruned",
             Proposals,
             "if (_tree.Count > _options.UncommittedBlocks)",
             "if (_tree.Count < 0)",

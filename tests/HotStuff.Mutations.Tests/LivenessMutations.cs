@@ -30,7 +30,7 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
             ["one dead of four"],
             ["EventualCommit"]) { IsWithoutRelay = true },
         new(
-            "of the votes only the last is said again",
+            "only the last uncertified vote is resent",
             ViewChange,
             "_safety.UncertifiedVotes.SkipLast(1)",
             "Enumerable.Empty<Vote>()",
@@ -44,7 +44,7 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
             ["tail forked"],
             ["EventualCommit"]) { IsWithoutRelay = true },
         new(
-            "who did not complain keeps its votes to itself",
+            "a replica that did not complain does not resend its votes",
             Certificates,
             "if (!complained || left.Next != view)",
             "if (false)",
@@ -58,7 +58,7 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
             ["worlds chained"],
             ["EventualCommit", "ViewSync", "SameState"]),
         new(
-            "complaints go to the next leader alone",
+            "complaints go only to the next leader",
             Pacemaker,
             "Math.Min(Math.Max(_collectors + 1, _firstCollectors), committee.Size)",
             "1",
@@ -72,14 +72,14 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
             ["troubled minority"],
             ["Rest"]),
         new(
-            "who is behind is not answered",
+            "a lagging replica's complaint gets no response",
             ViewChange,
             "if (view < _pacemaker.View || complaint.HighQc.Step < _safety.HighQc.Step)",
             "if (false)",
             ["worlds chained"],
             ["EventualCommit", "ViewSync", "SameState"]) { IsWithoutRelay = true },
         new(
-            "basic: certificates within a view are not shown",
+            "basic: certificates within a view are not broadcast",
             Certificates,
             "if (!_rules.EndsView(certificate) || LeaderAfter(certificate) != _self)",
             "if (_rules.EndsView(certificate) && LeaderAfter(certificate) != _self)",
@@ -107,7 +107,7 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
             ["after a slow time"],
             ["EventualCommit"]),
         new(
-            "the pacemaker does not hear of commits",
+            "the pacemaker is not told about commits",
             Certificates,
             "_pacemaker.Committed(committed.Length);",
             "",
@@ -121,28 +121,28 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
             ["after a slow time"],
             ["EventualCommit"]),
         new(
-            "the timer of a view does not run for commands that wait",
+            "the view timer does not run for pending commands",
             ViewTimer,
             "(!IsClosed && (!_mempool.IsEmpty || _change is not null)) || ",
             "",
             ["one dead of four"],
             ["EventualCommit"]),
         new(
-            "the timer of a view does not run for blocks that are not committed",
+            "the view timer does not run for uncommitted blocks",
             ViewTimer,
             "_tree.AwaitsCommit(_safety.HighQc.Block, _pacemaker.View) || ",
             "",
             ["lost certificate"],
             ["EventualCommit"]),
         new(
-            "the timer of a view always runs",
+            "the view timer always runs",
             ViewTimer,
             "var busy = ",
             "var busy = true || ",
             ["troubled minority"],
             ["Rest"]),
         new(
-            "whatever happens starts the timer of the view again",
+            "every event restarts the view timer",
             ViewTimer,
             """
             if (starts > 0 && (_viewTimer.IsShort == isShort || starts == MaxStarts))
@@ -163,7 +163,7 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
             ["slow network"],
             ["EventualCommit"]),
         new(
-            "the timeout certificate in a NextView is not looked at",
+            "the timeout certificate in a NextView is ignored",
             ViewChange,
             """
             if (next.TimeoutCertificate is { } certificate)
@@ -174,7 +174,7 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
             ["troubled minority"],
             ["Rest"]),
         new(
-            "the quorum certificate in a NextView is not looked at",
+            "the quorum certificate in a NextView is ignored",
             ViewChange,
             """
             Observe(next.HighQc);
@@ -184,7 +184,7 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
             ["one dead of four"],
             ["EventualCommit"]),
         new(
-            "timeout certificates are not shown",
+            "timeout certificates are not sent",
             ViewChange,
             "tc.View.Next > _rules.ViewOpenedBy(_safety.HighQc)) ? tc : null",
             "tc.View.Next < _rules.ViewOpenedBy(_safety.HighQc)) ? tc : null",
@@ -212,28 +212,28 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
             ["worlds chained"],
             ["NeverThrows", "EventualCommit"]),
         new(
-            "committed commands go on waiting",
+            "committed commands stay in the mempool",
             Certificates,
             "_mempool.Remove(block);",
             "_ = block;",
             ["worlds chained"],
             ["EventualCommit", "SameState", "BoundedState"]),
         new(
-            "the highest timeout certificate is the last one",
+            "the last timeout certificate replaces a higher one",
             Safety,
             "if (HighTc is null || certificate.View > HighTc.View)",
             "if (true)",
             ["worlds chained"],
             ["EventualCommit", "ViewSync", "SameState"]),
         new(
-            "commands that wait are not passed on",
+            "pending commands are not forwarded",
             "src/HotStuff.Consensus/Commands/Forwarding.cs",
             "if (!overdue.IsEmpty)",
             "if (false)",
             ["one gateway"],
             ["EventualCommit"]),
         new(
-            "who comes back is told nothing",
+            "a replica that reconnects gets no certificates",
             ViewTimer,
             "SendCertificates(peer);",
             ";",

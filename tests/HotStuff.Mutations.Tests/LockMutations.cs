@@ -15,56 +15,56 @@ public sealed class LockMutations(ITestOutputHelper output) : MutationTests(outp
     internal static readonly Mutant[] Mutants =
     [
         new(
-            "chained: votes do not ask the lock",
+            "chained: votes ignore the lock",
             Chained,
             "Decisions.SafeNode(block.Justify.View.Number, @lock.View.Number, extendsLock: tree.Extends(block.Parent, @lock.Block));",
             "true;",
             ["twins chained", "stale leader chained"],
             ["CommitsLinear"]),
         new(
-            "hotstuff2: votes do not ask the lock",
+            "hotstuff2: votes ignore the lock",
             HotStuff2,
             "Decisions.NotBelowLock(block.Justify.View.Number, @lock.View.Number);",
             "true;",
             ["twins hotstuff2", "stale leader hotstuff2"],
             ["CommitsLinear", "EventualCommit"]),
         new(
-            "basic: votes do not ask the lock",
+            "basic: votes ignore the lock",
             Basic,
             "Decisions.SafeNode(block.Justify.View.Number, @lock.View.Number, extendsLock: tree.Extends(block.Parent, @lock.Block));",
             "true;",
             ["stale leader basic"],
             ["CommitsLinear"]) { IsWithoutRelay = true },
         new(
-            "chained: a lock is for ever",
+            "chained: a lock is never released",
             Chained,
             "Decisions.SafeNode(block.Justify.View.Number, @lock.View.Number, extendsLock: tree.Extends(block.Parent, @lock.Block))",
             "tree.Extends(block.Parent, @lock.Block)",
             ["stranded lock chained"],
             ["EventualCommit"]),
         new(
-            "basic: a lock is for ever",
+            "basic: a lock is never released",
             Basic,
             "Decisions.SafeNode(block.Justify.View.Number, @lock.View.Number, extendsLock: tree.Extends(block.Parent, @lock.Block))",
             "tree.Extends(block.Parent, @lock.Block)",
             ["stranded lock basic"],
             ["EventualCommit"]),
         new(
-            "hotstuff2: the locked block itself must not be built upon",
+            "hotstuff2: a child of the locked block is rejected",
             HotStuff2,
             "Decisions.NotBelowLock(block.Justify.View.Number, @lock.View.Number)",
             "block.Justify.View > @lock.View",
             ["worlds hotstuff2"],
             ["EventualCommit", "ViewSync"]),
         new(
-            "chained: what extends the locked block is not enough",
+            "chained: extending the locked block is not enough",
             Chained,
             "extendsLock: tree.Extends(block.Parent, @lock.Block)",
             "extendsLock: false",
             ["one dead of four"],
             ["EventualCommit"]),
         new(
-            "basic: what extends the locked block is not enough",
+            "basic: extending the locked block is not enough",
             Basic,
             "extendsLock: tree.Extends(block.Parent, @lock.Block)",
             "extendsLock: false",
@@ -92,7 +92,7 @@ public sealed class LockMutations(ITestOutputHelper output) : MutationTests(outp
             ["stale leader basic"],
             ["CommitsLinear"]) { IsWithoutRelay = true },
         new(
-            "basic: a commit vote for what has a prepare certificate only",
+            "basic: a commit vote for a block with only a prepare certificate",
             Safety,
             """
             return null;
@@ -105,7 +105,7 @@ public sealed class LockMutations(ITestOutputHelper output) : MutationTests(outp
             ["stale leader basic"],
             ["CommitsLinear"]) { IsWithoutRelay = true },
         new(
-            "basic: a commit vote at once",
+            "basic: a commit vote directly on the proposal",
             Safety,
             """
             var statement = new VoteStatement(block.Epoch, block.View, block.Id, rules.Phases[0]);
@@ -118,7 +118,7 @@ public sealed class LockMutations(ITestOutputHelper output) : MutationTests(outp
             ["stale leader basic"],
             ["CommitsLinear"]) { IsWithoutRelay = true },
         new(
-            "the lock falls",
+            "the lock moves backwards",
             [
                 new(Safety, "if (Decisions.MovesLock(moved.View.Number, Lock.View.Number))", "if (moved.View != Lock.View)"),
                 new(Chained, "Decisions.MovesLock(candidate.View.Number, @lock.View.Number) ? candidate", "candidate.View != @lock.View ? candidate"),
@@ -126,7 +126,7 @@ public sealed class LockMutations(ITestOutputHelper output) : MutationTests(outp
             ["worlds chained"],
             ["LockMonotone"]),
         new(
-            "the lock is not in what is written",
+            "the lock is not persisted",
             "src/HotStuff.Consensus/Outbox.cs",
             "new Effect.Persist(safety.Record, block)",
             "new Effect.Persist(safety.Record with { Lock = Consensus.Block.GenesisCertificate(committee.Chain) }, block)",

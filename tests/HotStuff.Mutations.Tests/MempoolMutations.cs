@@ -13,35 +13,35 @@ public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(o
     internal static readonly Mutant[] Mutants =
     [
         new(
-            "any number of commands may wait",
+            "the mempool is unbounded",
             Mempool,
             "if (!queue.HasRoomFor(segment) || (queue == _own && !queue.IsWithinShare(segment)))",
             "if (false)",
             ["flood"],
             ["BoundedState"]),
         new(
-            "peers take the room of own clients",
+            "peers use the mempool capacity of local clients",
             Mempool,
             "forwardedBy is { } peer ? QueueOf(peer) : _own);",
             "_own);",
             ["room for everybody"],
             ["FairShare"]),
         new(
-            "all peers have one room",
+            "all peers share one mempool queue",
             Mempool,
             "forwardedBy is { } peer ? QueueOf(peer) : _own);",
             "forwardedBy is null ? _own : _unnamed ??= NewPeerQueue(null));",
             ["room for everybody"],
             ["FairShare"]),
         new(
-            "one origin fills a block before the next has its turn",
+            "one origin fills a block before the next gets its share",
             Selection,
             "if (_contenders[i].Share < smallest.Share)",
             "if (false)",
             ["turns in a block"],
             ["FairShare"]),
         new(
-            "a command belongs to whoever brought it first",
+            "a command is queued only for its first origin",
             Mempool,
             "if (batch?.CopyIn(queue) is not null)",
             "if (batch is not null)",
@@ -69,7 +69,7 @@ public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(o
             ["worlds of conflicting batches"],
             ["OnlyWhatWasGiven"]),
         new(
-            "who alone knows of a command tells nobody",
+            "a new command is not forwarded to the next leader",
             "src/HotStuff.Consensus/Commands/Forwarding.cs",
             "else if (nextProposer != self && !pacemaker.Complaining)",
             "else if (false)",

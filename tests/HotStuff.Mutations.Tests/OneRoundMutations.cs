@@ -45,7 +45,7 @@ public sealed class OneRoundMutations(ITestOutputHelper output) : MutationTests(
             Hunts,
             ["CommitsLinear"]),
         new(
-            "two views of one block are taken for one",
+            "votes for one block in two views are counted together",
             [
                 new(Certificate, "1 + blocks.IndexOf(last)", "1 + blocks.FindIndex(block => block.Block == last.Block)"),
                 new(Statuses, "return block.View == voted.View\n            && (", "return ("),
@@ -60,28 +60,28 @@ public sealed class OneRoundMutations(ITestOutputHelper output) : MutationTests(
             Hunts,
             ["EventualCommit"]),
         new(
-            "after a salvage statuses of replicas that forgot their votes choose less than what is certified",
+            "after a salvage, statuses of replicas that lost their votes choose a block below the certified one",
             Statuses,
             "if (salvage.Covers(view) &&",
             "if (false &&",
             ["decision of operators about what nobody remembers"],
             ["CommitsLinear", "EventualCommit", "NeverThrows"]),
         new(
-            "what a leader extended after a salvage is not taken from others",
+            "after a salvage, a proposal that bypasses the statuses is rejected",
             "src/HotStuff.Consensus/Replica.Proposals.cs",
             "|| _salvage.BypassesStatuses(block)) && block.View",
             ") && block.View",
             ["worlds fast"],
             ["EventualCommit"]),
         new(
-            "a time that another honest replica voted for is refused",
+            "a time that another honest replica voted for is rejected",
             "src/HotStuff.Consensus/Pacemaking/BlockClock.cs",
             "(tolerances * options.ClockTolerance)) || block.Time <= _latestVoted",
             "options.ClockTolerance)",
             ["worlds of wrong clocks"],
             ["EventualCommit"]),
         new(
-            "each replica counts for itself when a failed leader gets the whole timeout, however many have failed",
+            "each replica decides on its own when a failed leader gets the full timeout, however many have failed",
             "src/HotStuff.Consensus/Pacemaking/FailedLeaders.cs",
             "round % (_failures.GetValueOrDefault(leader) < Many ? Part : Many) == 0 ? timeout : TimeoutOf(leader, timeout)",
             "_failures.GetValueOrDefault(leader) is 0 or Part or Many or Part * Many ? timeout : timeout / Part",
@@ -95,7 +95,7 @@ public sealed class OneRoundMutations(ITestOutputHelper output) : MutationTests(
             ["worlds of full mailboxes"],
             ["OneEpochAtATime"]),
         new(
-            "statuses commit what they choose",
+            "statuses commit the block that they choose",
             "src/HotStuff.Consensus/Rules/FastRules.cs",
             "seen.Statement.Phase == Phase.Generic ? tree.Find(seen.Block) : null",
             "tree.Find(seen.Block)",

@@ -12,14 +12,14 @@ public sealed class RecoveryMutations(ITestOutputHelper output) : MutationTests(
     internal static readonly Mutant[] Mutants =
     [
         new(
-            "a replica votes before it has heard what it signed",
+            "a replica votes before its recovery has finished",
             "src/HotStuff.Consensus/Replica.Votes.cs",
             "_recovery.IsRunning ? Refusal",
             "false ? Refusal",
             ["restored copy chained"],
             ["VotesMonotone"]),
         new(
-            "what others hold makes no floor",
+            "signatures that others hold do not raise the floor",
             Safety,
             "Floor = atMost < floor ? atMost.Value : floor",
             "Floor = View.Genesis",
@@ -41,35 +41,35 @@ public sealed class RecoveryMutations(ITestOutputHelper output) : MutationTests(
             ["restored copy chained"],
             ["VotesMonotone"]),
         new(
-            "what is said to be held need not be signed",
+            "the signatures in a recollection are not verified",
             "src/HotStuff.Crypto/Verification/MessageVerifier.Recollections.cs",
             ": signed ? null",
             ": true ? null",
             ["worlds chained"],
             ["EventualCommit", "ViewSync"]),
         new(
-            "the first answer is enough",
+            "recovery ends with the first response",
             "src/HotStuff.Consensus/Safety/RecoveryRound.cs",
             ": committee.Size - 1;",
             ": 1;",
             ["restored copy chained"],
             ["VotesMonotone"]),
         new(
-            "a quorum's answers are enough soon after any stop",
+            "a quorum's responses end recovery early even after an unclean stop",
             Recovery,
             "_wasCleanStop ? ",
             "true ? ",
             ["late answer chained"],
             ["VotesMonotone"]),
         new(
-            "nobody is waited for after an unclean stop",
+            "recovery does not wait for all replicas after an unclean stop",
             "src/HotStuff.Consensus/Safety/RecoveryRound.cs",
             ": _hasExpired ?",
             ": true ?",
             ["late answer chained"],
             ["VotesMonotone"]),
         new(
-            "nothing takes the place of a lost lock",
+            "a lost lock is never replaced",
             Recovery,
             "if (view > floor)",
             "if (false)",

@@ -11,7 +11,7 @@ public sealed class SyncMutations(ITestOutputHelper output) : MutationTests(outp
     internal static readonly Mutant[] Mutants =
     [
         new(
-            "the first checkpoint that a peer names is downloaded to its end",
+            "the first checkpoint that a peer offers is downloaded completely",
             [
                 new Change(
                     CatchUp,

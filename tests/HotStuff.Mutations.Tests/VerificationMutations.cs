@@ -11,35 +11,35 @@ public sealed class VerificationMutations(ITestOutputHelper output) : MutationTe
     internal static readonly Mutant[] Mutants =
     [
         new(
-            "quorum certificates are believed",
+            "quorum certificates are not verified",
             Verifier,
             "return IsCertified(SignedBytes.Vote(_committee.Chain, statement), certificate.Signature) ? null : Refusal.BadCertificate;",
             "return null;",
             ["turmoil chained forge"],
             ["Authentic"]),
         new(
-            "any certificate of view 0 is believed",
+            "any certificate of view 0 is accepted",
             Verifier,
             "if (certificate == _opening)",
             "if (certificate.View == View.Genesis)",
             ["forgeries model"],
             ["Authentic", "AtMostOneQcPerView"]),
         new(
-            "timeout certificates are believed",
+            "timeout certificates are not verified",
             Verifier,
             "return IsCertified(SignedBytes.Complaint(_committee.Chain, statement), certificate.Signature) ? null : Refusal.BadCertificate;",
             "return null;",
             ["turmoil chained forge"],
             ["Authentic"]),
         new(
-            "votes are believed",
+            "votes are not verified",
             Verifier,
             "return _scheme.VerifyShare(SignedBytes.Vote(_committee.Chain, vote.Statement), vote.Share) ? null : Refusal.BadSignature;",
             "return null;",
             ["turmoil chained forge"],
             ["Authentic"]),
         new(
-            "complaints are believed",
+            "complaints are not verified",
             Verifier,
             """
             if (!_scheme.VerifyShare(SignedBytes.Complaint(_committee.Chain, statement), complaint.Share))
@@ -50,7 +50,7 @@ public sealed class VerificationMutations(ITestOutputHelper output) : MutationTe
             ["turmoil chained forge"],
             ["Authentic"]),
         new(
-            "proposals are believed",
+            "proposals are not verified",
             Verifier,
             """
             if (!_identities.Verify(block.Proposer, statement, proposal.Signature))
@@ -88,7 +88,7 @@ public sealed class VerificationMutations(ITestOutputHelper output) : MutationTe
             ["turmoil chained forge"],
             ["Authentic"]),
         new(
-            "last votes in complaints are believed, whosever they are",
+            "last votes in complaints are not verified, and may be any replica's",
             [
                 new(Verifier, "(complaint.LastVote is { } vote ? Check(vote) : null)", "((Refusal?)null)"),
                 new(Verifier, """
@@ -107,7 +107,7 @@ public sealed class VerificationMutations(ITestOutputHelper output) : MutationTe
             ["wrong block fetched"],
             ["Authentic"]),
         new(
-            "what is fetched below a block need not be its parent",
+            "the block fetched below another need not be its parent",
             Verifier,
             "if (child.Parent != parent.Id || child.Height",
             "if (child.Height",

@@ -22,7 +22,7 @@ public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(outp
             ["second vote chained"],
             ["VotesMonotone", "AtMostOneQcPerView"]),
         new(
-            "a vote overtakes the flush of its record",
+            "a vote overtakes the fsync of its record",
             "src/HotStuff.Consensus/GroupCommit.cs",
             "effect is Effect.CombineVotes or",
             "effect is Effect.Send { Message: Vote } or Effect.CombineVotes or",
@@ -58,14 +58,14 @@ public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(outp
             ["worlds chained"],
             ["TimeGoesOn"]),
         new(
-            "time that goes back",
+            "block time goes backwards",
             "src/HotStuff.Consensus/Tree/BlockTree.cs",
             "&& !(block.Time < parent.Time)",
             "",
             ["worlds chained"],
             ["TimeGoesOn"]),
         new(
-            "a vote leaves before its record is written",
+            "a vote is sent before its record is written",
             Votes,
             """
                         _outbox.Persist(block);
@@ -97,7 +97,7 @@ public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(outp
             ["worlds chained"],
             ["RecordBeforeVote"]),
         new(
-            "basic: a later vote leaves before its record is written",
+            "basic: a later vote is sent before its record is written",
             Votes,
             """
             _outbox.Persist(written ? null : block);
@@ -120,21 +120,21 @@ public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(outp
             ["worlds chained"],
             ["RecordBeforeVote"]),
         new(
-            "a proposal leaves before its record is written",
+            "a proposal is sent before its record is written",
             Proposals,
             "_safety.HasReserved(view) && _rules.ViewOpenedBy(justify) == view;",
             "true;",
             ["worlds chained"],
             ["RecordBeforeVote"]),
         new(
-            "the last vote is not in what is written",
+            "the last vote is not persisted",
             "src/HotStuff.Consensus/Outbox.cs",
             "new Effect.Persist(safety.Record, block)",
             "new Effect.Persist(safety.Record with { LastVote = null }, block)",
             ["worlds chained"],
             ["RecordBeforeVote"]),
         new(
-            "the highest certificate is not in what is written",
+            "the highest certificate is not persisted",
             "src/HotStuff.Consensus/Outbox.cs",
             "new Effect.Persist(safety.Record, block)",
             "new Effect.Persist(safety.Record with { HighQc = Consensus.Block.GenesisCertificate(committee.Chain) }, block)",

@@ -6,7 +6,7 @@ namespace HotStuff.Mutations.Tests;
 /// <summary>The simulator's seeded runs, with all their faults, as <c>hotstuff simulate</c> runs them.</summary>
 internal static class Worlds
 {
-    // Three times the latest seed that finds a mutant, as in Turmoil: 140 finds "the old epoch goes on after its end".
+    // Three times the latest seed that finds a mutant, as in Turmoil: 140 finds "the old epoch continues after its end".
     private const int Seeds = 420;
     private const int SelectedSeeds = 80;
     private const int SearchedSeeds = 3_000;
