@@ -1,6 +1,6 @@
-# Alerts for each cluster whose job is called hotstuff, or something that begins so: docs/metrics.md, "Alerts". They allow for scrape intervals of up to a minute.
-#   critical   clients get no answers, or soon will not
-#   warning    the cluster goes on, with less room for further faults
+# Alerts for each cluster whose job is called hotstuff, or has a name that starts with it: docs/metrics.md, "Alerts". They allow for scrape intervals of up to a minute.
+#   critical   clients get no responses, or soon will not
+#   warning    the cluster keeps working, but tolerates fewer further faults
 groups:
   - name: hotstuff
     rules:
@@ -9,7 +9,7 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: No replica of {{ $labels.job }} is ready. Clients get no answers.
+          summary: No replica of {{ $labels.job }} is ready. Clients get no responses.
           manual: docs/operations.md#nothing-is-committed
 
       - alert: HotStuffNothingCommitted
@@ -17,7 +17,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: Commands wait in {{ $labels.job }}, and nothing is committed.
+          summary: Commands are waiting in {{ $labels.job }}, but nothing is being committed.
           manual: docs/operations.md#nothing-is-committed
 
       - alert: HotStuffDiskFull
@@ -25,7 +25,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: The file system with the data of {{ $labels.instance }} has {{ $value | humanize1024 }}B left. Other replicas write as much.
+          summary: The file system with the data of {{ $labels.instance }} has {{ $value | humanize1024 }}B left. The other replicas write the same amount.
           manual: docs/operations.md#the-disk-is-full
 
       - alert: HotStuffDiskFills
@@ -49,7 +49,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} is not ready. It says why at /readyz."
+          summary: "{{ $labels.instance }} is not ready. See /readyz for the reason."
           manual: docs/http-api.md#health-and-readiness
 
       - alert: HotStuffReplicaBehind
@@ -73,15 +73,15 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: Leaders of {{ $labels.job }} do not answer in time, {{ $value | humanize }} times a second.
+          summary: Leaders of {{ $labels.job }} time out {{ $value | humanize }} times per second.
           manual: docs/operations.md#log-lines
 
       - alert: HotStuffEvidence
-        # Evidence is kept for ever, and is news for a week.
+        # Evidence is kept permanently, so the alert fires for one week only.
         expr: max by (job) (hotstuff_evidence) > (max by (job) (hotstuff_evidence offset 1w) or 0 * max by (job) (hotstuff_evidence))
         labels: { severity: warning }
         annotations:
-          summary: A replica of {{ $labels.job }} contradicted itself.
+          summary: A replica of {{ $labels.job }} signed conflicting messages.
           manual: docs/operations.md#a-replica-contradicted-itself
 
       - alert: HotStuffCertificateEnds
@@ -89,7 +89,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: A certificate of {{ $labels.instance }} ({{ $labels.of }}) ends in {{ $value | humanizeDuration }}.
+          summary: A certificate of {{ $labels.instance }} ({{ $labels.of }}) expires in {{ $value | humanizeDuration }}.
           manual: docs/operations.md#change-certificates-and-tokens
 
       - alert: HotStuffGrantEnds
@@ -97,5 +97,5 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: The grant of the HTTP gateway of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.
+          summary: The grant of the HTTP gateway of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
           manual: docs/operations.md#give-clients-rights

@@ -57,7 +57,7 @@ after(async () => {
 test('a killed leader: the page names the silent replica and tells the view change, and the node that serves it may be restarted', { skip, timeout: 240_000 }, async (context) => {
   await visit(browser, `http://127.0.0.1:${HTTP + SERVER}/`, { colorScheme: 'dark', forgives: gone }, async (page) => {
     await says(page, '#state', /^live/, 30_000);
-    await says(page, '#caption', /views pass in a second/, 30_000);
+    await says(page, '#caption', /views per second/, 30_000);
     await page.waitForTimeout(6_000);
     await shoot(page, 'live-busy');
     // What is told of an earlier hiccup of the machine must not be taken for what the kill brings.

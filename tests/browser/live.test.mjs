@@ -26,7 +26,7 @@ const gone = /ERR_CONNECTION_REFUSED|ERR_INCOMPLETE_CHUNKED_ENCODING|ERR_EMPTY_R
 test('a view change is told, and the silent replica is named', { skip }, async () => {
   await visit(browser, at(), {}, async (page) => {
     await says(page, '#state', /^live$/);
-    await says(page, '#caption', /views pass in a second/);
+    await says(page, '#caption', /views per second/);
     const leader = node.leader;
     node.kill(leader);
     await says(page, '#caption', /complained; r\d collected 3 complaints into a timeout certificate/, 3_000);
@@ -45,13 +45,13 @@ test('the page survives a restart of the node that serves it', { skip }, async (
     await says(page, '#state', /^reconnecting/);
     await node.start();
     await says(page, '#state', /^live$/, 15_000);
-    await says(page, '#caption', /views pass in a second/);
+    await says(page, '#caption', /views per second/);
   });
 });
 
 test('a paused live page goes through what is remembered, and goes live again', { skip }, async () => {
   await visit(browser, at(), {}, async (page) => {
-    await says(page, '#caption', /views pass in a second/);
+    await says(page, '#caption', /views per second/);
     await page.keyboard.press('Space');
     await page.keyboard.press('ArrowLeft');
     await says(page, '#moment', /ago$/);

@@ -43,12 +43,12 @@ test('the arrow keys step from mark to mark, and each is explained', { skip }, a
     await page.keyboard.press('Space');
     await seek(page, 249);
     await page.keyboard.press('ArrowRight');
-    await says(page, '#caption', /^The timer of r0 for view 1 runs out/);
+    await says(page, '#caption', /^The timer of r0 for view 1 expires/);
     await page.keyboard.press('ArrowRight');
     await says(page, '#caption', /^r0 complains about view 1 to r2\.$/);
     await says(page, '#tooltip', /complains.*I give up this view/s);
     await page.keyboard.press('ArrowLeft');
-    await says(page, '#caption', /^The timer of r0 for view 1 runs out/);
+    await says(page, '#caption', /^The timer of r0 for view 1 expires/);
     await page.keyboard.press('End');
     await says(page, '#moment', /^(\S+ ms) of \1$/);
     await page.keyboard.press('Home');

@@ -67,7 +67,7 @@ export function drawChanges(field, changes) {
     g.font = '700 11px system-ui, sans-serif';
     g.textBaseline = 'middle';
     g.textAlign = 'left';
-    const text = change.to <= to ? `view change: ${change.view} to ${change.next}` : `view ${change.view} brings no certificate`;
+    const text = change.to <= to ? `view change: ${change.view} to ${change.next}` : `view ${change.view} has no certificate`;
     const width = g.measureText(text).width;
     const at = Math.max(left + 2, Math.min(start, right - width - 4));
     if (at < free) continue;

@@ -49,11 +49,11 @@ export class Caption {
     const { views, commands } = this.metrics.rates(player.head, Math.max(1, Math.min(20, Math.round(2_000 / this.metrics.width))));
     // Ordinary views that pass faster than people read are told together.
     if (player.isLive && player.speed === 1) {
-      if (views > FAST) return { weight: ROUTINE, text: `${compact(views)} views pass in a second, ${duration(1000 / views)} each, every one with a leader of its own; ${compact(commands)} commands commit in a second.` };
+      if (views > FAST) return { weight: ROUTINE, text: `${compact(views)} views per second, ${duration(1000 / views)} each, every one with its own leader; ${compact(commands)} commands commit per second.` };
       if (!sentence || player.head - sentence.at > HOLD) return { weight: ROUTINE, text: RESTING };
     }
     return sentence ?? { weight: ROUTINE, text: player.isLive ? RESTING : 'The replicas have not started yet. Press play.' };
   }
 }
 
-const RESTING = 'The cluster rests: no command waits, so no leader proposes and no timer runs. The first command wakes it.';
+const RESTING = 'The cluster is idle: no command is waiting, so no leader proposes and no timer runs. The next command wakes it.';

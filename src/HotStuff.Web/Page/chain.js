@@ -83,10 +83,10 @@ export class Chain {
 /** What the legend shows of the states. @returns {HTMLElement[]} */
 export function stateKeys() {
   const lessons = {
-    proposed: 'a leader wants it: nothing is sure',
-    certified: 'a quorum voted for it: no other block of its view can be',
-    locked: 'the replica votes for nothing against it',
-    committed: 'for good: its commands have run',
+    proposed: 'a leader has proposed it, and it may still be abandoned',
+    certified: 'a quorum voted for it: no other block of its view can be certified',
+    locked: 'the replica does not vote for conflicting blocks',
+    committed: 'final: its commands are executed',
   };
   return STATES.map((state) => element('li', {}, element('span', { class: `key ${state}` }, SIGNS[state]), element('span', {}, element('b', {}, state), `: ${lessons[state]}`)));
 }

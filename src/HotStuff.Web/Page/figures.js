@@ -22,7 +22,7 @@ export class Figures {
     Object.assign(this, { history, metrics, player });
     this.connection = player.isLive ? 'connecting' : 'replay';
     const { chain, protocol, signatures, leaders, n, f } = history.cluster;
-    setText(byId('what'), `${protocol} · ${n} replicas, up to ${f} may lie · quorum ${history.cluster.quorum} · ${signatures} · ${leaders} · chain ${chain.slice(0, 8)}`);
+    setText(byId('what'), `${protocol} · ${n} replicas, up to ${f} may be faulty · quorum ${history.cluster.quorum} · ${signatures} · ${leaders} · chain ${chain.slice(0, 8)}`);
   }
 
   update() {

@@ -16,8 +16,8 @@ export const CHANGE = 3;
 /** @typedef {{at: number, from: number, to: number, view: number, next: number}} Change a view that failed, from when it began to when the next one did; `to` is infinite while nobody has moved on */
 
 const WHY_COMMITTED = {
-  chained: 'three blocks of views in a row are certified',
-  hotstuff2: 'two blocks of views in a row are certified',
+  chained: 'three blocks of consecutive views are certified',
+  hotstuff2: 'two blocks of consecutive views are certified',
   basic: 'it has a commit certificate',
   fast: 'a quorum voted for it',
 };
@@ -99,7 +99,7 @@ export class Narration {
       case 'accused':
         if (this.accused.has(o.other)) break;
         this.accused.add(o.other);
-        this.#say(o.at, TROUBLE, `${who} holds proof that ${nameOf(o.other)} contradicted itself in view ${o.view}: two signatures that no honest replica gives.`);
+        this.#say(o.at, TROUBLE, `${who} holds proof that ${nameOf(o.other)} contradicted itself in view ${o.view}: an honest replica never signs both messages.`);
         break;
       default:
     }
@@ -150,7 +150,7 @@ export class Narration {
 
   #tellChange(failed, view, o) {
     const leader = failed.leader == null ? null : nameOf(failed.leader);
-    const failure = leader ? `${leader} led view ${failed.number} and ${this.#failure(failed, o.at)}.` : `View ${failed.number} brought no certificate.`;
+    const failure = leader ? `${leader} led view ${failed.number} and ${this.#failure(failed, o.at)}.` : `View ${failed.number} produced no certificate.`;
     const waited = waitedFor(failed, failed.timedOut ?? o.at);
     const complainers = failed.complained.length > 0 ? list(failed.complained.toSorted((a, b) => a - b).map(nameOf)) : 'a quorum';
     const next = nameOf(view.leader ?? o.other);
@@ -177,7 +177,7 @@ export class Narration {
       this.recovering = null;
       this.#say(o.at, TROUBLE, `Commands commit again, ${duration(o.at - recovering.since)} after view ${recovering.view} began: ${nameOf(o.replica)} commits ${block}.`);
     } else if (o.count > 0) {
-      this.#say(o.at, NOTABLE, `${nameOf(o.replica)} commits ${block}, ${many(o.count, 'command')}, for good: ${WHY_COMMITTED[this.history.cluster.protocol] ?? 'a quorum stands behind it'}.`);
+      this.#say(o.at, NOTABLE, `${nameOf(o.replica)} commits ${block}, ${many(o.count, 'command')}, because ${WHY_COMMITTED[this.history.cluster.protocol] ?? 'a quorum supports it'}.`);
     }
   }
 

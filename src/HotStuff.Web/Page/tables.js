@@ -39,12 +39,12 @@ export class Tables {
     this.#fill('refusals', refusals.sort((a, b) => b[1] - a[1]));
     this.#fill('facts', [
       ['version', node.version],
-      ['up for', duration(node.uptimeS * 1000)],
-      ['processor time', duration(node.cpuS * 1000)],
+      ['uptime', duration(node.uptimeS * 1000)],
+      ['CPU time', duration(node.cpuS * 1000)],
       ['memory', `${number(node.rssMb)} MB`],
-      ['peers proven', node.peers],
+      ['authenticated peers', node.peers],
       ['commands waiting', number(node.pending)],
-      ['views given up', number(node.timeouts)],
+      ['views timed out', number(node.timeouts)],
       ['commands executed', number(node.commands)],
       ['blocks committed', number(node.blocks)],
       ['locked view', number(node.lockedView)],
