@@ -32,7 +32,8 @@ public sealed class BankClient(IHotStuffClient client)
     {
         var result = await client.SubmitAsync(Write(command), cancellationToken);
         if (result.Status == CommandStatus.ResultForgotten)
-            throw new HotStuffClientException(ClientFailure.ResultForgotten, "the command was executed, but its answer is forgotten");
+            throw new HotStuffClientException(
+                ClientFailure.ResultForgotten, "the command was executed, but the replicas no longer have its result");
         return Read(result.Result);
     }
 

@@ -29,7 +29,7 @@ internal sealed class LedgerSnapshot : ISnapshotFormat
         }
         catch (JsonException problem)
         {
-            throw new InvalidDataException("a line of the snapshot is no account", problem);
+            throw new InvalidDataException("a line of the snapshot is not an account", problem);
         }
     }
 }

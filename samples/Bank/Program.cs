@@ -47,7 +47,7 @@ try
 
     var total = await bank.GetTotalAsync(cancellation.Token);
     var isSame = await HaveSameStateAsync(client);
-    Console.WriteLine($"The balances add up to {total} cents, and should to {Accounts * Deposit}.");
+    Console.WriteLine($"The balances add up to {total} cents (expected: {Accounts * Deposit}).");
     Console.WriteLine(isSame ? $"All {Replicas} replicas have the same balances." : "The replicas have different balances.");
     return isSame && total == Accounts * Deposit ? 0 : 1;
 }

@@ -19,7 +19,7 @@ builder.Logging.SetMinimumLevel(LogLevel.Warning);
 builder.Services.AddTypedReplica<Counter>();
 builder.Services.AddHostedService<Clicker>();
 
-Console.WriteLine($"Ctrl-C ends process {Environment.ProcessId}. The next run goes on counting.");
+Console.WriteLine($"Press Ctrl-C to stop process {Environment.ProcessId}. The next run continues counting.");
 await builder.Build().RunAsync();
 
 public sealed record Add(string Name, long Number) : ICommand<long>;

@@ -9,7 +9,7 @@ const require = (condition, problem) => { if (!condition) throw new Error(proble
 // Bytes: all numbers are big-endian.
 const hex = text => {
   const bytes = Buffer.from(text, 'hex');
-  require(bytes.toString('hex') === text, 'the file has something else than hexadecimal digits for bytes');
+  require(bytes.toString('hex') === text, 'the file has bytes that are not written in hexadecimal digits');
   return bytes;
 };
 const int = (value, size) => hex(BigInt(value).toString(16).padStart(2 * size, '0'));
@@ -90,7 +90,7 @@ function follow(chain, epoch, number, handover) {
   const isQuorum = signers.length === validators.length - mostFaulty(epoch) && signature.length === bitmap.length + 64 * signers.length;
   require(isQuorum && end.readBigInt64BE() === BigInt(number)
     && signers.every((signer, i) => isSigned(signer.shareKey, signature.subarray(bitmap.length + 64 * i).subarray(0, 64), ...statement)),
-  `no quorum of epoch ${number} signed that the epoch ended so`);
+  `the end of epoch ${number} is not signed by a quorum of that epoch`);
 
   const parts = []; // The next epoch's file, in commands that each begin with their length.
   for (let at = 0; at < body.length;) {
@@ -105,10 +105,10 @@ function follow(chain, epoch, number, handover) {
 // More than f validators of the epoch signed, so one of them is honest.
 function requireSigners(epoch, proof, statementOf) {
   const replicas = new Set(proof.signatures.map(({ replica }) => replica));
-  require(replicas.size === proof.signatures.length, 'a replica is there twice');
+  require(replicas.size === proof.signatures.length, 'a replica appears twice');
   for (const signed of proof.signatures) {
     const signer = epoch.validators.find(({ index }) => index === signed.replica);
-    require(signer, `r${signed.replica} is no validator of epoch ${proof.epoch}`);
+    require(signer, `r${signed.replica} is not a validator of epoch ${proof.epoch}`);
     require(isSigned(signer.identityKey, hex(signed.signature), ...statementOf(signed)), `r${signed.replica} did not sign this`);
   }
   require(replicas.size > mostFaulty(epoch), `${replicas.size} replicas signed; ${mostFaulty(epoch) + 1} are needed`);
@@ -133,7 +133,7 @@ function checkValue(chain, epoch, proof) {
     : entries.length === 0 ? count === 0
       : entries.length === 1 ? first.position === 0 && isBefore(key, first.key) || first.position === count - 1 && isBefore(first.key, key)
         : entries.length === 2 && second.position === first.position + 1 && isBefore(first.key, key) && isBefore(key, second.key),
-  'the entries do not show what the key has');
+  'the entries do not prove the value of the key');
 
   const roots = entries.map(entry => {
     const digest = entry.value === undefined ? hex(entry.valueDigest) : sha256(hex(entry.value));
@@ -172,8 +172,8 @@ try {
   const [check, hasShape] = { command: [checkCommand, receiptShape], value }[proof.proves] ?? [];
   require(proof.version === 1 && check, 'the file is neither a receipt nor a proof of version 1');
   hasShape(proof, 'the file');
-  require(proof.chainId === chain.toString('hex'), 'it is of another chain than the genesis file');
-  require(proof.handovers.length === proof.epoch, 'it lacks the ends of the epochs before');
+  require(proof.chainId === chain.toString('hex'), 'it belongs to a different chain than the genesis file');
+  require(proof.handovers.length === proof.epoch, 'it needs one end-of-epoch certificate for each earlier epoch');
   const epoch = proof.handovers.reduce((known, handover, number) => follow(chain, known, number, hex(handover)), genesis);
   console.log(`proven: ${check(chain, epoch, proof)}`);
 } catch (error) {

@@ -12,7 +12,7 @@ internal static class Rules
         Rule(2, "Random numbers", "differs between replicas: use NewId(), or the context's FillRandom");
 
     public static readonly DiagnosticDescriptor Outside =
-        Rule(3, "I/O or threads", "reaches beyond the state, on every replica and again after a restart: let a client do it");
+        Rule(3, "I/O or threads", "has effects outside the state, on every replica and again after a restart: move it to a client");
 
     public static readonly DiagnosticDescriptor Machine = Rule(
         4, "Order, hash code or culture", "may differ between replicas: use a table or sorted keys, ordinal or invariant text, or decimal");

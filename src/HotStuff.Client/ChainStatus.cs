@@ -24,7 +24,7 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
     /// <summary>Why no epoch may be proposed yet, in one line; null when one may.</summary>
     public string? WhyNoEpoch => WithoutEpochs.Count == 0
         ? null
-        : $"the program of {string.Join(", ", WithoutEpochs)} knows no epochs: install the present one first";
+        : $"the binary of {string.Join(", ", WithoutEpochs)} does not support epochs: upgrade it first";
 
     /// <summary>A reachable follower that has not caught up, or null.</summary>
     public Follower? Behind
@@ -56,7 +56,7 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
     /// <summary>Why the chain is halted in its latest epoch, in one line; null if a quorum of replicas is running in that epoch.</summary>
     internal string? WhyItStands => Missing.Count <= Configuration.Committee.MaxFaulty
         ? null
-        : $"the chain stands: {Configuration.Committee.Quorum} replicas must run in the epoch; missing: {string.Join(", ", Missing)}";
+        : $"the chain is halted: {Configuration.Committee.Quorum} replicas must run in the epoch; missing: {string.Join(", ", Missing)}";
 
     private List<ReplicaId> Missing =>
         [.. Configuration.Committee.Members.Where((_, i) => !(Replicas.ElementAtOrDefault(i)?.Epoch >= Configuration.Epoch))];
@@ -70,15 +70,15 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
             .Where((_, i) => Replicas.ElementAtOrDefault(i)?.Version.StartsWith("0.1.", StringComparison.Ordinal) == true)
             .Intersect(next.Committee.Members).ToList();
         if (next.Limits.PagedCheckpoints && old.Count > 0)
-            return $"the program of {string.Join(", ", old)} knows no pages: install the present one first";
+            return $"the binary of {string.Join(", ", old)} does not support incremental snapshots: upgrade it first";
         if (next.Limits.MaxResultBytes is not null && old.Count > 0)
-            return $"the program of {string.Join(", ", old)} knows no limit of results (--wide): install the present one first";
+            return $"the binary of {string.Join(", ", old)} does not support maxResultBytes (--wide): upgrade it first";
         var away = Configuration.Committee.Members.Where((_, i) => Replicas.ElementAtOrDefault(i) is null)
             .Intersect(next.Committee.Members).ToList();
         return WhyItStands is not null || next.Salvage is not null || away.Count <= next.Committee.MaxFaulty
             ? null
             : $"the chain would stop without {string.Join(", ", away)}: {next.Committee.Size - away.Count} replicas would run, "
-                + $"and {next.Committee.Quorum} are needed; the epoch begins only with hotstuff epoch submit --force";
+                + $"and {next.Committee.Quorum} are needed; to start the epoch anyway, use hotstuff epoch submit --force";
     }
 }
 

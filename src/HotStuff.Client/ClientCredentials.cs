@@ -19,7 +19,7 @@ public sealed class ClientCredentials : IDisposable
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(grant);
         if (!key.PublicKey.Span.SequenceEqual(grant.ClientKey.Span))
-            throw new ConfigurationProblemException($"the grant of {grant.Name} names another key than {key}");
+            throw new ConfigurationProblemException($"the grant of {grant.Name} was issued for a different key than {key}");
         _key = key;
         Grant = grant;
     }

@@ -87,14 +87,15 @@ public sealed record ClientOptions
     /// <summary>Returns the first validation error in one line, or null.</summary>
     public string? Problem() => this switch
     {
-        { MaxOutstanding: < 1 } => $"MaxOutstanding is {MaxOutstanding}; allowed are 1 and more",
-        { MaxBatchCommands: < 1 } => $"MaxBatchCommands is {MaxBatchCommands}; allowed are 1 and more",
-        { MaxBatchBytes: < 1 } => $"MaxBatchBytes is {MaxBatchBytes}; allowed are 1 and more",
-        { PreferredGateway: < 0, Gateways: GatewayChoice.Sticky } => $"PreferredGateway is {PreferredGateway}; allowed are 0 and more",
-        { Credentials: not null, Genesis.Limits.Authorities: null } => "Credentials are of no use on this chain: it has no authorities",
-        _ when ResendAfter <= TimeSpan.Zero => $"ResendAfter is {ResendAfter}; it must be more than nothing",
-        _ when OverallTimeout <= TimeSpan.Zero => $"OverallTimeout is {OverallTimeout}; it must be more than nothing",
-        _ when ConnectTimeout <= TimeSpan.Zero => $"ConnectTimeout is {ConnectTimeout}; it must be more than nothing",
+        { MaxOutstanding: < 1 } => $"MaxOutstanding is {MaxOutstanding}; it must be at least 1",
+        { MaxBatchCommands: < 1 } => $"MaxBatchCommands is {MaxBatchCommands}; it must be at least 1",
+        { MaxBatchBytes: < 1 } => $"MaxBatchBytes is {MaxBatchBytes}; it must be at least 1",
+        { PreferredGateway: < 0, Gateways: GatewayChoice.Sticky } => $"PreferredGateway is {PreferredGateway}; it must not be negative",
+        { Credentials: not null, Genesis.Limits.Authorities: null } =>
+            "Credentials cannot be used on this chain, because it has no authorities",
+        _ when ResendAfter <= TimeSpan.Zero => $"ResendAfter is {ResendAfter}; it must be positive",
+        _ when OverallTimeout <= TimeSpan.Zero => $"OverallTimeout is {OverallTimeout}; it must be positive",
+        _ when ConnectTimeout <= TimeSpan.Zero => $"ConnectTimeout is {ConnectTimeout}; it must be positive",
         _ => null,
     };
 

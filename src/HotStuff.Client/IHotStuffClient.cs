@@ -32,7 +32,7 @@ public interface IHotStuffClient : IAsyncDisposable
     /// </exception>
     Task<ProvenCommand> SubmitWithReceiptAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
         Task.FromException<ProvenCommand>(
-            new HotStuffClientException(ClientFailure.NoProof, "this client gives no receipts; the command was not sent"));
+            new HotStuffClientException(ClientFailure.NoProof, "this client does not support receipts; the command was not sent"));
 
     /// <summary>Reads linearizably: submits a read-only command, and resubmits it if its result is lost.</summary>
     /// <remarks>The bytes must not change before the task completes.</remarks>
@@ -66,7 +66,8 @@ public interface IHotStuffClient : IAsyncDisposable
     /// not support proofs.
     /// </exception>
     Task<ProvenValue> ReadWithProofAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default) =>
-        Task.FromException<ProvenValue>(new HotStuffClientException(ClientFailure.NoProof, "this client proves no values"));
+        Task.FromException<ProvenValue>(
+            new HotStuffClientException(ClientFailure.NoProof, "this client does not support proofs of values"));
 
     /// <summary>Returns each replica's self-reported status, in order; null if it does not answer in time.</summary>
     /// <remarks>The digest costs a pass over the state.</remarks>

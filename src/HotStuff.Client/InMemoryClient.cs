@@ -115,7 +115,8 @@ public sealed class InMemoryClient : IHotStuffClient, ICommandSizeHistory
         () =>
         {
             if (atLeast.Number > _executed)
-                throw new HotStuffClientException(ClientFailure.TimedOut, $"the height is {_executed} and not {atLeast.Number} yet");
+                throw new HotStuffClientException(
+                    ClientFailure.TimedOut, $"the height is {_executed} and has not reached {atLeast.Number} yet");
             var answer = new ArrayBufferWriter<byte>();
             try
             {

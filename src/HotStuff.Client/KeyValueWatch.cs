@@ -46,7 +46,9 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Heigh
             if (refusals >= MostRefusals && (isGone || !_hasBegun))
             {
                 return isGone ? null : throw new HotStuffClientException(
-                    ClientFailure.WrongVersion, "the replicas keep no changes: they are of an earlier release, or no key-value store");
+                    ClientFailure.WrongVersion,
+                    "the replicas have no change feed: they do not run the key-value store, "
+                    + "or run a version older than format 3 (see docs/compatibility.md)");
             }
 
             _hasMore = true;

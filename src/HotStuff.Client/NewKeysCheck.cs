@@ -10,8 +10,8 @@ internal static class NewKeysCheck
     private const string Marker = "cannot load its new keys";
 
     public static string ProblemOf(ReplicaId replica) =>
-        $"{replica} {Marker}: the .next file beside its key file is missing, of another draft, "
-        + "or unusable (see the log of its node or signer)";
+        $"{replica} {Marker}: "
+        + "the .next file beside its key file is missing, belongs to a different draft, or is unusable (see the log of its node or signer)";
 
     /// <summary>Lists, in one line, the validators that lack their new keys; null if none reports missing keys.</summary>
     public static async Task<string?> AskAsync(
@@ -36,7 +36,7 @@ internal static class NewKeysCheck
         var left = committee.Members.Except([.. lacking, .. away]).Count();
         return $"{ProblemOf(lacking[0])}{string.Concat(lacking.Skip(1).Select(other => $"; nor can {other}"))}; such a replica would stop, "
             + (left >= committee.Quorum
-                ? "so the epoch begins only with hotstuff epoch submit --force"
+                ? "so the epoch starts only with hotstuff epoch submit --force"
                 : $"and so would the chain: {left} replicas would run, and {committee.Quorum} are needed");
     }
 }

@@ -32,7 +32,7 @@ public sealed partial class ReplicaNode
         var traces = CommandTraces.Create(settings.Traces, _self);
         var watch = _system.ActorOf(NodeWatch.Props(End), "watch");
         _system.EventStream.Subscribe(watch, typeof(Error));
-        _ = _system.WhenTerminated.ContinueWith(_ => End("the consensus system ended"), TaskScheduler.Default);
+        _ = _system.WhenTerminated.ContinueWith(_ => End("the consensus actor system terminated"), TaskScheduler.Default);
         var gateway = Start("gateway", GatewayActor.Props(new GatewayActor.Setup(
             genesis.ChainId, present.Signer, settings.Gateway.MaxPendingCommands, settings.Gateway.MaxPendingBytes, DescribeNode, traces)
         {

@@ -7,7 +7,8 @@ namespace HotStuff.Cluster;
 /// <content>Operator actions for an epoch change.</content>
 public sealed partial class ReplicaNode : IEpochNode
 {
-    private const string InventedSalvage = "its salvage holds no certificate of this chain: write it again with hotstuff epoch salvage";
+    private const string InventedSalvage =
+        "its salvage has no valid certificate of this chain: create the file again with hotstuff epoch salvage";
 
     private static readonly TimeSpan LookAheadBound = TimeSpan.FromSeconds(10);
 
@@ -46,15 +47,14 @@ public sealed partial class ReplicaNode : IEpochNode
         if (described is null && present.Find(Self) is null)
         {
             throw new ConfigurationProblemException(
-                $"{file}: {Self} is a validator neither of epoch {present.Epoch.Number} nor of the next one, "
-                + "so its approval does not count");
+                $"{file}: {Self} is not a validator of epoch {present.Epoch.Number} or of the next one, so its approval does not count");
         }
 
         if (_signer is not null)
         {
             throw new ConfigurationProblemException(
-                $"{Self} signs by a signer process, which approves nothing for a node: "
-                + $"run 'hotstuff epoch approve {Path.GetFileName(file)} --key FILE' where the key file is");
+                $"{Self} uses a signer process, which does not approve epochs for a node: "
+                + $"run 'hotstuff epoch approve {Path.GetFileName(file)} --key FILE' on the machine that has the key file");
         }
 
         // A validator approves only if it has its new key share. Too many missing shares would halt the chain.
@@ -99,6 +99,6 @@ public sealed partial class ReplicaNode : IEpochNode
     /// <summary>Why this binary cannot take part in an epoch; null if it can.</summary>
     private string? WhyNotKnown(NextEpoch next) => next.Configuration.StateMachineVersion <= _epochs.LatestVersion
         ? null
-        : $"the program of {Self} knows version {_epochs.LatestVersion} of the state machine's rules, "
-            + $"and not {next.Configuration.StateMachineVersion}: install the new one first";
+        : $"the binary of {Self} supports the state machine's rules up to version {_epochs.LatestVersion}, "
+            + $"not {next.Configuration.StateMachineVersion}: upgrade it first";
 }

@@ -28,7 +28,7 @@ public sealed partial class ReplicaNode
                 catch (Exception exception)
                 {
                     // Keep closing the rest, and report the first failure.
-                    failure ??= $"not everything could be closed: {exception.Message}";
+                    failure ??= $"shutdown did not close everything: {exception.Message}";
                 }
             }
 

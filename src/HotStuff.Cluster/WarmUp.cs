@@ -51,7 +51,7 @@ internal sealed class WarmUp : IResultSink, IAsyncDisposable
         catch (Exception problem) when (problem is OperationCanceledException or HotStuffException or SocketException)
         {
             cancellation.ThrowIfCancellationRequested();
-            outcome = bound.IsCancellationRequested ? "the time was over" : problem.Message;
+            outcome = bound.IsCancellationRequested ? "timed out" : problem.Message;
         }
 
         var seconds = TimeProvider.System.GetElapsedTime(start).TotalSeconds;

@@ -24,7 +24,7 @@ internal static class CommonOptions
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw ProblemException.Usage(
-                $"{option} is '{path}', which cannot be made ({e.Message}); allowed is a directory that this user may write");
+                $"{option} is '{path}', which cannot be created ({e.Message}); allowed is a directory that this user may write");
         }
     }
 

@@ -25,7 +25,7 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
     {
         if (FindInvalidText(arguments) is { } unreadable)
             return Fail(
-                $"'{unreadable}' is not UTF-8; kv takes keys and values of other bytes as hexadecimal, with --hex", ExitCode.BadUsage);
+                $"'{unreadable}' is not UTF-8; for binary keys and values, use kv --hex", ExitCode.BadUsage);
         var parsed = Parse(arguments.Length == 0 ? ["--help"] : arguments);
         if (parsed.Action is ParseErrorAction)
             return Fail(Problem(parsed, arguments), ExitCode.BadUsage);
@@ -75,9 +75,9 @@ internal sealed class HostCommandLine(IReadOnlyList<CommandEntry> commands)
         var (word, command) = (parsed.UnmatchedTokens[0], parsed.CommandResult.Command.Name);
         if (parsed.CommandResult.Command is RootCommand root && OperatingCommands.Others.Contains(word)
             && root.Subcommands.All(other => other.Name != word))
-            return $"this build has no '{word}': the .NET tool has it, and an image that was built with --build-arg LABORATORY=true";
+            return $"this build has no '{word}': use the .NET tool, or an image built with --build-arg LABORATORY=true";
         return arguments.SkipWhile(argument => argument != "--").Skip(1).Contains(word, StringComparer.Ordinal)
-            ? $"'{word}' is one value too many for '{command}': behind -- everything is a value, so write options before it"
+            ? $"'{word}' is one argument too many for '{command}': everything after -- is an argument, so put options before it"
             : $"'{word}' is not a command or option of '{command}'; --help lists them";
     }
 

@@ -111,7 +111,7 @@ internal static class NewOption
             option.Validators.Add(result =>
             {
                 if (result.Tokens is [var path] && PathNames.Problem(path.Value) is { } problem)
-                    result.AddError($"{option.Name} is '{path.Value}', {problem}; allowed is a path in full");
+                    result.AddError($"{option.Name} is '{path.Value}', {problem}; allowed is a literal path");
             });
         }
 

@@ -102,7 +102,7 @@ public sealed record ProtocolLimits
         }
 
         if (BatchDigests && !SignedCommands)
-            return "blocks of version 3 need clients that sign";
+            return "block version 3 requires signed commands";
         return MaxCommandBytes + SegmentOverhead + Varint.MaxSize > MaxBlockBytes
             ? $"maxCommandBytes is {MaxCommandBytes}; one command must fit a block of {MaxBlockBytes} bytes"
             : null;

@@ -60,7 +60,7 @@ public static class HotStuffServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         if (services.Any(service => service.ServiceType == typeof(ReplicaService)))
-            throw new InvalidOperationException("this host has a replica already; several replicas in a process need a host each");
+            throw new InvalidOperationException("this host already has a replica; each replica in a process needs its own host");
 
         AddConfiguration(services);
         services.Configure(configure ?? (_ => { }));

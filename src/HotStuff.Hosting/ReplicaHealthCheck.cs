@@ -11,6 +11,6 @@ internal sealed class ReplicaHealthCheck(ReplicaService service, bool isReadines
         var (isRunning, readiness) = await service.LookAsync().WaitAsync(cancellationToken);
         return (isReadiness ? readiness.IsReady : isRunning)
             ? HealthCheckResult.Healthy()
-            : new HealthCheckResult(context.Registration.FailureStatus, isRunning ? readiness.Reason : "the replica does not run");
+            : new HealthCheckResult(context.Registration.FailureStatus, isRunning ? readiness.Reason : "the replica is not running");
     }
 }

@@ -90,7 +90,7 @@ public sealed class CommandClient : IAsyncDisposable
         {
             socket.Dispose();
             throw Explain(
-                endpoint, problem, "; is it the command port of a node, and does it ask for TLS (--trust, --certificate) or not?");
+                endpoint, problem, "; check that it is a node's command port, and whether it requires TLS (--trust, --certificate)");
         }
         catch
         {
@@ -129,7 +129,7 @@ public sealed class CommandClient : IAsyncDisposable
                     case NodeMessage.End:
                         return null;
                     default:
-                        throw new InvalidDataException("not an answer");
+                        throw new InvalidDataException("not a valid response");
                 }
             }
         }
@@ -152,15 +152,15 @@ public sealed class CommandClient : IAsyncDisposable
                 (Name, Chain) = (ResultText.Clean(welcome.Name), welcome.Chain is { } chain ? ResultText.Clean(chain) : null);
                 break;
             case NodeMessage.Refusal refusal:
-                throw new CommandConnectionException($"{_endpoint} does not let us in: {ResultText.Clean(refusal.Message)}");
+                throw new CommandConnectionException($"{_endpoint} rejected the connection: {ResultText.Clean(refusal.Message)}");
             default:
-                throw new InvalidDataException("not an answer");
+                throw new InvalidDataException("not a valid response");
         }
     }
 
     private async Task<NodeMessage> ReadAsync(TimeSpan idle, CancellationToken cancellation) =>
         await _frames.ReadAsync<NodeMessage>(idle, FrameBound, TimeProvider.System, cancellation)
-            ?? throw new EndOfStreamException("the node ended the connection");
+            ?? throw new EndOfStreamException("the node closed the connection");
 
     private static bool IsOfConnection(Exception problem, CancellationToken cancellation) =>
         problem is OperationCanceledException && !cancellation.IsCancellationRequested
@@ -171,8 +171,8 @@ public sealed class CommandClient : IAsyncDisposable
         {
             OperationCanceledException => $"{endpoint} does not answer",
             SocketException => $"{endpoint} cannot be reached: {problem.Message}",
-            AuthenticationException => $"{endpoint} and we do not agree on TLS: {problem.Message}",
-            _ => $"{endpoint} ended the connection{advice}",
+            AuthenticationException => $"the TLS handshake with {endpoint} failed: {problem.Message}",
+            _ => $"{endpoint} closed the connection{advice}",
         },
         problem);
 }

@@ -47,10 +47,10 @@ public sealed record CommandHostOptions
         if (settings.CertificateFile is null != settings.CertificateKeyFile is null)
             throw Missing(
                 settings.CertificateFile is null ? "certificate-file" : "certificate-key-file",
-                "the other half of certificate-file and certificate-key-file");
+                "a file, because certificate-file and certificate-key-file must be set together");
         if (settings.TrustedCertificatesFile is not null && settings.CertificateFile is null)
             throw Missing(
-                "certificate-file", "the node's certificate, because callers show theirs (trusted-certificates-file) over TLS only");
+                "certificate-file", "the node's certificate, because client certificates (trusted-certificates-file) require TLS");
         var options = new CommandHostOptions
         {
             Host = settings.Host,

@@ -55,7 +55,7 @@ internal sealed class CommandSession(
         if (await frames.ReadAsync<CallerMessage>(options.MessageBound, options.MessageBound, options.TimeProvider, stop)
             is not CallerMessage.Hello hello)
             return false;
-        var refusal = tokenDigest is not null && !IsToken(hello.Token) ? "a token is asked for (--token-file), and this is not it"
+        var refusal = tokenDigest is not null && !IsToken(hello.Token) ? "the token is missing or wrong (--token-file)"
             : hello.Version != CallerMessage.CurrentVersion
                 ? $"the program speaks version {hello.Version} of operator commands; allowed: {CallerMessage.CurrentVersion}"
             : null;

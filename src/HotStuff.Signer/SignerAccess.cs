@@ -33,15 +33,15 @@ internal sealed record SignerAccess(SignerAddress Address, ChainId Chain, string
                 var token = Token.Length == 0 && port.IsOfThisMachine ? SignerToken.Find(Files, port) : Token;
                 (stream, isSignedBy) = await SignerHandshake.ConnectAsync(stream, Chain, token, bound.Token).ConfigureAwait(false)
                     ?? throw new SignerAwayException(token.Length == 0
-                        ? $"the signer at {Address} has a token, and this node has none (hotstuff.signer.token-file)"
-                        : $"the signer at {Address} has another token than this node");
+                        ? $"the signer at {Address} requires a token, but this node has none (hotstuff.signer.token-file)"
+                        : $"the signer at {Address} has a different token than this node");
             }
 
             var session = SignerSession.Begin(connection.Socket, stream)
-                ?? throw new SignerAwayException($"what listens at {Address} is no signer of this version");
+                ?? throw new SignerAwayException($"the process at {Address} is not a signer, or its version is incompatible");
             return isSignedBy(session.Greeting.Replica, session.Greeting.Keys.Identity)
                 ? session
-                : throw new SignerAwayException($"the signer at {Address} does not have the identity key that it names");
+                : throw new SignerAwayException($"the signer at {Address} does not have the identity key that it claims");
         }
         catch (Exception e)
         {
@@ -49,7 +49,7 @@ internal sealed record SignerAccess(SignerAddress Address, ChainId Chain, string
                 await stream.DisposeAsync().ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
             if (e is IOException or SocketException or AuthenticationException or OperationCanceledException)
-                throw new SignerAwayException($"the signer at {Address} is away: {WhyNot(e)}", e);
+                throw new SignerAwayException($"the signer at {Address} is unavailable: {WhyNot(e)}", e);
             if (e is ConfigurationProblemException)
                 throw new SignerAwayException(e.Message, e);
             throw;

@@ -31,7 +31,7 @@ internal abstract record SignerAddress
     public static Local? OfPath(string path, out string? problem)
     {
         problem = Encoding.UTF8.GetByteCount(path) > MaxPathBytes
-            ? $"whose path has more than the {MaxPathBytes} bytes that a local socket may have"
+            ? $"whose path exceeds the limit of {MaxPathBytes} bytes for a Unix socket"
             : PathNames.Problem(path);
         return path.Length > 0 && problem is null ? new Local(path) : null;
     }

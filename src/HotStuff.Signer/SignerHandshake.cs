@@ -121,12 +121,12 @@ internal static class SignerToken
         try
         {
             ConfigurationFile.ReplaceSecret(file, Encoding.ASCII.GetBytes(New()));
-            log($"made {file}: a node that does not find it beside its genesis file needs a copy (hotstuff.signer.token-file)");
+            log($"created {file}: a node that does not find it beside its genesis file needs a copy (hotstuff.signer.token-file)");
             return file;
         }
         catch (ConfigurationProblemException problem)
         {
-            log($"every user of this machine can have this signer sign: give it --token-file, because {problem.Message}");
+            log($"any user of this machine can request signatures from this signer: pass --token-file, because {problem.Message}");
             return null;
         }
     }

@@ -247,7 +247,7 @@ internal sealed class SignerLink : IDisposable
                 }
 
                 session.Stream.Dispose();
-                Report($"the signer at {Address} is that of {session.Greeting.Replica} on chain {session.Greeting.Chain} now");
+                Report($"the signer at {Address} now signs for {session.Greeting.Replica} on chain {session.Greeting.Chain}");
             }
             catch (SignerAwayException away)
             {
@@ -276,7 +276,7 @@ internal sealed class SignerLink : IDisposable
 
         Report(session.Greeting.Keys == Keys
             ? null
-            : $"the signer at {Address} lacks the keys of the present epoch: put their file in place of its key file");
+            : $"the signer at {Address} lacks the keys of the current epoch: replace its key file with the file that has them");
     }
 
     /// <summary>Records the problem, and reports only changes of availability.</summary>

@@ -27,7 +27,7 @@ internal sealed class SignerListener : IDisposable
         if (address is SignerAddress.Remote { IsOfThisMachine: false } && token.Length == 0)
         {
             throw new ConfigurationProblemException(
-                $"{address} is reached from other machines, and nodes there need a token: name the file that both have with --token-file");
+                $"{address} is reachable from other machines, so it requires a token: pass --token-file, and give the node the same token");
         }
 
         try

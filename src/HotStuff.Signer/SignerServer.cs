@@ -130,7 +130,7 @@ internal sealed class SignerServer : IDisposable
             (isSecond, _isServing) = (_isServing, true);
         if (isSecond)
         {
-            _log.Note("turned a second node away: one is connected already");
+            _log.Note("rejected a second node: one is already connected");
             node.TurnAway();
             return;
         }

@@ -101,8 +101,8 @@ internal sealed class SigningRecordFile : IDisposable
         return latest is { } record && DurableFile.ReadMark(_file) is { } flushed && record.Number >= flushed
             ? record
             : throw new ConfigurationProblemException(
-                $"{path}: the signing record is damaged: check the disk, remove the file, and start again "
-                + "while the node's data directory is intact, which has the same record");
+                $"{path}: the signing record is damaged: check the disk, remove the file, and start again; "
+                + "this is safe only while the node's data directory, which has the same record, is intact");
     }
 }
 
@@ -172,8 +172,8 @@ internal static class SigningRecordCodec
         if (version > Version)
         {
             throw new ConfigurationProblemException(
-                $"{file}: the signing record has version {version}, this program reads up to {Version}: "
-                + "start the newer program that wrote it");
+                $"{file}: the signing record has version {version}, but this binary reads only versions up to {Version}: "
+                + "use the newer binary that wrote it");
         }
 
         var found = new RecordOwner(new ChainId(reader.Digest()), new ReplicaId(reader.Int32()));
@@ -181,7 +181,7 @@ internal static class SigningRecordCodec
         {
             throw new ConfigurationProblemException(
                 $"{file}: this is the signing record of {found.Replica} on chain {found.Chain}, "
-                + $"not of {owner.Replica} on chain {owner.Chain}: name the --record and the --key of the same replica");
+                + $"not of {owner.Replica} on chain {owner.Chain}: --record and --key must belong to the same replica");
         }
 
         var number = reader.Int64();

@@ -41,17 +41,18 @@ internal static class SigningRefusals
 {
     public static string Describe(this SigningRefusal refusal) => refusal switch
     {
-        SigningRefusal.UnknownStatement => "no replica signs this",
+        SigningRefusal.UnknownStatement => "replicas never sign this kind of statement",
         SigningRefusal.OtherChain => "it is about another chain",
         SigningRefusal.LeftToOperators => "operators sign it with the key file (hotstuff epoch approve --key)",
-        SigningRefusal.UnknownKeys => "the replica has no such keys here",
+        SigningRefusal.UnknownKeys => "the signer does not have the required keys",
         SigningRefusal.EpochIsOver => "the replica has signed in a later epoch",
         SigningRefusal.AlreadyVoted => "the replica has voted in this view or a later one",
         SigningRefusal.AlreadyComplained => "the replica has complained about this view or a later one",
         SigningRefusal.AlreadyProposed => "the replica has proposed in this view or a later one",
         SigningRefusal.OtherCheckpoint => "the replica has signed another snapshot at this height",
         SigningRefusal.OldCheckpoint => "the replica has signed many later snapshots",
-        SigningRefusal.OtherEnd => "the replica has signed another end of this epoch; after a salvage, begin with an empty record",
-        _ => $"the signer gives the reason {(int)refusal}",
+        SigningRefusal.OtherEnd =>
+            "the replica has signed a different end of this epoch; after a salvage, start the signer with an empty record",
+        _ => $"unknown reason {(int)refusal}",
     };
 }

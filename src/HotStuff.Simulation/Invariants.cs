@@ -138,7 +138,7 @@ public sealed class Invariants
         {
             if (effects[i] is Effect.BeginEpoch && i < effects.Length - 1)
                 throw new InvariantBrokenException(
-                    "OneEpochAtATime", $"{replica.Id} goes on with {effects[i + 1]} after the end of its epoch");
+                    "OneEpochAtATime", $"{replica.Id} continues with {effects[i + 1]} after the end of its epoch");
             if (effects[i] is Effect.EnteredView { Reason: EntryReason.QuorumCertificate or EntryReason.TimeoutCertificate } entered
                 && !_ledger.LastOpened(entered.View, entered.Reason))
                 throw new InvariantBrokenException(
@@ -197,7 +197,7 @@ public sealed class Invariants
                 memory.Begun = begun.Certificate.Epoch.Next;
                 break;
             case Effect.Persist { Record.Epoch: var epoch } when epoch < memory.Begun:
-                throw new InvariantBrokenException("OneEpochAtATime", $"{replica.Id} goes on in {epoch} after it began {memory.Begun}");
+                throw new InvariantBrokenException("OneEpochAtATime", $"{replica.Id} continues in {epoch} after it began {memory.Begun}");
             case Effect.Persist persist:
                 witness.WrittenLock = persist.Record.Lock.View;
                 if (persist.Record.LastVote is { } written)
@@ -348,7 +348,7 @@ public sealed class Invariants
 
         if (height >= _chain.Count || _chain[height] != opening.Id || begin.Certificate.Statement.Opening != opening.Id)
             throw new InvariantBrokenException(
-                "OneSuccessor", $"{replica.Id} begins {opening.Epoch} with {opening} on {begin.Closing}, and not as others");
+                "OneSuccessor", $"{replica.Id} begins {opening.Epoch} with {opening} on {begin.Closing}, unlike the other replicas");
         _ledger.Note(opening);
     }
 
@@ -374,7 +374,7 @@ public sealed class Invariants
             if (_given.TryGetValue(segment.Client, out var given)
                 && !(given.TryGetValue(segment.Key, out var body) && body == segment.BodyDigest))
                 throw new InvariantBrokenException(
-                    "OnlyWhatWasGiven", $"{replica.Id} commits {segment} in {block}, which its client did not give");
+                    "OnlyWhatWasGiven", $"{replica.Id} commits {segment} in {block}, which its client did not submit");
             if (segment.ValidUntil < block.Height)
                 throw new InvariantBrokenException(
                     "OnlyWhatWasGiven", $"{replica.Id} commits {segment} in {block}, above the last height that its client allows");

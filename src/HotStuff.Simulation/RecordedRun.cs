@@ -98,7 +98,7 @@ internal sealed record RecordedRun(int Replicas, long Steps, long Unknown, strin
             if (step is not SafetyStep.Started started)
                 throw new InvalidDataException($"nobody started in epoch {step.Epoch.Number}");
             if (!ModelEpoch.Has(started.Protocol))
-                throw new InvalidDataException($"the proofs are not about {started.Protocol}");
+                throw new InvalidDataException($"the proofs do not cover {started.Protocol}");
             var missing = started.Members.Where(member => !replicas.Exists(replica => replica.Replica == member)).ToHashSet();
             var most = (started.Members.Length - 1) / 3;
             if (missing.Count > most)
@@ -152,7 +152,7 @@ internal sealed class RecordedSteps : IDisposable
                 continue;
             Step = SafetyStepText.TryDecode(line);
             if (Step is null ? broken is not null : broken is not null && Step is not SafetyStep.Started)
-                throw new InvalidDataException($"{Path}:{broken} is no step");
+                throw new InvalidDataException($"{Path}:{broken} is not a valid step");
             broken ??= Step is null ? _line : null;
         }
     }

@@ -224,7 +224,7 @@ public sealed class SimulatedCluster
         if (_agenda.Count > MostUnderWay)
             throw new InvariantBrokenException(
                 "BoundedState",
-                $"{MostUnderWay} messages are under way: replicas answer each other without end, at last {envelope.Message}");
+                $"{MostUnderWay} messages are in flight: replicas keep responding to each other, most recently with {envelope.Message}");
         var sent = Now;
         Schedule(Latency(envelope), () =>
         {

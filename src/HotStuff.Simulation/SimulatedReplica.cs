@@ -174,7 +174,7 @@ public sealed partial class SimulatedReplica
     public void Replace(SimulatedDisk disk)
     {
         if (IsUp)
-            throw new InvalidOperationException($"{Id} uses its disk");
+            throw new InvalidOperationException($"{Id} is running, so its disk cannot be replaced");
         Disk = disk;
     }
 

@@ -67,7 +67,7 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
         foreach (var page in Page.ReadAll(index))
             yield return page;
 
-        Stream Open(long start) => snapshots.Open(manifest.Digest, start) ?? throw new InvalidDataException($"{manifest} is not here.");
+        Stream Open(long start) => snapshots.Open(manifest.Digest, start) ?? throw new InvalidDataException($"{manifest} is not stored.");
     }
 
     /// <summary>Reads a checkpoint's entries; the default if they are absent or unreadable. Damage removes the checkpoint.</summary>
@@ -110,7 +110,7 @@ internal sealed class Checkpoints(IStateDisk disk, ISnapshotStore snapshots, Cha
             }
             catch (StoreException exception) when (exception.IsDamagedState)
             {
-                return GiveUp(manifest, exception.InnerException?.Message ?? "its MANIFEST is cut short");
+                return GiveUp(manifest, exception.InnerException?.Message ?? "its MANIFEST is truncated");
             }
 
             return GiveUp(manifest, "a page differs from its digest");

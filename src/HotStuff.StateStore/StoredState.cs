@@ -115,7 +115,7 @@ internal sealed class StoredState : IDisposable
             {
                 isAbsent = !TryRestorePages(manifest, index);
                 if (isAbsent)
-                    throw new InvalidDataException($"The entries of {manifest} are not here.");
+                    throw new InvalidDataException($"The entries of {manifest} are not stored.");
             });
         }
         catch (InvalidDataException) when (isAbsent)

@@ -85,7 +85,7 @@ internal static class DurableFile
             return;
         var descriptor = Open(directory, ReadOnly);
         if (descriptor < 0)
-            throw new IOException($"{directory} cannot be opened to be flushed (error {Marshal.GetLastPInvokeError()})");
+            throw new IOException($"{directory} cannot be opened for fsync (error {Marshal.GetLastPInvokeError()})");
         using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
         Flush(handle);
     }

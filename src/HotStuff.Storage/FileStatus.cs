@@ -47,7 +47,7 @@ internal static class FileStatus
         var status = new byte[ResultBytes];
         return ReadStatus(CurrentDirectory, path, 0, TypeOwnerNumberAndBirth, status) == 0
             ? status
-            : throw new IOException($"{path} cannot be looked at (error {Marshal.GetLastPInvokeError()})");
+            : throw new IOException($"cannot read the file status of {path} (error {Marshal.GetLastPInvokeError()})");
     }
 
     // Not LibraryImport: this file is compiled into two projects, and the mutation tests compile without source generators.

@@ -76,7 +76,7 @@ public interface IReplicaStore : ISafetyStore, IBlockStore, IEvidenceStore, IDis
 
     /// <summary>Appends the next handover, durable with the next fsync.</summary>
     /// <exception cref="NotSupportedException">The store lacks epoch support.</exception>
-    void Keep(Handover handover) => throw new NotSupportedException("the store cannot keep a change of the epoch");
+    void Keep(Handover handover) => throw new NotSupportedException("this store does not support epoch changes");
 
     /// <summary>
     /// Writes record and blocks atomically, with the configured <see cref="Durability"/>. Send dependent messages only afterwards.

@@ -39,7 +39,7 @@ public sealed class RocksDbStore : IReplicaStore
         while (database.Get(RocksKeys.OfHandover(_handovers.Count), database.Record) is { } encoded)
         {
             _handovers = _handovers.Add(
-                HandoverCodec.TryDecode(encoded) ?? throw database.Damaged("what it says of the end of an epoch is malformed"));
+                HandoverCodec.TryDecode(encoded) ?? throw database.Damaged("its record of the end of an epoch is malformed"));
         }
 
         foreach (var encoded in database.Values(database.Evidence))
@@ -80,7 +80,7 @@ public sealed class RocksDbStore : IReplicaStore
         ArgumentException.ThrowIfNullOrEmpty(path);
         ArgumentNullException.ThrowIfNull(limits);
         if (durability == Durability.Memory)
-            throw new ArgumentException($"Durability {durability} is that of {nameof(MemoryStore)}.", nameof(durability));
+            throw new ArgumentException($"Durability {durability} requires {nameof(MemoryStore)}.", nameof(durability));
 
         var flushes = durability == Durability.Fsync;
         var database = RocksDatabase.Open(path, chain, replica, flushes);

@@ -76,14 +76,14 @@ public static class SafetyRecordCodec
 
         var reader = new CanonicalReader(encoded.Span[..^Digest.Size]);
         if (!reader.HasTag(Tag))
-            throw Damaged(store, "it is something else");
+            throw Damaged(store, "it is not a safety record");
 
         var version = reader.Byte();
         if (version > Version)
         {
             throw new StoreException(
-                $"The safety record in {store} has version {version}, this program reads up to {Version}: "
-                + "start the newer program that wrote it.");
+                $"The safety record in {store} has version {version}, but this binary reads only versions up to {Version}: "
+                + "use the newer binary that wrote it.");
         }
 
         var owner = new ChainId(reader.Digest());

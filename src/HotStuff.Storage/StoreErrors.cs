@@ -8,9 +8,8 @@ internal static class StoreErrors
 {
     // Recovery makes wiping a store safe, for at most f replicas at once.
     public static StoreException Damaged(string what, string how, Exception? cause = null) => new(
-        $"{what} is damaged ({how}): check the disk, then remove the data directory, "
-        + "not those of more than f replicas at a time, and start again: "
-        + "the replica asks the others what it has signed, and fetches blocks and state from them.",
+        $"{what} is damaged ({how}): check the disk, then remove the data directory and start again: the replica asks the others what it "
+        + "has signed, and fetches blocks and state from them. Never do this on more than f replicas at a time.",
         cause!);
 
     public static StoreException LostWrites(string directory, ulong flushed, ulong found) =>
@@ -25,8 +24,9 @@ internal static class StoreErrors
 
     // A replica must never adopt another's safety record.
     public static StoreException WrongReplica(string what, ReplicaId owner, ReplicaId wanted) =>
-        new($"{what} belongs to replica {owner}, not to {wanted}: start with the key file of {owner}, or use another data directory; "
-            + "a replica with an empty one fetches all it needs.")
+        new(
+            $"{what} belongs to replica {owner}, not to {wanted}: start with the key file of {owner}, or use another data directory; "
+            + "a replica with an empty one fetches everything from the others.")
         {
             IsWrongDirectory = true,
         };
@@ -65,7 +65,7 @@ internal static class StoreErrors
         if (reason.Contains("Column families not opened", StringComparison.Ordinal)
             || reason.Contains("Not implemented", StringComparison.Ordinal))
         {
-            return NewerFormat(path, "parts that this program does not know", e);
+            return NewerFormat(path, "parts that this binary does not support", e);
         }
 
         if (reason.Contains("Corruption", StringComparison.Ordinal))
@@ -75,7 +75,7 @@ internal static class StoreErrors
     }
 
     public static StoreException NewerFormat(string path, string what, Exception? cause = null) =>
-        new($"The store in {path} has {what}: start the program that wrote it, or use another data directory.", cause!);
+        new($"The store in {path} has {what}: use the binary that wrote it, or use another data directory.", cause!);
 
     public static StoreException Unwritable(string path, Exception e) =>
         new($"The store in {path} cannot be written ({OneLine(e)}): free disk space or check the disk, then start again.", e);

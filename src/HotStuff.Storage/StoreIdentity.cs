@@ -35,12 +35,12 @@ internal static class StoreIdentity
 
         var version = new CanonicalReader(format).Int32();
         if (version is < FirstFormat or > FormatVersion)
-            throw StoreErrors.NewerFormat(database.Path, $"format {version}, this program knows formats up to {FormatVersion}");
+            throw StoreErrors.NewerFormat(database.Path, $"format {version}, but this binary supports only formats up to {FormatVersion}");
         // The log may be missing after manual removal or an upgrade from format 1.
         if (version == FormatVersion && !VoteLog.Exists(database.Path))
             VoteLog.Create(database.Path);
         if (database.Get(ChainKey, database.Meta) is not { Length: Digest.Size } owner)
-            throw database.Damaged("it does not say of which chain it is");
+            throw database.Damaged("its chain id is missing or malformed");
         if (new ChainId(new Digest(owner)) is var found && found != chain)
             throw StoreErrors.WrongChain($"The store in {database.Path}", found, chain);
     }

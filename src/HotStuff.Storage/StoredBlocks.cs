@@ -65,7 +65,7 @@ internal sealed class StoredBlocks
             // The block may have been pruned meanwhile.
             return height < OldestHeight
                 ? null
-                : throw _database.Damaged($"it does not say what is committed at {height}");
+                : throw _database.Damaged($"it has no entry for the committed block at {height}");
         }
 
         return _recent.Find(id) ?? _table.Find(height, id) ?? (height < OldestHeight ? null : throw _table.Missing(height, id));
@@ -203,7 +203,7 @@ internal sealed class BlockTable(RocksDatabase database, BlockFiles files, Chain
         // The block may have been pruned meanwhile, and its file reused.
         if (ReadHeight(key[RocksKeys.HeightSize..]) is null)
             return null;
-        var how = BlockFiles.IsPlace(value) ? $"the file {BlockFiles.NameOf(value)} does not have it"
+        var how = BlockFiles.IsPlace(value) ? $"it is not in the file {BlockFiles.NameOf(value)}"
             : block is null ? "it is malformed" : "it is another block";
         throw StoreErrors.Damaged($"Block {id} {height} in {database.Path}", how);
     }

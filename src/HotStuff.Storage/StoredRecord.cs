@@ -36,10 +36,10 @@ internal sealed class StoredRecord
         if (_noted > _generation)
         {
             throw new StoreException(
-                $"The store in {database.Path} has lost safety records: it is at record {_generation}, and record {_noted} was written. "
-                + "It was put back from an older copy, or the power failed where durability is Os. "
-                + $"If that is so for not more than f replicas at a time, remove {_file} and start again: "
-                + "the replica asks the others what it has signed.");
+                $"The store in {database.Path} has lost safety records: it is at record {_generation}, but record {_noted} was written. "
+                + "It was restored from an older copy, or the power failed with durability Os. "
+                + "If at most f replicas are affected at a time, "
+                + $"remove {_file} and start again: the replica asks the others what it has signed.");
         }
 
         NoteGeneration();
@@ -112,6 +112,6 @@ internal sealed class StoredRecord
     {
         null => 0,
         { Length: sizeof(long) } stored => new CanonicalReader(stored).Int64(),
-        _ => throw _database.Damaged("it does not say how many records were written"),
+        _ => throw _database.Damaged("its count of written records is invalid"),
     };
 }

@@ -81,7 +81,7 @@ internal sealed class VoteLog : IDisposable
         var isTagged = reader.HasTag(Tag);
         var salt = reader.Take(SaltBytes).ToArray();
         if (!isTagged || pages.Length != Pages * Page)
-            throw StoreErrors.Damaged($"The store in {directory}", $"its file {FileName} is something else");
+            throw StoreErrors.Damaged($"The store in {directory}", $"its file {FileName} is not a vote log");
 
         var entries = new List<LoggedBatches.Entry>();
         for (var page = 1; page < Pages;)

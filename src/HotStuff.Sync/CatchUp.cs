@@ -111,7 +111,7 @@ internal sealed class CatchUp : IDisposable
                 return null;
             case Progress.Failed when descent.IsTooLong:
                 _effects.Add(new SyncEffect.Log(
-                    $"more than {_setup.MaxBlocks} blocks are missing: hotstuff.sync.max-blocks does not allow to fetch so many",
+                    $"more than {_setup.MaxBlocks} blocks are missing, which exceeds hotstuff.sync.max-blocks",
                     IsWarning: true));
                 return null;
             case Progress.Failed:

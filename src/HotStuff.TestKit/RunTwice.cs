@@ -42,11 +42,11 @@ public sealed class RunTwice(Func<IStateMachine> create) : IStateMachine, IExpla
         var (wrote, copyWrote) = (own?.Take(showsOwn), other?.Take(showsOwn));
         own?.Detach();
         if (!first.WrittenSpan.SequenceEqual(second.WrittenSpan))
-            throw Differs(command, $"it answers {Result(command, first.WrittenSpan)}, and then {Result(command, second.WrittenSpan)}");
+            throw Differs(command, $"it returned {Result(command, first.WrittenSpan)}, and then {Result(command, second.WrittenSpan)}");
         if (wrote != copyWrote)
-            throw Differs(command, $"it writes {wrote?.Shown}, and then {copyWrote?.Shown}");
+            throw Differs(command, $"it wrote {wrote?.Shown}, and then {copyWrote?.Shown}");
         if (wrote is null && !SnapshotOf(_machine).SequenceEqual(SnapshotOf(copy)))
-            throw Differs(command, "it leaves different snapshots");
+            throw Differs(command, "the two runs produced different snapshots");
         result.Write(first.WrittenSpan);
     }
 
@@ -59,7 +59,7 @@ public sealed class RunTwice(Func<IStateMachine> create) : IStateMachine, IExpla
         LetClocksMove();
         copy.Query(query, second);
         if (!first.WrittenSpan.SequenceEqual(second.WrittenSpan))
-            throw Differs(query, $"it answers {Explanations.Of(first.WrittenSpan)}, and then {Explanations.Of(second.WrittenSpan)}");
+            throw Differs(query, $"it returned {Explanations.Of(first.WrittenSpan)}, and then {Explanations.Of(second.WrittenSpan)}");
         result.Write(first.WrittenSpan);
     }
 

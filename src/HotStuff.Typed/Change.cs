@@ -55,7 +55,7 @@ public sealed class Change
 public sealed class ChangesGoneException : HotStuffException
 {
     internal ChangesGoneException(string wanted)
-        : base($"the replicas no longer keep the changes {wanted}: read the state with ReadWithNumberAsync, and go on after its number")
+        : base($"the replicas no longer keep the changes {wanted}: read the state with ReadWithNumberAsync, and continue after its number")
     {
     }
 }

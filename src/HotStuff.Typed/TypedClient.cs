@@ -40,7 +40,7 @@ public sealed class TypedClient
         get;
         init => field = value > TimeSpan.Zero && value <= TimeSpan.FromHours(1)
             ? value
-            : throw new ArgumentOutOfRangeException(nameof(value), value, "Allowed is more than nothing, and an hour at most.");
+            : throw new ArgumentOutOfRangeException(nameof(value), value, "The value must be positive and at most one hour.");
     } = TimeSpan.FromSeconds(30);
 
     /// <summary>Submits a command, and retries until there is a response. The command runs at most once.</summary>
@@ -149,14 +149,14 @@ public sealed class TypedClient
     private static RefusedException TooLate(string name, bool isNamed) => new(
         RefusalKind.TooLate,
         nameof(RefusalKind.TooLate),
-        $"{name} came after its deadline and did not run: the replicas were away, or this clock is behind"
+        $"{name} arrived after its deadline and did not run: the replicas were unavailable, or this machine's clock is behind"
         + (isNamed ? "; another call with its identifier may still run" : ""))
     {
         OtherCallMayRun = isNamed,
     };
 
     private static HotStuffClientException NotTyped() =>
-        new(ClientFailure.WrongChain, "the replicas' answer is not one of a TypedStateMachine; do they run another state machine?")
+        new(ClientFailure.WrongChain, "the replicas' response is not from a TypedStateMachine; do they run another state machine?")
         {
             MayHaveRun = true,
         };
@@ -214,7 +214,8 @@ public sealed class TypedClient
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
-                failure = new(ClientFailure.TimedOut, $"no f+1 replicas answered within {Patience.TotalSeconds:0.#} s; it may have run");
+                failure = new(
+                    ClientFailure.TimedOut, $"fewer than f+1 replicas responded within {Patience.TotalSeconds:0.#} s; it may have run");
             }
 
             mayHaveRun |= failure.MayHaveRun || MayHaveRunInEarlierCall(bytes);
@@ -248,8 +249,8 @@ public sealed class TypedClient
             AnswerKind.Refused => new RefusedException(RefusalKind.Refused, text, $"{name} was refused: {text}"),
             AnswerKind.NotUnderstood => Refusal(
                 RefusalKind.NotUnderstood,
-                $"the rules in force do not understand this {name}: a value is null or unknown, a version with [Since] has not begun, "
-                + "or the state machine has no method for it"),
+                $"the active rules do not understand this {name}: "
+                + "a value is null or unknown, the version in its [Since] is not active yet, or the state machine has no method for it"),
             AnswerKind.Failed => (_client as InMemoryClient)?.LastFailure is { } cause
                 ? Refusal(RefusalKind.Failed, $"{name} failed: {cause.Message}", cause)
                 : Refusal(RefusalKind.Failed, $"{name} failed and changed nothing: the replicas' logs have the exception"),

@@ -49,7 +49,7 @@ internal sealed class HttpConnections(TimeProvider time)
             if (counts && Interlocked.Increment(ref _busy) > Most)
             {
                 context.Response.Headers.RetryAfter = "1";
-                var problem = Problems.Of(StatusCodes.Status503ServiceUnavailable, $"{Most} requests are under way, as many as may");
+                var problem = Problems.Of(StatusCodes.Status503ServiceUnavailable, $"too many concurrent requests (limit {Most})");
                 await problem.ExecuteAsync(context);
                 return;
             }
@@ -81,6 +81,6 @@ internal sealed class HttpConnections(TimeProvider time)
             _isBusy = false;
         }
 
-        public void Abort() => context.Abort(new ConnectionAbortedException("it made room for another connection"));
+        public void Abort() => context.Abort(new ConnectionAbortedException("closed to make room for another connection"));
     }
 }

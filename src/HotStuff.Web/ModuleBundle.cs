@@ -26,7 +26,7 @@ public static partial class ModuleBundle
         if (done.Contains(file))
             return;
         if (!begun.Add(file))
-            throw new InvalidOperationException($"{file} imports itself, directly or by others");
+            throw new InvalidOperationException($"{file} imports itself, directly or indirectly");
         var text = read(file);
         foreach (Match import in Import().Matches(text))
             Append(script, import.Groups["file"].Value, read, done, begun);
@@ -35,7 +35,7 @@ public static partial class ModuleBundle
             Import().Replace(text, import => $"const {{{import.Groups["names"].Value}}} = {NameOf(import.Groups["file"].Value)};"),
             export => export.Value["export ".Length..]);
         if (Unknown().Match(body) is { Success: true } unknown)
-            throw new InvalidOperationException($"{file} has what cannot be joined: {unknown.Value}");
+            throw new InvalidOperationException($"{file} has syntax that cannot be bundled: {unknown.Value}");
         script.Append("const ").Append(NameOf(file)).Append(" = (() => {\n").Append(body)
             .Append("return { ").AppendJoin(", ", exports).Append(" };\n})();\n\n");
         done.Add(file);

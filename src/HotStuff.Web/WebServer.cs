@@ -225,7 +225,7 @@ public sealed class WebServer : IAsyncDisposable
         {
             Type = SecuritySchemeType.Http,
             Scheme = "bearer",
-            Description = "The token of hotstuff.http.token-file. Callers from the node's own machine need none, nor does health.",
+            Description = "The token in hotstuff.http.token-file. Not needed for local callers or health checks.",
         };
         document.Security = [new OpenApiSecurityRequirement { [new OpenApiSecuritySchemeReference(Token, document)] = [] }, []];
     }

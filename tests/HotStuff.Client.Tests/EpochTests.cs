@@ -137,7 +137,7 @@ public abstract class EpochTests(bool isSigned)
         await using var other = await FakeCluster.StartAsync("other", isSigned: isSigned);
         var problem = await Assert.ThrowsAsync<ConfigurationProblemException>(
             () => other.ConnectAsync(options => options with { EpochFile = file }));
-        Assert.Contains("it is for the chain", problem.Message, StringComparison.Ordinal);
+        Assert.Contains("the file is for chain", problem.Message, StringComparison.Ordinal);
         File.Delete(file);
     }
 

@@ -87,14 +87,14 @@ public sealed class ReceiptTests
         var json = (await client.SubmitWithReceiptAsync(Command).Soon()).Receipt.ToJson();
 
         Assert.Equal(1, Receipt.Read(json).Verify(cluster.Genesis, out _)?.Epoch.Number);
-        Refused(cluster.Genesis, Changed(json, file => file["handovers"]!.AsArray().Clear()), "the ends of 0 epochs");
+        Refused(cluster.Genesis, Changed(json, file => file["handovers"]!.AsArray().Clear()), "contains 0 end-of-epoch certificates");
         Refused(cluster.Genesis, Changed(json, file => (file["epoch"], file["handovers"]) = (0, new JsonArray())), "did not sign this");
 
         // The handover is signed by the replicas of another chain, and for that chain.
         await using var liars = await FakeCluster.StartAsync(isSigned: true);
         var forged = (await liars.NextAsync(EpochChain.Of(liars.Genesis), [0, 1, 2, 3])).Since(Epoch.Genesis).Single();
         var forgery = Changed(json, file => file["handovers"] = new JsonArray(Convert.ToHexStringLower(HandoverCodec.Encode(forged))));
-        Refused(cluster.Genesis, forgery, "no quorum of epoch 0 signed");
+        Refused(cluster.Genesis, forgery, "the end of epoch 0 is not signed by a quorum");
     }
 
     [Fact]
@@ -133,7 +133,7 @@ public sealed class ReceiptTests
         var json = proven.Receipt.ToJson();
         var silent = cluster.Genesis.Committee.Members.Except(proven.Signers).First();
 
-        Refused(other.Genesis, json, "it is of the chain");
+        Refused(other.Genesis, json, "it belongs to chain");
         Refused(cluster.Genesis, Changed(json, file => file["command"] = Hex("put a 2")), "did not sign this");
         Refused(cluster.Genesis, Changed(json, file => file["result"] = Hex("put a 2")), "did not sign this");
         Refused(cluster.Genesis, Changed(json, file => file["height"] = 8), "did not sign this");
@@ -143,8 +143,8 @@ public sealed class ReceiptTests
         Refused(cluster.Genesis, Changed(json, file => SignatureOf(file, 0)["before"] = new JsonArray(digest)), "did not sign this");
         Refused(cluster.Genesis, Changed(json, file => SignatureOf(file, 0)["signature"] = new string('0', 128)), "did not sign this");
         Refused(cluster.Genesis, Changed(json, file => file["signatures"]!.AsArray().RemoveAt(1)), "1 replicas signed; 2 are needed");
-        Refused(cluster.Genesis, Changed(json, file => file["signatures"]![1] = SignatureOf(file, 0).DeepClone()), "is there twice");
-        Refused(cluster.Genesis, Changed(json, file => SignatureOf(file, 1)["replica"] = 4), "r4 is no validator of epoch 0");
+        Refused(cluster.Genesis, Changed(json, file => file["signatures"]![1] = SignatureOf(file, 0).DeepClone()), "appears twice");
+        Refused(cluster.Genesis, Changed(json, file => SignatureOf(file, 1)["replica"] = 4), "r4 is not a validator of epoch 0");
         Refused(cluster.Genesis, Changed(json, file => SignatureOf(file, 1)["replica"] = silent.Index), $"{silent} did not sign this");
 
         // The same replicas belong to epoch 1, and signed nothing there.

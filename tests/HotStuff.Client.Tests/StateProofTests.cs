@@ -70,8 +70,8 @@ public abstract class StateProofTests(bool isSigned)
         await using var client = await cluster.ConnectToAllAsync();
         var json = (await client.ReadWithProofAsync(Bytes("f")).Soon()).Proof.ToJson();
 
-        Refused(KeyGenerator.Generate("other", 4, isSigned).Genesis, json, "it is of the chain");
-        Refused(cluster.Genesis, Changed(json, file => file["key"] = Hex("h")), "the entry is another key's");
+        Refused(KeyGenerator.Generate("other", 4, isSigned).Genesis, json, "it belongs to chain");
+        Refused(cluster.Genesis, Changed(json, file => file["key"] = Hex("h")), "the entry belongs to a different key");
         var renamed = Changed(json, file => (file["key"], EntryOf(file, 0)["key"]) = (Hex("h"), Hex("h")));
         Refused(cluster.Genesis, renamed, "did not sign this");
         Refused(cluster.Genesis, Changed(json, file => file["entries"]![0]!["value"] = Hex("4")), "did not sign this");
@@ -82,8 +82,8 @@ public abstract class StateProofTests(bool isSigned)
         Refused(cluster.Genesis, Changed(json, file => file["block"] = new string('1', 64)), "did not sign this");
         Refused(cluster.Genesis, Changed(json, file => file["count"] = 6), "did not sign this");
         Refused(cluster.Genesis, Changed(json, file => file["signatures"]!.AsArray().RemoveAt(0)), "1 replicas signed; 2 are needed");
-        Refused(cluster.Genesis, Changed(json, file => file["signatures"]![1] = file["signatures"]![0]!.DeepClone()), "is there twice");
-        Refused(cluster.Genesis, Changed(json, file => file["signatures"]![1]!["replica"] = 5), "r5 is no validator of epoch 0");
+        Refused(cluster.Genesis, Changed(json, file => file["signatures"]![1] = file["signatures"]![0]!.DeepClone()), "appears twice");
+        Refused(cluster.Genesis, Changed(json, file => file["signatures"]![1]!["replica"] = 5), "r5 is not a validator of epoch 0");
     }
 
     [Fact]
@@ -96,14 +96,14 @@ public abstract class StateProofTests(bool isSigned)
         var last = EntryOf(JsonNode.Parse((await client.ReadWithProofAsync(Bytes("k")).Soon()).Proof.ToJson())!, 0);
 
         // The entries are genuine and signed by all, but they do not prove that key f has no value.
-        Refused(cluster.Genesis, Changed(between, file => file["key"] = Hex("f")), "not those beside it");
-        Refused(cluster.Genesis, Changed(between, file => file["key"] = Hex("d")), "not those beside it");
+        Refused(cluster.Genesis, Changed(between, file => file["key"] = Hex("f")), "not its neighbours");
+        Refused(cluster.Genesis, Changed(between, file => file["key"] = Hex("d")), "not its neighbours");
         var apart = Changed(between, file => (file["key"], file["entries"]![1]) = (Hex("h"), last.DeepClone()));
-        Refused(cluster.Genesis, apart, "not those beside it");
-        Refused(cluster.Genesis, Changed(between, file => file["entries"]!.AsArray().RemoveAt(0)), "not those beside it");
-        Refused(cluster.Genesis, Changed(between, file => file["entries"]!.AsArray().RemoveAt(1)), "not those beside it");
-        Refused(cluster.Genesis, Changed(between, file => file["entries"]!.AsArray().Clear()), "not those beside it");
-        Refused(cluster.Genesis, Changed(first, file => file["key"] = Hex("c")), "not those beside it");
+        Refused(cluster.Genesis, apart, "not its neighbours");
+        Refused(cluster.Genesis, Changed(between, file => file["entries"]!.AsArray().RemoveAt(0)), "not its neighbours");
+        Refused(cluster.Genesis, Changed(between, file => file["entries"]!.AsArray().RemoveAt(1)), "not its neighbours");
+        Refused(cluster.Genesis, Changed(between, file => file["entries"]!.AsArray().Clear()), "not its neighbours");
+        Refused(cluster.Genesis, Changed(first, file => file["key"] = Hex("c")), "not its neighbours");
         Refused(cluster.Genesis, Changed(first, file => (file["count"], file["entries"]) = (0, new JsonArray())), "did not sign this");
     }
 
@@ -178,7 +178,7 @@ public abstract class StateProofTests(bool isSigned)
 
     [Theory]
     [InlineData(1, ClientFailure.NoCheckpoint, "no checkpoint yet")]
-    [InlineData(2, ClientFailure.NoProof, "does not say which entries")]
+    [InlineData(2, ClientFailure.NoProof, "does not support proofs of values")]
     public async Task A_proof_request_fails_at_once_if_a_quorum_cannot_serve_it(int lack, ClientFailure reason, string expected)
     {
         await using var cluster = await StartAsync(Entries);

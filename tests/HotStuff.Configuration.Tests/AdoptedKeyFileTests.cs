@@ -99,7 +99,7 @@ public sealed class AdoptedKeyFileTests : IDisposable
         Assert.NotNull(Find(_renewed, last: 0));
 
         Assert.Equal("keys of another chain", File.ReadAllText(Retired));
-        AssertLeft($"{Retired} exists, and has other keys");
+        AssertLeft($"{Retired} exists and contains different keys");
     }
 
     [Fact]

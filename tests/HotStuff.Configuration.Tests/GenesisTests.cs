@@ -59,10 +59,10 @@ public sealed class GenesisTests : IDisposable
     }
 
     [Theory]
-    [InlineData("http://a.example", "which is the address of a page or service")]
+    [InlineData("http://a.example", "which is a URL")]
     [InlineData("a.example:5053", "which has a port")]
-    [InlineData("10.0.0.300", "which is no IPv4 address")]
-    [InlineData("fe80::x", "which is no IPv6 address")]
+    [InlineData("10.0.0.300", "which is not a valid IPv4 address")]
+    [InlineData("fe80::x", "which is not a valid IPv6 address")]
     public void A_host_that_cannot_be_one_is_refused_with_the_reason(string host, string problem)
     {
         var refused = Assert.Throws<ConfigurationProblemException>(() => AddressAt(host));
@@ -224,7 +224,7 @@ public sealed class GenesisTests : IDisposable
     [InlineData("validators.1.host", "\"a b\"", "validators[1].host is \"a b\"; allowed: a host name or an IP address")]
     [InlineData("validators.1.clientPort", "0", "validators[1].clientPort is 0; allowed: 1 to 65535")]
     [InlineData("validators.1.clientPort", "65536", "validators[1].clientPort is 65536; allowed: 1 to 65535")]
-    [InlineData("validators.1.opsPort", "4053", "validators[1].opsPort is 127.0.0.1:4053; allowed: another one, because this is validators[0].opsPort already")]
+    [InlineData("validators.1.opsPort", "4053", "validators[1].opsPort is 127.0.0.1:4053; allowed: a unique value, and this one is already used by validators[0].opsPort")]
     [InlineData("validators.1.name", "\"x\"", "validators[1].name is not a known key; allowed: ")]
     public void A_malformed_genesis_is_one_line_that_says_what_is_wrong(string key, string? value, string expected)
     {
@@ -263,7 +263,7 @@ public sealed class GenesisTests : IDisposable
 
     [Fact]
     public void A_genesis_file_over_one_mebibyte_is_refused() => Assert.Equal(
-        $"{FilePath}: the file is longer than 1048576 bytes; allowed: at most that", ProblemWith(Saved() + new string(' ', Genesis.MaxFileBytes)));
+        $"{FilePath}: the file is longer than the limit of 1048576 bytes", ProblemWith(Saved() + new string(' ', Genesis.MaxFileBytes)));
 
     [Fact]
     public void A_file_that_cannot_be_read_or_written_is_one_line()

@@ -118,7 +118,7 @@ public sealed class KeyLockTests(ITestOutputHelper output) : IDisposable
     private static void AssertRefused(string key)
     {
         var message = Assert.Throws<ConfigurationProblemException>(() => KeyLock.Acquire(key)).Message;
-        Assert.StartsWith($"{key}: another process on this machine runs with this key", message, StringComparison.Ordinal);
+        Assert.StartsWith($"{key}: another process on this machine uses this key", message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', message);
     }
 

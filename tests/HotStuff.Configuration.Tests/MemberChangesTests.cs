@@ -27,7 +27,7 @@ public sealed class MemberChangesTests
 
         Assert.Equal(
             "r4: on 127.0.0.1 with the ports 20104 (replicas), 20204 (clients), 20004 (management cluster), 20304 (HTTP) and "
-            + "20404 (operator commands); --base-port gives it others",
+            + "20404 (operator commands); --base-port changes them",
             Assert.Single(drafted.Addresses(drafted.Keys!.Validators)));
         Assert.Equal(30_104, new MemberChanges { Added = 1, BasePort = 30_000 }.Make(present).Keys!.Validators[^1].Address.Ports.Consensus);
     }
@@ -53,7 +53,7 @@ public sealed class MemberChangesTests
     }
 
     [Theory]
-    [InlineData(null, "replica-4.key", "delete it if its epoch was never submitted, or another one began in its place")]
+    [InlineData(null, "replica-4.key", "delete it if its epoch was never submitted, or a different epoch began instead")]
     [InlineData("2", "replica-2.key.next", RenewedKeyFile.WhatToDo)]
     public void Keys_of_a_draft_that_was_given_up_are_named_and_nothing_is_written(string? rotated, string keyFile, string whatToDo)
     {

@@ -16,13 +16,13 @@ public sealed class NextEpochTests
     public void A_configuration_follows_when_a_quorum_of_old_and_of_new_validators_has_approved()
     {
         var next = Replace(3);
-        Assert.Equal("0 of 3 approvals with keys of epoch 0 are there; missing: r0, r1, r2, r3", next.Problem(Current));
+        Assert.Equal("0 of 3 required approvals with keys of epoch 0; missing: r0, r1, r2, r3", next.Problem(Current));
 
         next = Approve(next, 0, 1, 2);
         Assert.Null(next.Problem(Current));
 
         next = Approve(Replace(3), 0, 1, 3);
-        Assert.Equal("2 of 3 approvals with keys of epoch 1 are there; missing: r2, r4 (new)", next.Problem(Current));
+        Assert.Equal("2 of 3 required approvals with keys of epoch 1; missing: r2, r4 (new)", next.Problem(Current));
         Assert.Null(next.Approve(SignerOf(4)).Problem(Current));
     }
 
@@ -40,7 +40,7 @@ public sealed class NextEpochTests
         Assert.Null(draft.Approve(renewed.CreateSigner()).Merge(Approve(draft, 0, 1, 2)).Problem(Current));
         Assert.Null(NextEpoch.TryRead(next.ToChange(Current.Limits))!.Problem(Current));
         Assert.Equal([new(0), new(1), new(2)], next.Approvers);
-        const string Missing = "2 of 3 approvals with keys of epoch 1 are there; missing: r2 (with its other key), r3";
+        const string Missing = "2 of 3 required approvals with keys of epoch 1; missing: r2 (with its other key), r3";
         Assert.Equal(Missing, Approve(draft, 0, 1, 2).Problem(Current));
         Assert.Equal(Missing, Approve(draft, 0, 1, 2).MissingOfItsOwn);
         Assert.Null(next.MissingOfItsOwn);
@@ -163,7 +163,7 @@ public sealed class NextEpochTests
         var second = Replace(3).Configuration;
         var again = new NextEpoch(
             EpochConfiguration.Create("test", second.Terms with { Epoch = new Epoch(2), Validators = [.. First.Genesis.Validators] }), []);
-        Assert.Equal("another replica had the number of r3 before; the next free one is 5", again.Problem(second));
+        Assert.Equal("the number of r3 was already used by another replica; the next free one is 5", again.Problem(second));
     }
 
     [Fact]
@@ -173,7 +173,7 @@ public sealed class NextEpochTests
 
         // Five replicas are a quorum of both seven and six.
         var message = Assert.Throws<ConfigurationProblemException>(() => NextEpoch.Draft(seven, seven.Validators[..6])).Message;
-        Assert.StartsWith("the next epoch: its replicas are others and its group key is not", message, StringComparison.Ordinal);
+        Assert.StartsWith("the next epoch: the members changed but the group key did not", message, StringComparison.Ordinal);
         var members = MemberKeys.Make(seven, seven.Validators[..6], []);
         Assert.Equal(6, NextEpoch.Draft(seven, members.Validators, commitments: members.Commitments).Configuration.Committee.Size);
     }
@@ -205,7 +205,7 @@ public sealed class NextEpochTests
         foreach (var key in keys)
             next = next.Approve(key.CreateSigner());
 
-        Assert.StartsWith("a change of the epoch has ", next.Problem(current), StringComparison.Ordinal);
+        Assert.StartsWith("an epoch change has ", next.Problem(current), StringComparison.Ordinal);
         Assert.NotEmpty(next.ToChange(genesis.Limits).Encoded.ToArray());
     }
 

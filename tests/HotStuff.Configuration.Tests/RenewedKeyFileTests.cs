@@ -43,7 +43,7 @@ public sealed class RenewedKeyFileTests : IDisposable
     public void A_replica_without_its_share_of_the_next_epoch_cannot_approve_it()
     {
         Refused(
-            $"r1 has a new share key in epoch 1, which is neither in {KeyFile}.next nor in {ShareFile}; who made the keys has the file");
+            $"r1 has a new share key in epoch 1, which is neither in {KeyFile}.next nor in {ShareFile}; get the file from the operator who generated the keys");
 
         (_members.Shares[0] with { Replica = new ReplicaId(1) }).Save(ShareFile);
         Refused($"{ShareFile}: the share key is not that of r1 in epoch 1");

@@ -75,13 +75,13 @@ public sealed class ReplicaKeyFileTests : IDisposable
     [InlineData("replica", "4", "replica is 4; allowed: 0 to 3")]
     [InlineData("replica", "-1", "replica is -1; allowed: 0 to 3")]
     [InlineData("replica", "1",
-        "identitySecret is another key's; allowed: the secret of validators[1].identityKey of the genesis file; "
+        "identitySecret is the secret of a different key; allowed: the secret of validators[1].identityKey of the genesis file; "
         + ReplicaKeyFile.IfRenewed)]
     [InlineData("identitySecret", null, "identitySecret is missing")]
     [InlineData("identitySecret", "\"c0ffee\"", "identitySecret is something else; allowed: 64 hexadecimal digits")]
     [InlineData("shareSecret", "7", "shareSecret is something else; allowed: 64 hexadecimal digits")]
     [InlineData("shareSecret", "\"0000000000000000000000000000000000000000000000000000000000c0ffee\"",
-        "shareSecret is another key's; allowed: the secret of validators[2].shareKey of the genesis file; "
+        "shareSecret is the secret of a different key; allowed: the secret of validators[2].shareKey of the genesis file; "
         + ReplicaKeyFile.IfRenewed)]
     [InlineData("comment", "\"c0ffee\"", "comment is not a known key; allowed: version, chainId, replica, identitySecret, shareSecret")]
     public void A_malformed_key_file_is_one_line_without_the_secret(string key, string? value, string expected)

@@ -60,6 +60,6 @@ public sealed class ArgumentFileTests : IDisposable
 
     [Fact]
     public async Task An_option_after_a_double_dash_is_reported_as_a_surplus_value() => Assert.Equal(
-        "hotstuff: '--dir' is one value too many for 'put': behind -- everything is a value, so write options before it",
+        "hotstuff: '--dir' is one argument too many for 'put': everything after -- is an argument, so put options before it",
         (await HotStuffProcess.RunAsync("kv", "put", "owner", "--", "--alice", "--dir", "local")).FailedWith(2));
 }

@@ -68,7 +68,7 @@ public sealed class DistributedKeygenTests : IDisposable
         Assert.Equal("hotstuff: keygen: chain is other; allowed: hotstuff, as in this operator's own enrolment", (await RunAsync(1, "--chain", "other")).FailedWith(2));
 
         File.Delete(state);
-        Assert.Contains("another operator's", (await RunAsync(1, "--replicas", "2")).FailedWith(2), StringComparison.Ordinal);
+        Assert.Contains("another operator has enrolled", (await RunAsync(1, "--replicas", "2")).FailedWith(2), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -87,13 +87,13 @@ public sealed class DistributedKeygenTests : IDisposable
     [InlineData("--replica is missing; --distributed needs the index of this operator's replica", "--distributed", "--exchange", "x")]
     [InlineData("--exchange is missing; --distributed needs the directory of the operators' messages", "--distributed", "--replica", "0")]
     [InlineData("--replica is '4'; allowed is a whole number from 0 to 3", "--distributed", "--replica", "4", "--exchange", "x", "--out", "y")]
-    [InlineData("--exchange and --out are both 'x'; secrets do not belong where messages are exchanged", "--distributed", "--replica", "0", "--exchange", "x", "--out", "x")]
-    [InlineData("--signatures is 'ed25519'; allowed with --distributed is bls, whose keys need a dealer otherwise", "--distributed", "--signatures", "ed25519")]
-    [InlineData("--force cannot be combined with --distributed; begin again with a new --exchange and --out", "--distributed", "--force")]
+    [InlineData("--exchange and --out are both 'x'; use different directories, so that secrets are not shared with the other operators", "--distributed", "--replica", "0", "--exchange", "x", "--out", "x")]
+    [InlineData("--signatures is 'ed25519'; --distributed supports only bls, the scheme whose keys would otherwise need a trusted dealer", "--distributed", "--signatures", "ed25519")]
+    [InlineData("--force cannot be combined with --distributed; start over with a new --exchange and --out", "--distributed", "--force")]
     [InlineData("--without is 'r3'; allowed are indices of replicas, separated by commas", "--distributed", "--replica", "0", "--exchange", "x", "--out", "y", "--without", "r3")]
     [InlineData(
         "--protocol fast cannot be combined with --distributed: "
-        + "the ceremony makes keys for the signatures bls, and this protocol needs others",
+        + "the ceremony generates keys for bls signatures, which this protocol does not support",
         "--distributed", "--protocol", "fast")]
     [InlineData("--without is only for keygen --distributed", "--without", "1")]
     public async Task Bad_usage_is_one_line(string line, params string[] arguments) =>

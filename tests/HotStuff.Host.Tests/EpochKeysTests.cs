@@ -43,12 +43,12 @@ public sealed class EpochKeysTests : IAsyncLifetime
     [Fact]
     public async Task Invalid_options_fail_with_one_line()
     {
-        Fails("--key is missing; r1 stays, and its new key file goes beside the present one", await KeygenAsync(1, "--replica", "1"));
+        Fails("--key is missing; r1 stays in the next epoch, and its new key file is written next to the current one", await KeygenAsync(1, "--replica", "1"));
         Fails("--key is missing; --epoch needs the key file of a replica that stays, or --replica with", await KeygenAsync(1));
         Fails($"--replica is '2'; allowed with {Key(1)} is 1, or no --replica", await RunAsync(1, "--replica", "2"));
-        Fails($"--hosts cannot be combined with --epoch: {Plan(1)} says what is to hold", await RunAsync(1, "--hosts", "a"));
-        Fails("r3 is no validator of epoch 1; allowed: r0, r1, r2, r4", await KeygenAsync(1, "--replica", "3"));
-        Fails("the share keys are not made yet", await ApproveAsync(1, Key(1)));
+        Fails($"--hosts cannot be combined with --epoch: {Plan(1)} already defines the epoch", await RunAsync(1, "--hosts", "a"));
+        Fails("r3 is not a validator of epoch 1; allowed: r0, r1, r2, r4", await KeygenAsync(1, "--replica", "3"));
+        Fails("the share keys have not been generated yet", await ApproveAsync(1, Key(1)));
         File.Copy(Key(1), $"{Key(1)}.next");
         Fails(RenewedKeyFile.WhatToDo, await RunAsync(1));
     }

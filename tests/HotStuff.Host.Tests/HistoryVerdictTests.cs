@@ -14,7 +14,7 @@ public sealed class HistoryVerdictTests
 
         Assert.True(verdict.IsLinearizable);
         Assert.Empty(verdict.Lines());
-        Assert.StartsWith("2 commands on 1 keys judged in ", verdict.Summary, StringComparison.Ordinal);
+        Assert.StartsWith("2 commands on 1 keys checked in ", verdict.Summary, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class HistoryVerdictTests
         [
             "The history is not linearizable. The last commands before it went wrong:",
             $"         0.000 ..        1.000 ms  {client}  visits: increment by 1 -> Value 1",
-            "then the value could be: 1; under way were:",
+            "possible values at that point: 1; in flight were:",
             $"         2.500 ..        3.500 ms  {client}  visits: increment by 1 -> Value 2",
             "and no order of these explains:",
             $"         2.000 ..        3.000 ms  {client}  visits: increment by 1 -> Value 1",

@@ -74,8 +74,8 @@ public sealed class KeygenTests
     }
 
     [Theory]
-    [InlineData("http://localhost", "http://localhost', which is the address of a page or service")]
-    [InlineData("10.0.0.300", "10.0.0.300', which is no IPv4 address")]
+    [InlineData("http://localhost", "http://localhost', which is a URL")]
+    [InlineData("10.0.0.300", "10.0.0.300', which is not a valid IPv4 address")]
     [InlineData("a:5053", "a:5053', which has a port")]
     public async Task A_host_that_cannot_be_one_is_named(string host, string problem)
     {

@@ -150,7 +150,7 @@ public sealed class ProvisionTests : IDisposable
 
         var again = await InProcess.RunAsync("provision", "--hosts", Hosts, "--out", Out);
 
-        Assert.Equal($"hotstuff: {Out} exists, and nothing in it is changed; --out DIR writes elsewhere", again.FailedWith(2));
+        Assert.Equal($"hotstuff: {Out} exists and was not changed; --out DIR writes elsewhere", again.FailedWith(2));
         Assert.Equal(first, await File.ReadAllTextAsync(genesis));
     }
 
@@ -198,7 +198,7 @@ public sealed class ProvisionTests : IDisposable
     [InlineData("--hosts has '0.0.0.0'", "--hosts", "0.0.0.0,b,c,d")]
     [InlineData("--hosts has 'localhost'", "--hosts", "localhost,b,c,d")]
     [InlineData("--hosts has 'operator'", "--hosts", "a,b,c,operator")]
-    [InlineData("--hosts has '10.0.0.300', which is no IPv4 address", "--hosts", "a,10.0.0.300")]
+    [InlineData("--hosts has '10.0.0.300', which is not a valid IPv4 address", "--hosts", "a,10.0.0.300")]
     [InlineData("--hosts has 'b.example'; allowed with --kubernetes", "--hosts", "a,b.example", "--kubernetes")]
     [InlineData("--hosts names 2 hosts; allowed are 4", "--hosts", "a,b", "--protocol", "fast")]
     [InlineData("--open", "--hosts", "a", "--open", "--authorities", "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a")]
@@ -211,7 +211,7 @@ public sealed class ProvisionTests : IDisposable
     }
 
     [Theory]
-    [InlineData("--out names no new folder", "provision", "--hosts", "a,b,c,d")]
+    [InlineData("--out must name a new directory", "provision", "--hosts", "a,b,c,d")]
     [InlineData("a path is empty", "keygen")]
     public async Task An_empty_folder_name_is_refused_in_one_line(string problem, params string[] arguments) =>
         Assert.Contains(problem, (await InProcess.RunAsync([.. arguments, "--out", ""])).FailedWith(2), StringComparison.Ordinal);

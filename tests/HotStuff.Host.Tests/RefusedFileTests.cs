@@ -45,7 +45,7 @@ public sealed class RefusedFileTests : IDisposable
     /// <summary>Two-byte characters count twice.</summary>
     [Fact]
     public async Task A_path_that_is_too_long_for_a_local_socket_is_refused() => Assert.Contains(
-        "whose path has more than the 10",
+        "whose path exceeds the limit of 10",
         await RefusalAsync("node", $"signer.address = \"unix:{new string('ä', 60)}\""),
         StringComparison.Ordinal);
 

@@ -96,7 +96,7 @@ public sealed class RunningHostTests : IDisposable
 
         var refusal = await Assert.ThrowsAsync<ConfigurationProblemException>(() => second.StartAsync());
 
-        Assert.Contains("runs with this key", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("uses this key", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(1, await Counter.AddAsync(first.Services.GetRequiredService<IHotStuffClient>(), 1));
         await first.StopAsync();
     }

@@ -143,7 +143,7 @@ public sealed class SettingsTests : IDisposable
 
     [Theory]
     [InlineData("HotStuffClient:ConnectTimeout", "soon", "HotStuffClient:ConnectTimeout is 'soon'; allowed: a duration, such as 10 s")]
-    [InlineData("HotStuffClient:ConnectTimeout", "-00:00:01", "HotStuffClient:ConnectTimeout is -00:00:01; it must be more than nothing")]
+    [InlineData("HotStuffClient:ConnectTimeout", "-00:00:01", "HotStuffClient:ConnectTimeout is -00:00:01; it must be positive")]
     [InlineData(
         "HotStuffClient:ConectTimeout", "1 s", "HotStuffClient:ConectTimeout: there is no such setting; did you mean ConnectTimeout?")]
     [InlineData("HotStuffClient:MaxOutstanding", "few", "HotStuffClient:MaxOutstanding is 'few'; allowed: a whole number")]

@@ -26,7 +26,7 @@ public sealed class WarmUpTests : IDisposable
     public async Task A_warm_up_ends_at_its_time_limit_and_is_skipped_once_a_replica_has_voted()
     {
         using (var first = Host("1 ms"))
-            Assert.EndsWith("the time was over", await RunAsync(first), StringComparison.Ordinal);
+            Assert.EndsWith("timed out", await RunAsync(first), StringComparison.Ordinal);
 
         using var second = Host("1 ms");
         Assert.Null(await RunAsync(second));

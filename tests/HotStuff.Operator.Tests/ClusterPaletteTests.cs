@@ -39,24 +39,24 @@ public sealed class ClusterPaletteTests : IAsyncLifetime
         Assert.Contains("status       up", await LinesAsync("cluster status"));
         Assert.Equal(["no member is unreachable"], await LinesAsync("cluster down-unreachable"));
         var both = _own.Members.Select(member => member.Address);
-        Assert.Equal($"-a is '127.0.0.1:1', which is no member; allowed are {string.Join(", ", both)}", await ProblemAsync("cluster down -a 127.0.0.1:1"));
+        Assert.Equal($"-a is '127.0.0.1:1', which is not a member; allowed are {string.Join(", ", both)}", await ProblemAsync("cluster down -a 127.0.0.1:1"));
 
         var tail = Assert.IsType<LineStream>(await AnswerAsync("cluster tail")).Lines.GetAsyncEnumerator();
         Assert.True(await tail.MoveNextAsync());
         Assert.True(await tail.MoveNextAsync());
         Assert.EndsWith($" | [replica] | up | reachable | {ProgramVersion.OfMember}", tail.Current, StringComparison.Ordinal);
         var next = tail.MoveNextAsync();
-        Assert.Equal([$"{_other.Address} was asked to leave; consensus goes on"], await LinesAsync($"cluster leave -a {_other.Address.Split('@')[1]}"));
+        Assert.Equal([$"{_other.Address} was asked to leave; consensus continues"], await LinesAsync($"cluster leave -a {_other.Address.Split('@')[1]}"));
         Assert.True(await next.AsTask().WaitAsync(TimeSpan.FromSeconds(40)));
         Assert.EndsWith($" {_other.Address} is leaving", tail.Current, StringComparison.Ordinal);
         await Eventually.Holds(() => _other.HasEnded && _own.Members.Count == 1);
 
-        Assert.Equal([$"{_own.Address} has left; consensus goes on, and 'cluster join' brings it back"], await LinesAsync("cluster leave"));
+        Assert.Equal([$"{_own.Address} has left; consensus continues, and 'cluster join' brings it back"], await LinesAsync("cluster leave"));
         Assert.True(_own.HasEnded);
         var last = "";
         while (await tail.MoveNextAsync())
             last = tail.Current;
-        Assert.Equal("the membership of this node is over", last);
+        Assert.Equal("this node is no longer a member", last);
     }
 
     [Theory]
@@ -70,7 +70,7 @@ public sealed class ClusterPaletteTests : IAsyncLifetime
         await Eventually.Holds(() => _own.Members.Any(member => !member.IsReachable));
         Assert.Contains($"{_other.Address} | [replica] | up | unreachable | {ProgramVersion.OfMember}", await LinesAsync("cluster show"));
 
-        Assert.Equal([$"{_other.Address} is being removed; consensus goes on"], await LinesAsync(command));
+        Assert.Equal([$"{_other.Address} is being removed; consensus continues"], await LinesAsync(command));
 
         await Eventually.Holds(() => _own.Members.Count == 1);
     }

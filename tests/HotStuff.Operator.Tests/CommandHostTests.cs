@@ -116,7 +116,7 @@ public sealed class CommandHostTests
         await using var host = await TestHost.StartAsync();
         await using var client = await host.ConnectAsync();
 
-        Assert.Equal("r1 dies", await FirstLineAsync(client, "hotstuff kill"));
+        Assert.Equal("r1 is terminating", await FirstLineAsync(client, "hotstuff kill"));
 
         await Eventually.Holds(() => host.Node.Done.Contains("kill"));
     }
@@ -142,7 +142,7 @@ public sealed class CommandHostTests
 
         Assert.False(client.IsOpen);
         var problem = await Assert.ThrowsAsync<CommandConnectionException>(() => FirstLineAsync(client, "hotstuff view"));
-        Assert.Equal($"127.0.0.1:{host.Port} ended the connection", problem.Message);
+        Assert.Equal($"127.0.0.1:{host.Port} closed the connection", problem.Message);
     }
 
     [Fact]
@@ -180,9 +180,9 @@ public sealed class CommandHostTests
     }
 
     [Theory]
-    [InlineData(null, "key", null, "hotstuff.commands.certificate-file is empty; allowed: the other half of certificate-file and certificate-key-file")]
-    [InlineData("certificate", null, null, "hotstuff.commands.certificate-key-file is empty; allowed: the other half of certificate-file and certificate-key-file")]
-    [InlineData(null, null, "trusted", "hotstuff.commands.certificate-file is empty; allowed: the node's certificate, because callers show theirs (trusted-certificates-file) over TLS only")]
+    [InlineData(null, "key", null, "hotstuff.commands.certificate-file is empty; allowed: a file, because certificate-file and certificate-key-file must be set together")]
+    [InlineData("certificate", null, null, "hotstuff.commands.certificate-key-file is empty; allowed: a file, because certificate-file and certificate-key-file must be set together")]
+    [InlineData(null, null, "trusted", "hotstuff.commands.certificate-file is empty; allowed: the node's certificate, because client certificates (trusted-certificates-file) require TLS")]
     public void Settings_that_do_not_go_together_are_one_line(string? certificate, string? key, string? trusted, string line)
     {
         var settings = new CommandSettings(Enabled: true, "127.0.0.1", 0, null, certificate, key, trusted);
@@ -224,7 +224,7 @@ public sealed class CommandHostTests
 
         var problem = await Assert.ThrowsAsync<CommandConnectionException>(() => host.ConnectAsync(token));
 
-        Assert.Equal($"127.0.0.1:{host.Port} does not let us in: a token is asked for (--token-file), and this is not it", problem.Message);
+        Assert.Equal($"127.0.0.1:{host.Port} rejected the connection: the token is missing or wrong (--token-file)", problem.Message);
         await host.EndOfConnectionsAsync();
         await using var client = await host.ConnectAsync("open-sesame");
         Assert.Equal("info", await FirstLineAsync(client, "log level"));

@@ -81,7 +81,7 @@ public sealed class CommandSecurityTests : IDisposable
 
         var problem = await Assert.ThrowsAsync<CommandConnectionException>(() => host.ConnectAsync(security: security));
 
-        Assert.StartsWith($"127.0.0.1:{host.Port} and we do not agree on TLS: ", problem.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"the TLS handshake with 127.0.0.1:{host.Port} failed: ", problem.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class CommandSecurityTests : IDisposable
 
         var problem = await Assert.ThrowsAsync<CommandConnectionException>(() => host.ConnectAsync());
 
-        Assert.Contains("does it ask for TLS (--trust, --certificate)", problem.Message, StringComparison.Ordinal);
+        Assert.Contains("whether it requires TLS (--trust, --certificate)", problem.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -72,14 +72,14 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
             [
                 $"{file}: epoch 1 with r0, r1, r2, r3, digest {next.Digest}",
                 "approved by r1",
-                "1 of 3 approvals with keys of epoch 0 are there; missing: r0, r2, r3",
+                "1 of 3 required approvals with keys of epoch 0; missing: r0, r2, r3",
             ],
             await LinesAsync("epoch approve epoch-1.json"));
         Assert.Equal([new ReplicaId(1)], NextEpoch.Load(file).ApprovedBy(Present));
 
         Node.NewKeyFile = "replica-1.key.next";
         Assert.Equal(
-            "replica-1.key.next: private, for r1 only; the node takes it when epoch 1 begins",
+            "replica-1.key.next: private, for r1 only; the node switches to it when epoch 1 starts",
             (await LinesAsync("epoch approve epoch-1.json"))[0]);
     }
 
@@ -92,7 +92,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
 
         var lines = await LinesAsync($"epoch approve {file} -m from-bob.json");
 
-        Assert.Equal(["approved by r1, r2, r3", "no approval is missing: 'epoch submit' begins it"], lines[1..]);
+        Assert.Equal(["approved by r1, r2, r3", "no approval is missing: 'epoch submit' starts the epoch"], lines[1..]);
         Save(Draft("basic"), "other.json");
         Assert.StartsWith("the files differ", await ProblemAsync($"epoch approve {file} -m other.json"), StringComparison.Ordinal);
     }
@@ -123,11 +123,11 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
         Save(next);
         Node.ProposalProblem = next.Problem(Present);
         Assert.Equal(
-            "0 of 3 approvals with keys of epoch 0 are there; missing: r0, r1, r2, r3", await ProblemAsync("epoch submit epoch-1.json"));
+            "0 of 3 required approvals with keys of epoch 0; missing: r0, r1, r2, r3", await ProblemAsync("epoch submit epoch-1.json"));
 
         Save(Approve(next, 0, 1, 2));
         Node.ProposalProblem = null;
-        Assert.Equal(["epoch 1 is on its way; 'epoch status' shows when it has begun"], await LinesAsync("epoch submit epoch-1.json"));
+        Assert.Equal(["epoch 1 was submitted; 'epoch status' shows when it has begun"], await LinesAsync("epoch submit epoch-1.json"));
         Assert.Equal(["propose 1", "propose 1"], Node.Done);
     }
 
@@ -147,7 +147,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
         Save(Approve(Draft("hotstuff2"), 0, 1, 2));
         Node.Others = new ChainStatus(Present, [Node.Status]) { WithoutEpochs = [new(2), new(3)] };
 
-        Assert.Equal("the program of r2, r3 knows no epochs: install the present one first", await ProblemAsync("epoch submit epoch-1.json"));
+        Assert.Equal("the binary of r2, r3 does not support epochs: upgrade it first", await ProblemAsync("epoch submit epoch-1.json"));
         Assert.Empty(Node.Done);
     }
 
@@ -158,7 +158,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
         var upgraded = Node.Status with { Version = "0.2.0" };
         Node.Others = new ChainStatus(Present, [upgraded, upgraded, upgraded, upgraded with { Version = "0.1.0-alpha.0" }]);
 
-        Assert.Equal("the program of r3 knows no pages: install the present one first", await ProblemAsync("epoch submit epoch-1.json"));
+        Assert.Equal("the binary of r3 does not support incremental snapshots: upgrade it first", await ProblemAsync("epoch submit epoch-1.json"));
         Assert.Empty(Node.Done);
     }
 
@@ -231,11 +231,11 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
         Assert.Equal(("hotstuff2", "e.example"), (next.Configuration.Protocol, next.Configuration.Validators[3].Address.Host));
         ReplicaKeyFile.Load(Path.Combine(_directory, "replica-4.key"), next.Configuration).Dispose();
         Assert.StartsWith(
-            $"{_directory}/epoch-1.json: the file is there already; remove it if ", await ProblemAsync("epoch draft -a 1"), StringComparison.Ordinal);
+            $"{_directory}/epoch-1.json: the file already exists; remove it if ", await ProblemAsync("epoch draft -a 1"), StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("-r 3 -k 3", "replica 3 is named twice; allowed is once in all of --replace, --remove and --rotate")]
+    [InlineData("-r 3 -k 3", "replica 3 is named twice; it may appear only once across --replace, --remove and --rotate")]
     [InlineData("-d 9", "--remove has '9'; allowed are numbers of replicas: 0, 1, 2, 3")]
     [InlineData("-a 2 -n e.example", "--hosts names 1 hosts; allowed: one for each of the 2 new replicas")]
     public async Task An_invalid_draft_writes_nothing(string options, string problem)
@@ -245,7 +245,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     }
 
     [Theory]
-    [InlineData("", "nothing is to change; allowed are --replace, --add, --remove, --rotate, ")]
+    [InlineData("", "no change was specified; use one of --replace, --add, --remove, --rotate, ")]
     [InlineData("-a 0", "-a is '0'; allowed is a whole number from 1 to ")]
     [InlineData("-a 1 -o ../epoch-1.json", "FILE is '../epoch-1.json'; allowed are files in ")]
     public async Task Invalid_draft_options_are_reported_as_usage_errors(string options, string problem) =>

@@ -36,7 +36,7 @@ public sealed class PaletteTests : PaletteTest
             "r0       127.0.0.1:5053  yes",
             "r2       127.0.0.1:5055  yes",
             "r3       127.0.0.1:5056  no",
-            "2 of 3 have proven who they are; nothing was refused",
+            "2 of 3 are authenticated; nothing was refused",
         ],
         await LinesAsync("hotstuff peers"));
 
@@ -128,11 +128,11 @@ public sealed class PaletteTests : PaletteTest
     public async Task The_level_of_the_log_is_shown_and_changed()
     {
         Assert.Equal(["info"], await LinesAsync("log level"));
-        Assert.Equal(["the log has debug now; it had info"], await LinesAsync("log level debug"));
+        Assert.Equal(["the log level is now debug; it was info"], await LinesAsync("log level debug"));
 
         Assert.Equal("debug", Log.Level);
         Assert.Equal(Akka.Event.LogLevel.DebugLevel, Node.ConsensusSystem.EventStream.LogLevel);
-        Assert.Equal(["the log has warning now; it had debug"], await LinesAsync("log level Warn"));
+        Assert.Equal(["the log level is now warning; it was debug"], await LinesAsync("log level Warn"));
         Assert.Equal("LEVEL is 'loud'; allowed are debug, info, warning, error, off", await UsageProblemAsync("log level loud"));
     }
 
@@ -173,7 +173,7 @@ public sealed class PaletteTests : PaletteTest
     [InlineData("cluster down-unreachable")]
     [InlineData("cluster tail")]
     public async Task Without_a_membership_all_that_can_be_done_is_to_join(string line) =>
-        Assert.Equal("this node is in no management cluster; 'cluster join' brings it back", await ProblemAsync(line));
+        Assert.Equal("this node is not in the management cluster; use 'cluster join' to join it", await ProblemAsync(line));
 
     [Fact]
     public async Task Joining_works_when_the_node_is_not_a_member()

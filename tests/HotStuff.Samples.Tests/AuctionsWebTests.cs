@@ -48,10 +48,10 @@ public sealed class AuctionsWebTests : IDisposable
         Assert.False(await events.MoveNextAsync().Soon());
 
         string[] chain = ["--data", _folder.File("data"), "--genesis", _folder.File("genesis.json")];
-        Assert.Contains("the same answers and states", (await HotStuffProcess.RunAsync(["rehearse", Program, Program, .. chain])).Succeeded(), StringComparison.Ordinal);
+        Assert.Contains("the same results and states", (await HotStuffProcess.RunAsync(["rehearse", Program, Program, .. chain])).Succeeded(), StringComparison.Ordinal);
         var counter = Path.Combine(Checkout.OutputOf("samples/Counter"), "Counter.dll");
         Assert.Matches(
-            """^hotstuff: block \d+, command \d, OpenLot\{"item":"vase",.*, and is NotUnderstood$""",
+            """^hotstuff: block \d+, command \d, OpenLot\{"item":"vase",.*, the new result is NotUnderstood$""",
             (await HotStuffProcess.RunAsync(["rehearse", Program, counter, .. chain])).FailedWith(1));
     }
 

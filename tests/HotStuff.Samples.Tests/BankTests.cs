@@ -16,7 +16,7 @@ public sealed class BankTests
 
         Assert.True(end.ExitCode == 0, $"exit code {end.ExitCode}\n{end.Output}\n{end.Errors}");
         Assert.Contains("1000 transfers while replica 3 stops and loses its disk: ", end.Output, StringComparison.Ordinal);
-        Assert.Contains("The balances add up to 100000 cents, and should to 100000.", end.Output, StringComparison.Ordinal);
+        Assert.Contains("The balances add up to 100000 cents (expected: 100000).", end.Output, StringComparison.Ordinal);
         Assert.Contains("All 4 replicas have the same balances.", end.Output, StringComparison.Ordinal);
         Assert.Equal("", end.Errors);
     }

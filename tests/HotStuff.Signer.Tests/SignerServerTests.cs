@@ -95,7 +95,7 @@ public sealed class SignerServerTests : IDisposable
         var away = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
         _signer!.Link.Changed = problem => away.TrySetResult(problem);
         _server!.Dispose();
-        Assert.StartsWith($"the signer at {Local} is away", await away.Task.WaitAsync(Bound), StringComparison.Ordinal);
+        Assert.StartsWith($"the signer at {Local} is unavailable", await away.Task.WaitAsync(Bound), StringComparison.Ordinal);
         var vote = SignedBytes.Vote(_chain.Id, TestChain.Statement(view: 1));
 
         var waiting = Task.Run(() => _signer.SignShare(vote));
@@ -176,7 +176,7 @@ public sealed class SignerServerTests : IDisposable
         await ConnectAsync();
 
         var refused = await Assert.ThrowsAsync<SignerAwayException>(() => AccessTo(Local).ConnectAsync(default));
-        Assert.Equal($"the signer at {Local} is away: it serves another node", refused.Message);
+        Assert.Equal($"the signer at {Local} is unavailable: it serves another node", refused.Message);
 
         _signer!.Dispose();
         _signer = await OpenAsync(AccessTo(Local));
@@ -269,7 +269,7 @@ public sealed class SignerServerTests : IDisposable
 
         var mistaken = AccessTo(address, "another token, as long");
         var refused = await Assert.ThrowsAsync<SignerAwayException>(() => mistaken.ConnectAsync(default));
-        Assert.Equal($"the signer at {address} has another token than this node", refused.Message);
+        Assert.Equal($"the signer at {address} has a different token than this node", refused.Message);
 
         _signer = await OpenAsync(AccessTo(address, await File.ReadAllTextAsync(token)));
         var complaint = SignedBytes.Complaint(_chain.Id, TestChain.Giving(1));
@@ -287,7 +287,7 @@ public sealed class SignerServerTests : IDisposable
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(token));
 
         var refused = await Assert.ThrowsAsync<SignerAwayException>(() => AccessTo(address).ConnectAsync(default));
-        Assert.Equal($"the signer at {address} has a token, and this node has none (hotstuff.signer.token-file)", refused.Message);
+        Assert.Equal($"the signer at {address} requires a token, but this node has none (hotstuff.signer.token-file)", refused.Message);
         Assert.Contains($"turned a caller away that does not have the token in {token} (1 so far)", _log);
 
         string[] files = [Path.Combine("elsewhere", "genesis.json"), _directory.File("replica.key")];
@@ -311,7 +311,7 @@ public sealed class SignerServerTests : IDisposable
 
         _signer = await OpenAsync(AccessTo(address));
 
-        Assert.Contains(_log, line => line.StartsWith("every user of this machine can have this signer sign", StringComparison.Ordinal));
+        Assert.Contains(_log, line => line.StartsWith("any user of this machine can request signatures from this signer", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -359,7 +359,7 @@ public sealed class SignerServerTests : IDisposable
         var problem = Assert.Throws<ConfigurationProblemException>(() => Serve(new SignerAddress.Remote(host, 7053)));
 
         Assert.StartsWith(
-            $"{host}:7053 is reached from other machines, and nodes there need a token",
+            $"{host}:7053 is reachable from other machines, so it requires a token",
             problem.Message, StringComparison.Ordinal);
     }
 

@@ -79,7 +79,7 @@ public sealed class SigningRecordFileTests : IDisposable
         Open().Dispose();
 
         Assert.Contains("of r2 on chain", Refusal(_owner with { Replica = new ReplicaId(1) }), StringComparison.Ordinal);
-        Assert.Contains("name the --record and the --key", Refusal(_owner with { Chain = default }), StringComparison.Ordinal);
+        Assert.Contains("--record and --key must belong to the same replica", Refusal(_owner with { Chain = default }), StringComparison.Ordinal);
 
         string Refusal(RecordOwner owner) =>
             Assert.Throws<ConfigurationProblemException>(() => SigningRecordFile.Open(Path.GetDirectoryName(FilePath)!, owner)).Message;

@@ -57,7 +57,7 @@ public abstract partial class RocksDbStoreTests
     {
         Store.LoadRecord();
         ChangeRaw(raw => raw.Put("format"u8, [0, 0, 0, 3], raw.GetColumnFamily("meta")));
-        AssertRefused("has format 3, this program knows formats up to 2", Data);
+        AssertRefused("has format 3, but this binary supports only formats up to 2", Data);
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public abstract partial class RocksDbStoreTests
     {
         Store.LoadRecord();
         ChangeRaw(raw => raw.CreateColumnFamily(new ColumnFamilyOptions(), "later"));
-        AssertRefused("parts that this program does not know", Data);
+        AssertRefused("parts that this binary does not support", Data);
     }
 
     [Fact]
@@ -114,8 +114,8 @@ public abstract partial class RocksDbStoreTests
         Store.Persist(RecordOf(Genesis));
         Close();
         PutBack(copy);
-        AssertRefused("it is at record 1, and record 2 was written", Data);
-        AssertRefused("for not more than f replicas at a time", Data);
+        AssertRefused("it is at record 1, but record 2 was written", Data);
+        AssertRefused("at most f replicas are affected at a time", Data);
 
         File.Delete(Path.Combine(Data, "record.generation"));
         Assert.Equal(RecordOf(Genesis), Store.LoadRecord());

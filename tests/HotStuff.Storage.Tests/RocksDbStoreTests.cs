@@ -20,7 +20,7 @@ public sealed class RocksDbStoreWithoutFsyncTests() : RocksDbStoreTests(Durabili
         for (var i = 0; i < 1_100; i++)
             Store.Persist(RecordOf(Genesis));
         File.Copy(Path.Combine(Data, "record.generation"), Path.Combine(copy, "record.generation"), overwrite: true);
-        AssertRefused("it is at record 1, and record 1001 was written", copy);
+        AssertRefused("it is at record 1, but record 1001 was written", copy);
     }
 }
 

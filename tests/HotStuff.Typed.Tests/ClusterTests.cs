@@ -38,7 +38,7 @@ public sealed class ClusterTests
         await cluster.WhenSameStateAsync();
         await cluster.KillAsync(1);
         var data = cluster.DataDirectoryOf(1);
-        Assert.Matches(@"^[1-9]\d* commands between the heights [1-9]", Rehearsal.Check(new Old.Shop(), new New.Shop(), cluster.GenesisFile, data));
+        Assert.Matches(@"^[1-9]\d* commands between heights [1-9]", Rehearsal.Check(new Old.Shop(), new New.Shop(), cluster.GenesisFile, data));
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class ClusterTests
             Rehearsal.Check(new Old.Shop(), new Old.StricterShop(), cluster.GenesisFile, cluster.DataDirectoryOf(0)));
         await cluster.StartAsync(0);
 
-        Assert.Matches("""^block \d+, command \d, Stock\{"item":"tea","count":6,.*: the answer was \{"count":11,.*, and is Refused Invalid$""", difference.Message);
+        Assert.Matches("""^block \d+, command \d, Stock\{"item":"tea","count":6,.*: the old result is \{"count":11,.*, the new result is Refused Invalid$""", difference.Message);
         Assert.Equal("Release", (await shop.ChangesAsync(after: 3).FirstAsync().Soon()).Name);
     }
 

@@ -13,7 +13,7 @@ public sealed class DeclarationTests
     [InlineData(typeof(WithQueryAsCommand), "a record that is an ICommand")]
     [InlineData(typeof(WithTwoNames), "two commands or queries are called Release")]
     [InlineData(typeof(WithTwoTables), "two tables are called a")]
-    [InlineData(typeof(WithLateTable), "needs its table where it is declared")]
+    [InlineData(typeof(WithLateTable), "must be initialized where it is declared")]
     [InlineData(typeof(With<int, New.Row>), "has [Since(2)]: override LatestVersion")]
     [InlineData(typeof(With<int, Required>), "Required.More has [Since], so older data lacks it")]
     [InlineData(typeof(With<int, DateTime?[]>), "DateTime is read in each machine's time zone")]

@@ -6,12 +6,12 @@ public sealed class RunTwiceTests
 {
     [Fact]
     public async Task An_answer_from_the_clock_is_named() => Assert.Matches(
-        """^Do\{\} is not deterministic: it answers "\d+", and then "\d+"\.""",
+        """^Do\{\} is not deterministic: it returned "\d+", and then "\d+"\.""",
         await FailureAsync(() => new OneTable<int, int>(_ => DateTimeOffset.UtcNow.Ticks)));
 
     [Fact]
     public async Task A_random_row_is_named() => Assert.Matches(
-        """it writes rows: "[-\w]+", and then rows: "[-\w]+"\.""",
+        """it wrote rows: "[-\w]+", and then rows: "[-\w]+"\.""",
         await FailureAsync(() => new OneTable<int, Guid>(rows => (rows[1] = Guid.NewGuid()) == Guid.Empty)));
 
     [Fact]
@@ -22,7 +22,7 @@ public sealed class RunTwiceTests
 
         var failure = await Assert.ThrowsAsync<TestKitException>(async () => await client.SubmitAsync("two"u8.ToArray()));
 
-        Assert.StartsWith(@"two is not deterministic: it answers \x02, and then \x01", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith(@"two is not deterministic: it returned \x02, and then \x01", failure.Message, StringComparison.Ordinal);
     }
 
     private static async Task<string> FailureAsync(Func<IStateMachine> create) =>

@@ -15,13 +15,14 @@ internal static class ProofChecks
         problem = "";
         if (chain != genesis.ChainId)
         {
-            problem = $"it is of the chain {chain}, and the genesis file of {genesis.ChainId}";
+            problem = $"it belongs to chain {chain}, but the genesis file is for chain {genesis.ChainId}";
             return null;
         }
 
         if (handovers.Count != epoch.Number)
         {
-            problem = $"it is of epoch {epoch.Number} and has the ends of {handovers.Count} epochs; allowed are those of all epochs before";
+            problem = $"it is from epoch {epoch.Number} and contains {handovers.Count} end-of-epoch certificates; "
+                + "it needs one for each earlier epoch";
             return null;
         }
 
@@ -30,7 +31,7 @@ internal static class ProofChecks
         {
             if (known.Follow(handover) is not { } next)
             {
-                problem = $"no quorum of epoch {known.Latest.Epoch.Number} signed that the epoch ended so";
+                problem = $"the end of epoch {known.Latest.Epoch.Number} is not signed by a quorum of that epoch";
                 return null;
             }
 
@@ -49,11 +50,11 @@ internal static class ProofChecks
         foreach (var (replica, statement, signature) in signatures)
         {
             if (epoch.Find(replica) is null)
-                return $"{replica} is no validator of epoch {epoch.Epoch.Number}";
+                return $"{replica} is not a validator of epoch {epoch.Epoch.Number}";
             if (!seen.Add(replica))
-                return $"{replica} is there twice; allowed is one signature of each replica";
+                return $"{replica} appears twice; each replica may sign only once";
             if (!epoch.Identities.Verify(replica, statement, signature))
-                return $"{replica} did not sign this: {signed} is another one than it signed, or the signature is damaged";
+                return $"{replica} did not sign this: the {signed} differs from what it signed, or the signature is damaged";
         }
 
         return seen.Count >= epoch.Committee.OneHonest

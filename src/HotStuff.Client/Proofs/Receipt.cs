@@ -41,7 +41,7 @@ public sealed class Receipt
             return null;
         if (!genesis.Limits.Format.HasReceipts)
         {
-            problem = "the chain's clients do not sign their commands, so its replicas give no receipts";
+            problem = "this chain has unsigned commands, so its replicas issue no receipts";
             return null;
         }
 

@@ -11,13 +11,14 @@ internal static class Failures
     {
         ClientFailure.TimedOut => $"command {sequence} got no result from f+1 replicas in time; it may still be executed",
         ClientFailure.Overloaded =>
-            $"the replicas were too busy for command {sequence} for all of the allowed time; it may still be executed",
+            $"the replicas were overloaded until command {sequence} timed out; it may still be executed",
         ClientFailure.SessionExpired =>
             $"the session ended before command {sequence} had a result: the replicas evicted the session, or rejected one of its batches "
             + "(an epoch may have lowered a limit); the command may have been executed",
         ClientFailure.SequenceNumberTaken =>
-            $"command {sequence} was not executed: another one was under its number; who else uses this session?",
-        ClientFailure.OtherCommandExecuted => $"f+1 replicas executed another command in the place of command {sequence}",
+            $"command {sequence} was not executed: a different command already has its sequence number; "
+            + "check whether another client uses this session",
+        ClientFailure.OtherCommandExecuted => $"f+1 replicas executed a different command with the sequence number of command {sequence}",
         _ => $"the client was disposed before command {sequence} had a result",
     });
 
@@ -29,8 +30,8 @@ internal static class Failures
 
     public static HotStuffClientException OfWaiting(ClientFailure reason) => new(reason, reason switch
     {
-        ClientFailure.TimedOut => "the command waited for others, or for replicas, for all of the allowed time, and was not sent",
-        ClientFailure.Canceled => "the command was given up before it was sent",
+        ClientFailure.TimedOut => "the command timed out while it waited for earlier commands or for replicas, and was not sent",
+        ClientFailure.Canceled => "the command was canceled before it was sent",
         ClientFailure.CommandTooLarge => "the command was not sent: it exceeds the size limit of a new epoch",
         _ => "the client was disposed before the command was sent",
     })
@@ -52,13 +53,14 @@ internal static class Failures
 
     /// <summary>Failure of all commands after a rejected batch, if the session cannot be renewed.</summary>
     public static HotStuffClientException Gap(long first, int count) => new(
-        ClientFailure.SessionExpired, $"f+1 replicas refused commands {first} to {first + count - 1}, which leaves a gap: connect anew");
+        ClientFailure.SessionExpired,
+        $"f+1 replicas rejected commands {first} to {first + count - 1}, which leaves a gap in the sequence numbers: connect again");
 
     public static HotStuffClientException TooLarge(int length, int allowed) =>
         new(ClientFailure.CommandTooLarge, $"a command has {length} bytes; allowed are {allowed}");
 
     public static HotStuffClientException Forgotten() => new(
-        ClientFailure.ResultForgotten, "the read was executed, again and again, but its result was never kept: it is too long");
+        ClientFailure.ResultForgotten, "the read was executed several times, but its result is too long for the replicas to keep");
 
     /// <summary>Failure when a quorum has no proof of a value. A null lack argument means that the request was not understood.</summary>
     public static HotStuffClientException NoProof(KeyProofs.Types.Lack? lack, ProtocolLimits limits) => new(
@@ -67,23 +69,25 @@ internal static class Failures
             KeyProofs.Types.Lack.Checkpoint =>
                 $"there is no checkpoint yet; replicas take one every {limits.SnapshotBlocks} blocks, "
                 + $"every {limits.SnapshotBytes} bytes of commands, and when an epoch begins",
-            KeyProofs.Types.Lack.Entries => "the replicas' state machine does not say which entries it has (IProvableState)",
-            _ => "the replicas are of an earlier release, which proves no values, or the value is too long to be sent",
+            KeyProofs.Types.Lack.Entries =>
+                "the replicas' state machine does not support proofs of values: it must implement IProvableState",
+            _ =>
+                "the value is too long to be sent, or the replicas run format 1, which has no proofs of values (see docs/compatibility.md)",
         });
 
     public static HotStuffClientException NoReceipts() => new(
         ClientFailure.NoProof,
-        "this chain's clients do not sign their commands, so its replicas give no receipts; the command was not sent");
+        "this chain has unsigned commands, so its replicas issue no receipts; the command was not sent");
 
     public static HotStuffClientException ForgottenReceipt() => new(
         ClientFailure.ResultForgotten, "the command was executed, but the replicas no longer have its result, so there is no receipt");
 
     public static HotStuffClientException Query() => new(
         ClientFailure.QueryFailed,
-        "the state machines of f+1 replicas failed to answer the query, or the answer is too long: the replicas' logs say more");
+        "the query failed in the state machines of f+1 replicas, or its response is too long: see the replicas' logs");
 
     public static HotStuffClientException WrongChain(ChainId expected, string told) =>
-        new(ClientFailure.WrongChain, $"the replicas are of another chain than the genesis file's, {expected}: {told}");
+        new(ClientFailure.WrongChain, $"the replicas belong to a different chain than the genesis file ({expected}): {told}");
 
     public static HotStuffClientException WrongVersion(string told) =>
         new(ClientFailure.WrongVersion, $"the replicas speak another version of the client protocol: {told}");

@@ -38,7 +38,7 @@ internal sealed class Questions(ClientOptions options, Links links)
                 result = await AskPatientlyAsync(round, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
                 return result is not null;
             },
-            needed => $"no {needed} replicas gave the same answer to the query in time",
+            needed => $"the query timed out before {needed} replicas returned the same response",
             cancellation);
         return result!.Value;
     }
@@ -63,7 +63,7 @@ internal sealed class Questions(ClientOptions options, Links links)
                     checkpoints = KeyProofValues.MostCheckpoints;
                 return proof is not null;
             },
-            needed => $"no {needed} replicas proved the key at the same checkpoint in time",
+            needed => $"the request timed out before {needed} replicas proved the key at the same checkpoint",
             cancellation);
         return proof!;
     }
@@ -86,7 +86,7 @@ internal sealed class Questions(ClientOptions options, Links links)
             await AskPatientlyAsync(round, FrameType.StatusRequest, request.Id, request, timeout, CancellationToken.None);
             return take(replicas, round.Answers());
         },
-        needed => $"no {needed} replicas said in time how far the chain is",
+        needed => $"the request timed out before {needed} replicas reported the chain's height",
         CancellationToken.None);
 
     public Task<IReadOnlyList<EpochProposed?>> ProposeAsync(

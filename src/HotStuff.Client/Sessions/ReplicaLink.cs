@@ -220,7 +220,7 @@ internal sealed class ReplicaLink(Validator validator, ClientOptions options, Cl
                     if (_dialer.Doubt is { } doubt)
                         return $"it {doubt}";
                     Malformed++;
-                    return "it sent something that is not of this protocol";
+                    return "it sent data that is not the client protocol";
             }
         }
     }
@@ -373,7 +373,7 @@ internal sealed class ReplicaDialer(TlsMode mode, Genesis genesis, IIdentityKeys
         {
             // Replicas of data format 1 mistake the handshake for an oversized frame.
             _plainSince = time.GetTimestamp();
-            throw new IOException("it seems to know no TLS", exception);
+            throw new IOException("it does not seem to support TLS", exception);
         }
     }
 

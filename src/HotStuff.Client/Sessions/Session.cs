@@ -197,7 +197,7 @@ internal sealed class Session : IAsyncDisposable
         return guide.ChainId == options.Genesis.ChainId
             ? guide
             : throw new ConfigurationProblemException(
-                $"{file}: it is for the chain {guide.ChainId}, and the genesis file is of {options.Genesis.ChainId}");
+                $"{file}: the file is for chain {guide.ChainId}, but the genesis file is for chain {options.Genesis.ChainId}");
     }
 
     /// <summary>Waits until every replica was tried once, including those of later epochs.</summary>

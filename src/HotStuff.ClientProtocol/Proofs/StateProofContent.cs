@@ -51,12 +51,12 @@ internal sealed record StateProofContent
     {
         var isShown = Value is not null ? Entries[0].Key.Span.SequenceEqual(Key.Span) : IsBetweenNeighbours();
         problem = Value is not null
-            ? "the entry is another key's"
-            : "the entries do not show that the key has no value: they are not those beside it";
+            ? "the entry belongs to a different key"
+            : "the entries do not show that the key has no value: they are not its neighbours";
         if (!isShown)
             return null;
 
-        problem = "the path of an entry does not lead to the root of all entries";
+        problem = "the Merkle path of an entry does not lead to the root";
         var root = Entries.IsEmpty ? MerkleTree.Empty : Entries[0].RootAmong(Count);
         if (root is null || Entries.Any(entry => entry.RootAmong(Count) != root))
             return null;

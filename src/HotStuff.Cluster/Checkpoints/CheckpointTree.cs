@@ -29,7 +29,7 @@ internal sealed class CheckpointTree(SnapshotManifest manifest, EntryTree tree)
     }
 
     private static SnapshotStream Open(ISnapshotStore snapshots, SnapshotManifest manifest, long start) =>
-        snapshots.Open(manifest.Digest, start) ?? throw new InvalidDataException($"{manifest} is not here any more.");
+        snapshots.Open(manifest.Digest, start) ?? throw new InvalidDataException($"{manifest} is no longer stored.");
 
     private Signature Sign(ProofActor.Setup setup)
     {

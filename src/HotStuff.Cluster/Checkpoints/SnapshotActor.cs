@@ -194,8 +194,8 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
 
         _log.Error(
             "the replicas have different states after block {0}, which all of them executed: the state machine is not deterministic. "
-            + "Snapshots are not certified any more. Mend the state machine, stop all replicas, and start them with the new program: "
-            + "they execute again from the last certified snapshot",
+            + "Snapshots are no longer certified. Fix the state machine, stop all replicas, and start them with the new binary: "
+            + "they re-execute from the last certified snapshot",
             own.Height.Number);
         _setup.Stored?.Distrust();
         _setup.Store.Snapshots.Remove(own.Digest);

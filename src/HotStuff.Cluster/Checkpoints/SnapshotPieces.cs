@@ -12,7 +12,7 @@ namespace HotStuff.Cluster;
 /// database. One buffer is filled while the other is written. Reusing them avoids gigabytes of garbage.
 /// </summary>
 [System.Diagnostics.CodeAnalysis.SuppressMessage(
-    "Design", "CA1001:Types that own disposable fields should be disposable", Justification = "It ends in End.")]
+    "Design", "CA1001:Types that own disposable fields should be disposable", Justification = "End disposes them.")]
 internal sealed class SnapshotInProgress
 {
     // Filling a piece delays commands by half a millisecond.

@@ -43,9 +43,8 @@ internal sealed class EpochFactory(
         if (configuration.StateMachineVersion > latestVersion)
         {
             throw new ConfigurationProblemException(
-                $"epoch {epoch.Number} has version {configuration.StateMachineVersion} of the state machine's rules, "
-                + $"and this program knows {latestVersion} at most: "
-                + "install a program that knows it");
+                $"epoch {epoch.Number} uses version {configuration.StateMachineVersion} of the state machine's rules, "
+                + $"but this binary supports only versions up to {latestVersion}: install a newer binary");
         }
 
         var shares = new ShareCache();
@@ -68,7 +67,7 @@ internal sealed class EpochFactory(
         var rules = ProtocolRules.Create(configuration.Protocol)
             ?? throw new ConfigurationProblemException($"protocol {configuration.Protocol} is unknown");
         var leaders = LeaderElections.Create(configuration.Leaders, configuration.Committee)
-            ?? throw new ConfigurationProblemException($"leaders {configuration.Leaders} is unknown");
+            ?? throw new ConfigurationProblemException($"leader election policy {configuration.Leaders} is unknown");
         var options = settings.ReplicaOptions(configuration.Limits);
         if (!isStart)
             options = options with { Pacemaker = options.Pacemaker with { StartTimeout = TimeSpan.Zero } };

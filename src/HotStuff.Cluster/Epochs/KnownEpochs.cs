@@ -23,7 +23,7 @@ internal sealed class KnownEpochs
         _chain = EpochChain.Of(genesis);
         foreach (var handover in handovers)
             _chain = _chain.Follow(handover)
-                ?? throw new ConfigurationProblemException($"what is stored of the end of {handover.End.Epoch} proves nothing");
+                ?? throw new ConfigurationProblemException($"the stored certificate for the end of {handover.End.Epoch} is invalid");
         _largest = LargestOf(_chain);
         NoteSpeakers();
     }

@@ -62,8 +62,8 @@ internal sealed class NodeEpochs
         Factory = new EpochFactory(settings, store, Known, SignerIn, ClientKeys, latestVersion);
         _present = Known.Chain.Find(Factory.Stored())
             ?? throw new StoreException(
-                "the store holds blocks of an epoch whose beginning is not in it, as after a program that could not follow that epoch: "
-                + "move the data directory away, and the replica fetches the state from the others");
+                "the store has blocks of an epoch but not that epoch's start, which happens after running a binary that does not support "
+                + "the epoch: move the data directory away, and the replica fetches the state from the others");
         NoteIdentities();
         NoteReplaced();
     }
@@ -116,8 +116,8 @@ internal sealed class NodeEpochs
             }
 
             return _next?.Find(_self) is { } joining ? Addresses.Present(joining) : throw new ConfigurationProblemException(
-                $"{(_signer as IEpochSigner)?.Origin ?? _settings.KeyFile}: {_self} is no validator of this chain; "
-                + "name the file of the epoch in which it is to be one: hotstuff.next-epoch-file");
+                $"{(_signer as IEpochSigner)?.Origin ?? _settings.KeyFile}: {_self} is not a validator of this chain; "
+                + "set hotstuff.next-epoch-file to the file of the epoch in which it joins");
         }
     }
 
@@ -299,9 +299,9 @@ internal sealed class NodeEpochs
         }
 
         throw new ConfigurationProblemException(
-            $"{own.Origin}: the keys are not those of {_self} in epoch {configuration.Epoch.Number}, and the key file with .next at its "
-            + $"name's end {(own is RemoteSigner ? "is unusable (see the signer's log) or " : "")}does not have them either; "
-            + "if they are for a later epoch, name its file: hotstuff.next-epoch-file");
+            $"{own.Origin}: the keys are not those of {_self} in epoch {configuration.Epoch.Number}, and the .next file beside the key "
+            + $"file {(own is RemoteSigner ? "is unusable (see the signer's log) or " : "")}does not have them either; "
+            + "if they are for a later epoch, set hotstuff.next-epoch-file to that epoch's file");
     }
 
     /// <summary>The latest earlier epoch that lists these keys, if any.</summary>

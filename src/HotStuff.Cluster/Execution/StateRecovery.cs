@@ -74,9 +74,9 @@ internal sealed class StateRecovery(ExecutorActor.Setup setup, ILoggingAdapter l
         if (!setup.HasPeers)
         {
             throw new StoreException(
-                "neither a snapshot nor all committed blocks are in the data directory, and there is no other replica to fetch them from: "
+                "the data directory has neither a snapshot nor all committed blocks, and there is no other replica to fetch them from: "
                 + (setup.Stored?.Checkpoints.Damage is { } damage ? $"{damage}; " : "")
-                + "check the disk, and put back a copy of the directory");
+                + "check the disk, and restore the directory from a backup");
         }
 
         if (IsMissing)

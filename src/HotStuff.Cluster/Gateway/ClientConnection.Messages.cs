@@ -80,7 +80,7 @@ public sealed partial class ClientConnection
             return Refuse(Refused.Types.Reason.TlsRequired, ClientDisconnect.Plain, "this replica requires TLS");
         if (_isRefused)
         {
-            var text = $"this replica has {_options.MaxConnections} connections, as many as allowed";
+            var text = $"this replica has too many connections (limit {_options.MaxConnections})";
             return Refuse(Refused.Types.Reason.TooManyConnections, ClientDisconnect.TooManyConnections, text);
         }
 

@@ -40,7 +40,7 @@ internal sealed class ClientEpochs(Func<EpochConfiguration> present, Func<EpochC
     public string? Propose(ReadOnlyMemory<byte> encoded)
     {
         if (CommandSegment.TryRead(ref encoded, int.MaxValue) is not { } change || !encoded.IsEmpty || !EpochChange.IsChange(change))
-            return "it is no proposal of an epoch";
+            return "it is not a valid proposal for an epoch";
         var expected = Present.Epoch.Next;
         if (EpochChange.NextOf(change) != expected)
             return $"it is for epoch {change.FirstSequence}, and epoch {expected.Number} comes next";

@@ -89,7 +89,7 @@ public sealed class ClientListener : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(handler);
         if (options.Limits.SignedCommands != (options.Signatures is not null))
-            throw new ArgumentException("Signatures must be there where clients sign their commands, and only there", nameof(options));
+            throw new ArgumentException("Signatures must be set if, and only if, the chain has signed commands", nameof(options));
         try
         {
             var addresses = await TcpPort.ResolveAsync(options.Host, cancellation);
@@ -195,7 +195,7 @@ public sealed class ClientListener : IAsyncDisposable
             return;
         _options.Warn?.Invoke(
             $"disconnected the client at {connection.Remote}: it does not read what is sent to it "
-            + $"({Disconnects(ClientDisconnect.SlowReader)} so far; the next line about this not before {BetweenWarnings.TotalSeconds} s)");
+            + $"({Disconnects(ClientDisconnect.SlowReader)} so far; logged at most once every {BetweenWarnings.TotalSeconds} s)");
     }
 
     private void Count(ClientDisconnect reason) => Interlocked.Increment(ref _disconnects[(int)reason]);

@@ -21,7 +21,7 @@ public static class NodeInstruments
     internal static Histogram<double> CommitLatency { get; } = Meter.CreateHistogram(
         "hotstuff.commit_latency",
         "s",
-        "From commands reaching the gateway to their results leaving it",
+        "Time from a batch's arrival at the gateway until its results are sent",
         advice: new InstrumentAdvice<double>
         {
             HistogramBucketBoundaries = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 30]

@@ -49,7 +49,7 @@ internal sealed class NodeObserver(IOperatedNode node, TimeProvider time)
     public async Task<(NodeReport? Report, Readiness Readiness)> LookAsync()
     {
         if (node.ConsensusSystem.WhenTerminated.IsCompleted)
-            return (null, new Readiness($"the node has ended"));
+            return (null, new Readiness($"the node has stopped"));
         var report = await ReportAsync();
         return (report, Readiness.Of(node, report));
     }

@@ -78,7 +78,7 @@ internal sealed class StepRecorder : IDisposable
         catch (IOException exception)
         {
             _hasFailed = true;
-            Log.Error("steps are not recorded any more: {0}", exception.Message);
+            Log.Error("stopped recording steps: {0}", exception.Message);
         }
     }
 

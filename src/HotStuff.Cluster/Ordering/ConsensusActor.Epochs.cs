@@ -36,7 +36,7 @@ public sealed partial class ConsensusActor
     {
         if (_interpreter.NextEpoch is not { } begin)
             return;
-        var epochs = _setup.Epochs ?? throw new InvalidOperationException("the epoch ended where there is only one");
+        var epochs = _setup.Epochs ?? throw new InvalidOperationException("the epoch ended, but this actor was set up without epochs");
         var next = epochs.Begin(begin);
         EnterEpoch(next, _driver.BeginEpoch(next.Replica, begin, Now));
     }

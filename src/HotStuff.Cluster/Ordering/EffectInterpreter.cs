@@ -107,9 +107,8 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ReplicaDrive
             case Effect.RecordWasOld old:
                 log.Error(
                     "others hold later signatures of this replica than its safety record knows: the store was restored from an old copy, "
-                    + "or lost writes. Nothing is signed up to view {0}; "
-                    + "the replica comes back by itself when the others have made progress above it. "
-                    + "If you know of no restored copy, check the disk",
+                    + "or lost writes. The replica signs nothing up to view {0}, "
+                    + "and recovers by itself once the others have passed that view. If you did not restore a copy, check the disk",
                     old.Floor.Number);
                 break;
             case Effect.TrustRecord trust:
@@ -123,7 +122,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ReplicaDrive
                 log.Debug("refused {0} of {1} in {2}", refused.Reason, refused.From, refused.View);
                 break;
             default:
-                throw new InvalidOperationException($"no interpretation for {effect}");
+                throw new InvalidOperationException($"unknown effect: {effect}");
         }
     }
 
@@ -218,7 +217,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ReplicaDrive
             log.Info(
                 "view change: a quorum gave up view {0}, {1} leads view {2}", entered.View.Number - 1, entered.Leader, entered.View.Number);
         else if (entered.Reason == EntryReason.Decision)
-            log.Info("operators decided that the chain goes on: all views up to {0} are given up", entered.View.Number);
+            log.Info("operators salvaged the chain: all views up to {0} are skipped", entered.View.Number);
         else if (entered.Reason == EntryReason.Start)
             log.Info("starting in view {0} at height {1}", entered.View.Number, setup.Replica.Status.Committed.Number);
     }

@@ -34,7 +34,7 @@ internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, s
     {
         var genesis = Genesis.Load(GenesisFile);
         if (!HasStore(DataDirectory))
-            throw new StoreException($"{DataDirectory} is no data directory of a replica") { IsWrongDirectory = true };
+            throw new StoreException($"{DataDirectory} is not a replica's data directory") { IsWrongDirectory = true };
         using var store = ReplicaStores.Open(DataDirectory, Durability.Os, genesis.ChainId, genesis.Limits);
         var epochs = new KnownEpochs(genesis, store.Handovers);
         using var transcript = new Transcript(TranscriptFile, machine);
@@ -76,7 +76,7 @@ internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, s
         var name = Checkpoints.NameOf(oldest!.Height, oldest.Block);
         var pages = entries = disk.Has(name) ? disk.OpenToRead(name) : null;
         // Changes stay in the overlay, which is never written to disk.
-        state.Restore(snapshot, chain, _ => (state.Stored ?? throw new InvalidDataException("The chain's state machine has entries."))
+        state.Restore(snapshot, chain, _ => (state.Stored ?? throw new InvalidDataException("The state machine needs an IStateStore."))
             .Store.Entries = new OverlayEntries(pages ?? throw new StoreException($"{DataDirectory} lacks state/{name}"), null, _ => { }));
     }
 }

@@ -46,15 +46,15 @@ internal sealed class Transcript : IDisposable
                     return (false, $"{place}, {command}: the new program fails: {problem}");
                 case ([Finish, var height, var digest], [Finish, _, var other]):
                     return digest == other
-                        ? (true, $"{commands} commands between the heights {start} and {height} have the same answers and states"
+                        ? (true, $"{commands} commands between heights {start} and {height} produce the same results and states"
                             + (strange == 0 ? "" : $"; neither program understands {strange} of them"))
-                        : (false, $"{commands} commands have the same answers, but the states at height {height} differ");
+                        : (false, $"{commands} commands produce the same results, but the states at height {height} differ");
                 case ([var place, var command, var answer, var digest, var rows, var changes], [var same, _, _, _, _, _])
                     when place == same:
                     if (digest != next[3])
-                        return (false, $"{place}, {command}: the answer was {answer}, and is {next[2]}");
+                        return (false, $"{place}, {command}: the old result is {answer}, the new result is {next[2]}");
                     if (changes != next[5] && changes.Length > 0 && next[5].Length > 0)
-                        return (false, $"{place}, {command}: the same answer, but {Difference(rows, next[4])}");
+                        return (false, $"{place}, {command}: the results are the same, but {Difference(rows, next[4])}");
                     strange += answer == "NotUnderstood" ? 1 : 0;
                     commands++;
                     break;
@@ -63,10 +63,12 @@ internal sealed class Transcript : IDisposable
             }
         }
 
-        return (false, $"a program ended after {commands} commands");
+        return (false, $"one of the programs exited after {commands} commands");
 
         static string Difference(string old, string next) =>
-            old == next ? "other timers, or other rows than the first ones" : $"it wrote {old}, and now writes {next}";
+            old == next
+                ? "the programs differ in their timers, or in rows beyond the first few"
+                : $"the old program wrote {old}, and the new one wrote {next}";
     }
 
     public void Begin(Height height)
@@ -86,7 +88,8 @@ internal sealed class Transcript : IDisposable
     {
         _running = $"block {context.Height.Number}, command {context.Position}\t{Explanations.OfCommand(_machine, command)}";
         if (context.Version > _machine.LatestVersion)
-            throw new NotSupportedException($"its rules end at version {_machine.LatestVersion}, and the block has {context.Version}");
+            throw new NotSupportedException(
+                $"it supports rules up to version {_machine.LatestVersion}, but the block uses version {context.Version}");
         _result.ResetWrittenCount();
         var copy = new CopiedResult((IResultWriter)result, _result);
         _machine.Apply(context, command, copy);

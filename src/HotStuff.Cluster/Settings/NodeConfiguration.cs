@@ -111,7 +111,8 @@ public static class NodeConfiguration
         var sign = value.IndexOf('#', StringComparison.Ordinal);
         return sign < 1 || !char.IsWhiteSpace(value[sign - 1]) || File.Exists(value) || Directory.Exists(value)
             ? value
-            : throw new SettingsException($"{variable} is '{value}', whose comment would be part of the value; allowed: the value alone");
+            : throw new SettingsException(
+                $"{variable} is '{value}', whose comment would become part of the value; allowed: the value without a comment");
     }
 
     private static Config Checked(Config config, string file)
@@ -120,7 +121,8 @@ public static class NodeConfiguration
         var stray = config.Root.IsObject() ? config.Root.GetObject().Items.Keys.FirstOrDefault(IsMisplaced) : null;
         if (stray is not null)
             throw new SettingsException(
-                $"{file}: there is no section {stray}; allowed: {Root}, {AkkaRoot}, and names unlike these and their keys");
+                $"{file}: there is no section {stray}; "
+                + $"allowed: {Root}, {AkkaRoot}, and custom sections whose names do not resemble these or their keys");
         if (config.GetValue(Root) is { } section && !section.IsObject())
             throw new SettingsException($"{file}: {Root} is a value; allowed: a section {Root} {{ }}");
 

@@ -214,7 +214,7 @@ public sealed record NodeSettings
     {
         var host = read.OptionalHost("moved-to");
         return HostNames.IsAnyAddress(host)
-            ? throw SettingsReader.Refused("moved-to", host!, "the name or address under which others reach this replica")
+            ? throw SettingsReader.Refused("moved-to", host!, "the host name or address at which others reach this replica")
             : host;
     }
 
@@ -249,7 +249,7 @@ public sealed record NodeSettings
         var (address, tokenFile) = (read.SignerAddress("signer.address"), read.OptionalFile("signer.token-file"));
         return address is SignerAddress.Remote { IsOfThisMachine: false } && tokenFile is null
             ? throw SettingsReader.Refused(
-                "signer.token-file", "", $"the token that the signer at {address} has, too, because it is on another machine")
+                "signer.token-file", "", $"a file with the token of the signer at {address}, because the signer is on another machine")
             : new SignerSettings(address, tokenFile);
     }
 
@@ -288,7 +288,7 @@ public sealed record NodeSettings
             settings = settings with { MaxTimeout = settings.BaseTimeout };
         return settings.MaxTimeout >= settings.BaseTimeout
             ? settings
-            : throw SettingsReader.Refused("view-timeout.max", $"{settings.MaxTimeout.TotalMilliseconds} ms", "view-timeout.base and more");
+            : throw SettingsReader.Refused("view-timeout.max", $"{settings.MaxTimeout.TotalMilliseconds} ms", "at least view-timeout.base");
     }
 
     private static Config AkkaSection(Config config)

@@ -18,7 +18,7 @@ internal sealed class SettingsReader(Config config)
     /// <summary>The path of a file, or null when it is empty.</summary>
     public string? OptionalFile(string key) => OptionalText(key) is not { } path
         ? null
-        : PathNames.Problem(path) is { } problem ? throw Refused(key, path, "a path in full", problem) : path;
+        : PathNames.Problem(path) is { } problem ? throw Refused(key, path, "a literal path", problem) : path;
 
     public string Host(string key) => OptionalHost(key) ?? throw Refused(key, "", HostNames.Allowed);
 

@@ -38,11 +38,13 @@ internal static partial class Units
 
     /// <summary>Parses a duration constant, not user input.</summary>
     public static TimeSpan Duration(string text) =>
-        TryParseDuration(text, out var duration, out _) ? duration : throw new ArgumentException($"'{text}' is no duration", nameof(text));
+        TryParseDuration(text, out var duration, out _)
+            ? duration
+            : throw new ArgumentException($"'{text}' is not a duration", nameof(text));
 
     /// <summary>Parses a size constant, not user input.</summary>
     public static long Bytes(string text) =>
-        TryParseBytes(text, out var bytes, out _) ? bytes : throw new ArgumentException($"'{text}' is no size", nameof(text));
+        TryParseBytes(text, out var bytes, out _) ? bytes : throw new ArgumentException($"'{text}' is not a size", nameof(text));
 
     /// <summary>Parses a duration; <paramref name="unit"/> is the default unit.</summary>
     public static bool TryParseDuration(string text, out TimeSpan duration, out string? problem, string unit = "ms")
@@ -94,7 +96,7 @@ internal static partial class Units
         var found = TryParseNumber(text, out var value, out problem) && double.IsInteger(value) && Math.Abs(value) < 1L << 53;
         if (found && PointBeforeThousands().IsMatch(text))
         {
-            problem = "whose point may part thousands";
+            problem = "whose dot could be a thousands separator";
             found = false;
         }
 
@@ -126,7 +128,7 @@ internal static partial class Units
                 return false;
             if (!units.TryGetValue(given.Length == 0 ? unit : given, out var factor))
             {
-                problem = $"whose unit is none of {allowed}";
+                problem = $"whose unit is not one of {allowed}";
                 return false;
             }
 
@@ -168,7 +170,7 @@ internal static partial class Units
         FractionComma().Replace(Thousands().Replace(text, number => number.Value.Replace(",", "", StringComparison.Ordinal)), ".");
 
     private static string? CommaProblem(string text) =>
-        text.Contains(',', StringComparison.Ordinal) ? "whose comma may be a point or part thousands" : null;
+        text.Contains(',', StringComparison.Ordinal) ? "whose comma could be a decimal or a thousands separator" : null;
 
     private static Dictionary<string, double> Table(params (double Factor, string Names)[] units) => units
         .SelectMany(unit => unit.Names.Split(' '), (unit, name) => (name, unit.Factor))

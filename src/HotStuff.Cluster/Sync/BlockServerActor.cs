@@ -71,7 +71,7 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
     private void Answer(Serve serve)
     {
         var request = SyncFrames.Read(serve.Request) as SyncRequest
-            ?? throw new ArgumentException($"nothing to hand out for {serve.Request}", nameof(serve));
+            ?? throw new ArgumentException($"not a sync request: {serve.Request}", nameof(serve));
         var response = _server.Answer(serve.Request.From, request);
         serve.Link.Target.Tell(SyncFrames.Encode(response, serve.Link.Own, _setup.Self), ActorRefs.NoSender);
     }

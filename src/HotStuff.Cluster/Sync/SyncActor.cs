@@ -10,7 +10,7 @@ namespace HotStuff.Cluster;
 
 /// <summary>Carries out the effects of the catch-up state machine, and passes peers' requests to the block server.</summary>
 [System.Diagnostics.CodeAnalysis.SuppressMessage(
-    "Design", "CA1001:Types that own disposable fields should be disposable", Justification = "An actor ends in PostStop.")]
+    "Design", "CA1001:Types that own disposable fields should be disposable", Justification = "PostStop disposes them.")]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SyncActor : UntypedActor, IWithTimers
 {

@@ -25,7 +25,8 @@ internal sealed class CeremonyRounds(ReplicaId replica, string exchangePath, str
         var enrolment = _exchange.NameOf(CeremonyRound.Roster, replica);
         if (File.Exists(enrolment))
             throw ProblemException.Usage(
-                $"{enrolment} exists and {StateFile} does not; {replica} is another operator's, or begin again with a new --exchange");
+                $"{enrolment} exists but {StateFile} does not: "
+                + $"either another operator has enrolled as {replica}, or you must start over with a new --exchange");
 
         var state = draw();
         Directory.CreateDirectory(directory);
@@ -84,7 +85,7 @@ internal sealed class CeremonyRounds(ReplicaId replica, string exchangePath, str
     private static void Report(CeremonyStep step)
     {
         if (step.Session is not null)
-            Console.Out.WriteLine($"session {step.Session}: compare it with the other operators, it is the same for all");
+            Console.Out.WriteLine($"session {step.Session}: check that all other operators see the same value");
         foreach (var dealer in step.Disqualified)
             Console.Out.WriteLine($"not a dealer, {dealer}");
     }

@@ -87,7 +87,7 @@ internal sealed class EvidenceCommand : HostCommand
                 piece.Kind,
                 piece.Proven ? $"{piece.View}" : "",
                 string.Join(' ', piece.KeptBy.Select(replica => $"r{replica}")),
-                piece.Proven ? "two signatures" : "seen by who kept it");
+                piece.Proven ? "two signatures" : "observed, no proof");
         }
 
         return table;

@@ -151,13 +151,13 @@ internal sealed class KeygenCommand : HostCommand
         if (arguments.IsGiven(_signatures) && arguments.GetValue(_signatures) != CeremonyTerms.Signatures)
             throw ProblemException.Usage(
                 $"--signatures is '{arguments.GetValue(_signatures)}'; "
-                + $"allowed with --distributed is {CeremonyTerms.Signatures}, whose keys need a dealer otherwise");
+                + $"--distributed supports only {CeremonyTerms.Signatures}, the scheme whose keys would otherwise need a trusted dealer");
         if (arguments.GetValue(_protocol) is { } protocol && ProtocolRules.ResilienceOf(protocol) == Consensus.Resilience.OneFifth)
             throw ProblemException.Usage(
                 $"--protocol {protocol} cannot be combined with --distributed: "
-                + $"the ceremony makes keys for the signatures {CeremonyTerms.Signatures}, and this protocol needs others");
+                + $"the ceremony generates keys for {CeremonyTerms.Signatures} signatures, which this protocol does not support");
         if (arguments.GetValue(_force))
-            throw ProblemException.Usage("--force cannot be combined with --distributed; begin again with a new --exchange and --out");
+            throw ProblemException.Usage("--force cannot be combined with --distributed; start over with a new --exchange and --out");
         var epoch = arguments.GetValue(_epoch);
         if (epoch is null && arguments.IsGiven(_key))
             throw ProblemException.Usage("--key is only for --epoch; a new chain has no keys yet");
@@ -169,7 +169,8 @@ internal sealed class KeygenCommand : HostCommand
         var directory = arguments.GetRequiredValue(_out);
         if (Path.GetFullPath(exchange) == Path.GetFullPath(directory))
             throw ProblemException.Usage(
-                $"--exchange and --out are both '{directory}'; secrets do not belong where messages are exchanged");
+                $"--exchange and --out are both '{directory}'; "
+                + "use different directories, so that secrets are not shared with the other operators");
 
         var leftOut = LeftOut(arguments.GetValue(_without));
         var patience = TimeSpan.FromSeconds(arguments.GetValue(_wait) ?? 0);
@@ -187,7 +188,7 @@ internal sealed class KeygenCommand : HostCommand
             _batch, _blockBytes, _commandBytes, _window, _sessions, _snapshotBlocks, _snapshotBytes, _checkpoints, _wide, _authorities,
         ];
         if (terms.FirstOrDefault(arguments.IsGiven) is { } other)
-            throw ProblemException.Usage($"{other.Name} cannot be combined with --epoch: {file} says what is to hold");
+            throw ProblemException.Usage($"{other.Name} cannot be combined with --epoch: {file} already defines the epoch");
         return new DistributedEpochKeys(
             file, arguments.GetValue(_key), replica is { } number ? new ReplicaId(number) : null, exchange, directory);
     }
@@ -259,7 +260,7 @@ internal sealed class KeygenCommand : HostCommand
             {
                 var (given, enrolled) = (address.At(address.Ports.Consensus), state.Address.At(state.Address.Ports.Consensus));
                 throw ProblemException.Usage(
-                    $"--hosts and --base-port make the address {given}; {state.Replica} has enrolled with {enrolled}");
+                    $"--hosts and --base-port result in the address {given}, but {state.Replica} has enrolled with {enrolled}");
             }
         }
     }

@@ -27,7 +27,7 @@ internal sealed partial class KvCommand
         protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
         {
             if (Array.Find([_parent._json, _parent._receipt], arguments.IsGiven) is { } other)
-                throw ProblemException.Usage($"{other.Name} is for one answer, and watch has no last one");
+                throw ProblemException.Usage($"{other.Name} cannot be used with watch, because it needs a single result");
             var after = arguments.GetValue(_after) is not { } text ? (Height?)null
                 : long.TryParse(text, out var number) && number >= 0 ? new Height(number)
                 : throw ProblemException.Usage($"--after is '{text}'; allowed is a height, 0 or more");

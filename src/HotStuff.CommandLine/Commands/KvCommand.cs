@@ -138,14 +138,14 @@ internal sealed partial class KvCommand : HostCommand
         {
             CommonOptions.RequireWritable(arguments, _parent._json);
             if (IsStale(arguments) && arguments.GetValue(_parent._receipt) is not null)
-                throw ProblemException.Usage("--receipt needs a command that is ordered; allowed with it is --read linearizable");
+                throw ProblemException.Usage("--receipt needs an ordered command; use it with --read linearizable");
             CommonOptions.RequireWritable(arguments, _parent._receipt);
             if (ProofFile(arguments) is not null && arguments.GetValue(_parent._receipt) is not null)
-                throw ProblemException.Usage("--proof and --receipt are two ways to prove a value; allowed is one of them");
+                throw ProblemException.Usage("--proof and --receipt cannot be combined; use one of them");
             if (ProofFile(arguments) is not null)
                 CommonOptions.RequireWritable(arguments, _parent._proof);
             else if (Options.Contains(_parent._wait) && arguments.IsGiven(_parent._wait))
-                throw ProblemException.Usage("--wait is only for --proof; other answers need no checkpoint");
+                throw ProblemException.Usage("--wait can only be used with --proof");
             var command = _command(arguments);
             var options = _parent._credentials.AddTo(_parent._replicas.Read(arguments), arguments);
             await using var client = await HotStuffClient.ConnectAsync(options, cancellationToken);
@@ -166,7 +166,7 @@ internal sealed partial class KvCommand : HostCommand
             {
                 var answer = KeyValueResult.TryRead(await AskAsync(client, command, arguments, cancellation))
                     ?? throw new ProblemException(
-                        "the replicas' answer is not one of a key-value store; do they run another state machine?");
+                        "the replicas' response is not from a key-value store; do they run another state machine?");
                 entries.AddRange(answer.Entries);
                 // A receipt covers only one command.
                 if (arguments.GetValue(_parent._receipt) is not null || KeyValueCommand.ScanRest(command, answer) is not { } rest)
@@ -189,7 +189,7 @@ internal sealed partial class KvCommand : HostCommand
             }
             catch (HotStuffClientException exception) when (exception.Reason == ClientFailure.CommandTooLarge)
             {
-                throw ProblemException.Usage($"{exception.Message}, with key and value");
+                throw ProblemException.Usage($"{exception.Message}, including key and value");
             }
         }
 
@@ -261,7 +261,7 @@ internal sealed partial class KvCommand : HostCommand
             var bound = hasReceipt ? "a receipt covers at most --limit entries and 64 KiB"
                 : result.Entries.Count < KeyValueCommand.MaxScanEntries ? "--limit N shows more of them"
                 : "--limit is at its maximum";
-            Console.Error.WriteLine($"hotstuff: there are more; --from KEY goes on at a key, and {bound}");
+            Console.Error.WriteLine($"hotstuff: there are more entries; --from KEY continues at a key, and {bound}");
 
             // A file or a pipe gets the raw bytes, and a terminal gets printable text.
             byte[] Bytes(ReadOnlyMemory<byte> bytes, bool keepsLines) =>
@@ -327,7 +327,7 @@ internal static class Checkpoints
 
         var height = (await client.QueryAsync(get, cancellation)).Height;
         throw new ProblemException(
-            $"no checkpoint within {bound.TotalSeconds:0} s; meanwhile the chain went from height {written.Number} to {height.Number}, "
-            + "and a longer --wait goes on from there");
+            $"no checkpoint within {bound.TotalSeconds:0} s; "
+            + $"the chain advanced from height {written.Number} to {height.Number} meanwhile, so try again with a longer --wait");
     }
 }

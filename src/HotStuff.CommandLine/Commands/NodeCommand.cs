@@ -65,7 +65,7 @@ internal sealed class NodeCommand : HostCommand
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         if (arguments.GetValue(_signer) is not null && arguments.GetValue(_key) is not null)
-            throw ProblemException.Usage("--signer names the process that has the keys; it cannot be combined with --key");
+            throw ProblemException.Usage("--signer cannot be combined with --key: the signer process holds the keys");
         if (arguments.GetValue(_ownSession))
             ProcessSignals.LeaveTerminal();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -112,7 +112,7 @@ internal sealed class NodeCommand : HostCommand
         }
         catch (TimeoutException)
         {
-            throw new ProblemException($"replica {identity.Replica} did not stop within {StopBound.TotalSeconds:0} s and was ended");
+            throw new ProblemException($"replica {identity.Replica} did not stop within {StopBound.TotalSeconds:0} s and was terminated");
         }
 
         log.Information("stopped");

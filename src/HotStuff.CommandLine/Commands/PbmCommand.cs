@@ -89,9 +89,11 @@ internal sealed class PbmCommand : HostCommand
     {
         var (trust, certificate, key) = (arguments.GetValue(_trust), arguments.GetValue(_certificate), arguments.GetValue(_certificateKey));
         if (certificate is null != key is null)
-            throw ProblemException.Usage($"{_certificate.Name} and {_certificateKey.Name} go together; one of them is missing");
+            throw ProblemException.Usage($"{_certificate.Name} and {_certificateKey.Name} must be used together; one of them is missing");
         if (certificate is not null && trust is null)
-            throw ProblemException.Usage($"{_certificate.Name} needs {_trust.Name}: who shows a certificate looks at the node's, too");
+            throw ProblemException.Usage(
+                $"{_certificate.Name} needs {_trust.Name}: "
+                + "a client certificate is sent only over TLS, which also verifies the node's certificate");
         return trust is null ? null : CommandSecurity.Load(certificate, key, trust);
     }
 }

@@ -33,7 +33,7 @@ internal sealed class RehearseCommand : HostCommand
     {
         string[] programs = [arguments.GetRequiredValue(_old), arguments.GetRequiredValue(_new)];
         if (Array.Find(programs, program => !File.Exists(program)) is { } missing)
-            throw ProblemException.Usage($"there is no program '{missing}'; allowed is its .dll or its executable");
+            throw ProblemException.Usage($"there is no program '{missing}'; pass the path of its .dll or executable");
         var (genesis, data) = (Path.GetFullPath(arguments.GetRequiredValue(_genesis)), Path.GetFullPath(arguments.GetRequiredValue(_data)));
         Genesis.Load(genesis);
         if (!RehearsalPlan.HasStore(data))
@@ -74,8 +74,8 @@ internal sealed class RehearseCommand : HostCommand
         var lines = $"{await errors}\n{await output}".Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         throw new ProblemException(Array.Exists(lines, line => line.Contains("rehearsal", StringComparison.OrdinalIgnoreCase)
             && !line.Contains(folder, StringComparison.Ordinal) && !line.StartsWith("at ", StringComparison.Ordinal))
-            ? $"{program} cannot rehearse: build it with this release of HotStuff.Hosting"
-            : $"{program} did not rehearse (exit code {process.ExitCode}): {Printable.Of(string.Join(' ', lines.Take(2)))}");
+            ? $"{program} does not support rehearse: build it with HotStuff.Hosting of format 3 or later (see docs/compatibility.md)"
+            : $"{program} failed to replay the blocks (exit code {process.ExitCode}): {Printable.Of(string.Join(' ', lines.Take(2)))}");
     }
 
     private static Process Start(ProcessStartInfo start, string program)

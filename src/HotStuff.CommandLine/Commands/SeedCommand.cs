@@ -56,7 +56,7 @@ internal sealed class SeedCommand : HostCommand
         if (settings.Ops.Host is null && HostNames.IsAnyAddress(settings.Ops.BindHost))
         {
             log.Warning(
-                "members on other machines cannot join this seed: name the host under which they reach it (--host, hotstuff.ops.host)");
+                "members on other machines cannot join this seed: set the host at which they reach it (--host, hotstuff.ops.host)");
         }
 
         log.Information("ready: seed {Address:l}, pid {Pid}", seed.Ops?.Address ?? "", Environment.ProcessId);

@@ -24,7 +24,7 @@ internal sealed class SettingsCommand : HostCommand
         var text = arguments.GetRequiredValue(_text);
         var found = DescribedSetting.All().Where(setting => setting.Key.Contains(text, StringComparison.OrdinalIgnoreCase)).ToList();
         if (found.Count == 0)
-            throw ProblemException.Usage($"TEXT is '{text}', which no setting has in its name; hotstuff settings lists all of them");
+            throw ProblemException.Usage($"no setting has '{text}' in its name; hotstuff settings lists all of them");
 
         if (text.Length == 0)
             Write(DescribedSetting.Introduction());

@@ -56,7 +56,7 @@ internal sealed class SignerCommand : HostCommand
         log.Information("ready: signs for {Owner:l} at {Address:l}, pid {Pid}", $"{server.Replica}", $"{address}", Environment.ProcessId);
         await Task.WhenAny(server.WhenFailed, Task.Delay(Timeout.Infinite, stop.Token));
         if (server.WhenFailed.Exception is { InnerException: { } problem })
-            throw new ProblemException($"the record cannot be written, and nothing is signed without it: {problem.Message}");
+            throw new ProblemException($"the signing record cannot be written, so the signer cannot sign: {problem.Message}");
         log.Information("stopping");
         return ExitCode.Ok;
     }

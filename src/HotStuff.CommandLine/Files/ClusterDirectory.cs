@@ -34,7 +34,7 @@ internal sealed class ClusterDirectory(string root)
     public Genesis LoadGenesis() => HasCluster
         ? Genesis.Load(GenesisFile)
         : throw ProblemException.Usage(
-            $"--dir is '{Root}', where there is no cluster (no genesis.json); 'hotstuff up --dir {Root}' makes one");
+            $"--dir is '{Root}', which has no cluster (no genesis.json); 'hotstuff up --dir {Root}' creates one");
 
     public NodeSettings NodeSettings(ReplicaId id, IDictionary? environment = null) => Cluster.NodeSettings.From(NodeConfiguration.Load(
         SharedSettings,

@@ -27,7 +27,7 @@ internal static class NodeLog
         var log = (settings.Path is { } path ? ToFile(configuration, path, settings) : ToConsole(configuration)).CreateLogger();
         Log.Logger = log;
         AppDomain.CurrentDomain.UnhandledException += (_, unhandled) =>
-            log.Fatal(unhandled.ExceptionObject as Exception, "the node dies of an unexpected error");
+            log.Fatal(unhandled.ExceptionObject as Exception, "the node crashed with an unexpected error");
         return log;
     }
 
@@ -49,7 +49,7 @@ internal static class NodeLog
                 if (Ending.Of(problem) is { } ending)
                     log.Fatal("{Reason:l}", PlainText.Of(ending.Reason));
                 else
-                    log.Fatal(problem, "the node dies of an unexpected error");
+                    log.Fatal(problem, "the node crashed with an unexpected error");
             });
             throw;
         }

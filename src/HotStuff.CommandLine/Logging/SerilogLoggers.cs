@@ -8,7 +8,7 @@ internal sealed class SerilogLoggers : ILoggerFactory, ILogger
 {
     public ILogger CreateLogger(string categoryName) => this;
 
-    public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException("there is one logger");
+    public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException("only one logger is supported");
 
     public void Dispose()
     {

@@ -15,7 +15,7 @@ internal static class OperatorPrompt
         var client = await session.ConnectAsync(cancellationToken);
         Console.Out.WriteLine(
             $"{client.Name}{(client.Chain is { } chain ? $" of chain {chain}" : "")}. "
-            + "Tab completes, help lists the commands, Ctrl-C ends a tail, exit ends all.");
+            + "Tab completes, help lists the commands, Ctrl-C stops a tail, exit quits.");
         var prompt = $"{client.Name} {endpoint}> ";
         using var keyboard = new Keyboard();
         var editor = new LineEditor(
@@ -80,7 +80,7 @@ internal static class OperatorPrompt
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            Console.Out.WriteLine("not waited for any longer");
+            Console.Out.WriteLine("canceled");
         }
     }
 }

@@ -21,7 +21,7 @@ internal static class HostNames
         problem = null;
         if (host.Contains("//", StringComparison.Ordinal))
         {
-            problem = "which is the address of a page or service";
+            problem = "which is a URL";
             return false;
         }
 
@@ -36,7 +36,7 @@ internal static class HostNames
                 return true;
             }
 
-            problem = TryParseEndPoint(host, out _, out _, out _) ? "which has a port" : "which is no IPv6 address";
+            problem = TryParseEndPoint(host, out _, out _, out _) ? "which has a port" : "which is not a valid IPv6 address";
             return false;
         }
 
@@ -44,7 +44,7 @@ internal static class HostNames
         var end = host.TrimEnd('.').Split('.')[^1];
         if (end.Length > 0 && end.All(char.IsAsciiDigit) && !IPAddress.TryParse(host, out _))
         {
-            problem = "which is no IPv4 address";
+            problem = "which is not a valid IPv4 address";
             return false;
         }
 

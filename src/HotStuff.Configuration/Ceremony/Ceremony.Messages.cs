@@ -83,7 +83,7 @@ public sealed partial class Ceremony
             ? own
             : throw new ConfigurationProblemException(
                 $"{board.NameOf(round, from)}: the message is not the one that this operator published as {from}; "
-                + "is the index taken, or the state file an old one?");
+                + "either another operator uses this index, or the state file is outdated");
     }
 
     private static CeremonyStep.Wait? Missing(
@@ -102,20 +102,21 @@ public sealed partial class Ceremony
     {
         var expected = SeenBefore(round);
         if (message.Seen.Length != expected.Length)
-            return $"{message.From} does not say what its {CeremonyMessageFile.Word(round)} rests on; "
-                + $"the others can go on without {message.From}";
+            return $"{message.From} does not list the messages on which its {CeremonyMessageFile.Word(round)} is based; "
+                + $"the others can continue without {message.From}";
         for (var i = 0; i < expected.Length; i++)
         {
             if (expected[i].Length == 0 || expected[i] == message.Seen[i])
                 continue;
             var (word, author) = (CeremonyMessageFile.Word(round - 1), Committee.MemberAt(i));
             if (message.Seen[i].Length == 0)
-                return $"{message.From} goes on without {author} since {word}, and this operator does not; all must leave out the same";
+                return $"{message.From} has excluded {author} since {word}, but this operator has not; "
+                    + "all operators must exclude the same replicas";
             return message.From == Me
-                ? $"{author} signed two different messages for {word}: the one there now, and another that this operator's "
-                    + $"{CeremonyMessageFile.Word(round)} rests on; the operators can go on without {author}"
-                : $"{message.From} rests on another {word} of {author} than the one here; "
-                    + "one of both is faulty, and the operators can go on without it";
+                ? $"{author} signed two different messages for {word}: the current one, and another on which this operator's "
+                    + $"{CeremonyMessageFile.Word(round)} is based; the operators can continue without {author}"
+                : $"{message.From} saw a different {word} from {author} than this operator did; "
+                    + "one of the two is faulty, and the operators can continue without it";
         }
 
         return null;

@@ -116,10 +116,11 @@ public sealed partial class Ceremony(CeremonyState state, ICeremonyBoard board)
         {
             if (by.Length > Committee.MaxFaulty)
                 _disqualified[dealer] =
-                    $"{by.Length} replicas complained about its shares ({string.Join(", ", by)}); {Committee.MaxFaulty} can be wrong";
+                    $"{by.Length} replicas complained about its shares ({string.Join(", ", by)}); "
+                    + $"at most {Committee.MaxFaulty} can be faulty";
             else if (by.FirstOrDefault(receiver => !IsJustified(dealer, good[dealer], receiver), new ReplicaId(-1))
                 is { Index: >= 0 } receiver)
-                _disqualified[dealer] = $"it did not justify itself to {receiver}";
+                _disqualified[dealer] = $"it did not publish a valid share in response to the complaint of {receiver}";
         }
     }
 
@@ -142,7 +143,7 @@ public sealed partial class Ceremony(CeremonyState state, ICeremonyBoard board)
         using var sum = SumOfShares(qualified);
         using var share = sum is null ? null : ShareOf(sum);
         if (share is null || !group.Verify(Roster.ParticipantOf(Me), share))
-            return new CeremonyStep.Fail($"{Me} has no good share of a dealer that qualified, and had no say when complaints were made");
+            return new CeremonyStep.Fail($"{Me} lacks a valid share from a qualified dealer, and did not take part in the complaint round");
 
         var result = new CeremonyResult(Roster, group);
         return Turn(CeremonyRound.Confirm, operators, () => result.Confirm(share, qualified.Keys))
@@ -195,7 +196,7 @@ public sealed partial class Ceremony(CeremonyState state, ICeremonyBoard board)
         return operators.Length - others.Length >= Committee.Quorum
             ? new CeremonyStep.Wait(CeremonyRound.Confirm, [.. operators.Except(confirmations.Keys)])
             : new CeremonyStep.Fail(
-                $"{string.Join(", ", others)} did not confirm the same keys, so that there is no quorum of {Committee.Quorum}");
+                $"{string.Join(", ", others)} did not confirm the same keys, so there is no quorum of {Committee.Quorum}");
     }
 
     private BlsSecretKey? SumOfShares(ImmutableSortedDictionary<ReplicaId, FeldmanCommitments> qualified)

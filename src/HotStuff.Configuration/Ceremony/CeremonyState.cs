@@ -73,11 +73,11 @@ public sealed class CeremonyState
     {
         var validator = next.Find(replica);
         if (present is null && validator.IdentityKey.Length > 0)
-            throw new ConfigurationProblemException($"{replica} is a replica of this chain, and signs with its key file");
+            throw new ConfigurationProblemException($"{replica} is already a replica of this chain, and must sign with its key file");
         if (present is not null && Ed25519Keys.PublicKeyOf(present.IdentitySecret) != validator.IdentityKey)
             throw new ConfigurationProblemException($"the identity key is not that of {replica} in epoch {next.Terms.Epoch.Number}");
         if (next.IsRefresh && !IsShareOf(next, replica, present!.ShareSecret))
-            throw new ConfigurationProblemException($"the share key of {replica} does not belong to the group key that is to stay");
+            throw new ConfigurationProblemException($"the share key of {replica} does not belong to the group key that is being kept");
         return New(
             CeremonyTerms.Of(next),
             replica,
@@ -121,7 +121,7 @@ public sealed class CeremonyState
     {
         var leftOut = LeftOut.Union(replicas);
         if (leftOut.Count > LeftOut.Count && Published.ContainsKey(CeremonyRound.Confirm))
-            throw new ConfigurationProblemException($"{Replica} has confirmed the keys; nobody can be left out any more");
+            throw new ConfigurationProblemException($"{Replica} has already confirmed the keys, so no replica can be left out any more");
         foreach (var replica in leftOut)
         {
             if (!Terms.Committee.Contains(replica))
@@ -142,5 +142,5 @@ public sealed class CeremonyState
     public override string ToString() => $"ceremony of {Replica} for {Terms.Chain}";
 
     internal SecretPolynomial Polynomial() => SecretPolynomial.TryRead(PolynomialBytes, Terms.Coefficients, Terms.Replicas)
-        ?? throw new ConfigurationProblemException($"the polynomial of {Replica} is none");
+        ?? throw new ConfigurationProblemException($"the stored polynomial of {Replica} is invalid");
 }

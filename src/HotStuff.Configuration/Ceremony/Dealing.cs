@@ -49,14 +49,14 @@ internal static class Dealing
     {
         var (coefficients, size) = (roster.Terms.Coefficients, roster.Committee.Size);
         if (deal.Commitments.Length != coefficients || deal.Shares.Length != size)
-            return (null, $"{deal.Commitments.Length} commitments and {deal.Shares.Length} shares; {coefficients} and {size} make a deal");
+            return (null, $"{deal.Commitments.Length} commitments and {deal.Shares.Length} shares; a deal needs {coefficients} and {size}");
         var points = deal.Commitments.Select(BlsKeyText.TryRead).ToList();
         if (points.FindIndex(point => point is null) is var bad and >= 0)
-            return (null, $"its commitment {bad} is no point of G2");
+            return (null, $"its commitment {bad} is not a point of G2");
 
         var polynomial = new FeldmanCommitments(points!);
         if (CommitTo(roster, dealer, polynomial) != commitment)
-            return (null, "it dealt another polynomial than it had committed to");
+            return (null, "it dealt a different polynomial than it had committed to");
         if (Hexadecimal.TryRead(deal.Proof, BlsSignature.CompressedSize) is not { } proof
             || !polynomial.GroupKey.Verify(ProofStatement(roster, dealer, polynomial.GroupKey), proof))
         {

@@ -51,7 +51,7 @@ internal sealed record EpochPlan(EpochTerms Terms)
         {
             var replica = terms.Validators[i].Replica;
             if (terms.Validators[i].ShareKey.Length > 0 || (i > 0 && replica.Index <= terms.Validators[i - 1].Replica.Index))
-                throw fields.Problem($"validators[{i}]", $"{replica}", "replicas in rising order, without share keys");
+                throw fields.Problem($"validators[{i}]", $"{replica}", "replicas in ascending order, without share keys");
         }
 
         return new EpochPlan(terms);
@@ -69,7 +69,7 @@ internal sealed record EpochPlan(EpochTerms Terms)
     public Validator Find(ReplicaId replica) => Committee.PositionOf(replica) is var position and >= 0
         ? Terms.Validators[position]
         : throw new ConfigurationProblemException(
-            $"{replica} is no validator of epoch {Terms.Epoch.Number}; allowed: {string.Join(", ", Committee.Members)}");
+            $"{replica} is not a validator of epoch {Terms.Epoch.Number}; allowed: {string.Join(", ", Committee.Members)}");
 
     private void Check(string source)
     {
@@ -82,7 +82,7 @@ internal sealed record EpochPlan(EpochTerms Terms)
         var isGroup = Committee.Quorum > 1 && Terms.Commitments.Length == Committee.Quorum
             && Terms.Commitments.All(key => BlsKeyText.TryRead(key) is not null);
         if (IsRefresh && !isGroup)
-            throw ConfigurationProblemException.Of(source, "commitments", "something else", "those of the present epoch, two or more");
+            throw ConfigurationProblemException.Of(source, "commitments", "something else", "those of the current epoch, two or more");
 
         var keys = new Dictionary<string, string>(StringComparer.Ordinal);
         var endpoints = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);

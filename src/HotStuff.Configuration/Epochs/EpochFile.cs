@@ -21,7 +21,7 @@ internal static class EpochFile
     {
         if (File.Exists(path))
             throw new ConfigurationProblemException(
-                $"{path}: the file is there already; remove it if its change is given up, or name another file with --out");
+                $"{path}: the file already exists; remove it if its change was abandoned, or choose another file with --out");
     }
 
     /// <summary>The canonical bytes. Operators compare and approve their digest.</summary>
@@ -47,7 +47,7 @@ internal static class EpochFile
         var terms = DecodeTerms(fields);
         if (terms.Validators.All(validator => validator.ShareKey.Length == 0))
             throw new ConfigurationProblemException(
-                $"{file}: the share keys are not made yet; hotstuff keygen --distributed --epoch {Path.GetFileName(file)} makes them");
+                $"{file}: the share keys have not been generated yet; run hotstuff keygen --distributed --epoch {Path.GetFileName(file)}");
         var approvals = DecodeApprovals(fields);
         return new NextEpoch(EpochConfiguration.Create(file, terms), [.. approvals.OrderBy(approval => approval.Signer)]);
     }

@@ -19,7 +19,7 @@ internal static class EpochRules
         if (next.Limits.BatchDigests != current.Limits.BatchDigests)
             return "the version of the chain's blocks cannot be changed: replicas read the blocks of all epochs with it";
         if (next.Limits.Authorities is null != current.Limits.Authorities is null)
-            return "whether clients need an authority's grant cannot be changed, only who the authorities are";
+            return "whether clients need a grant cannot be changed, only the list of authorities";
         // Limits too small for another epoch change could never be reverted.
         if (next.Limits != current.Limits && NoRoom(EpochFile.EncodedBytes(next.Terms), next.Limits) is { } tooSmall)
             return $"with these limits no later epoch could begin: {tooSmall}";
@@ -27,11 +27,11 @@ internal static class EpochRules
             return $"the version of the state machine is {current.StateMachineVersion} and cannot go back to {next.StateMachineVersion}";
         if (next.Validators.FirstOrDefault(
             validator => current.Find(validator.Replica) is null && validator.Replica.Index < current.NextReplica) is { } old)
-            return $"another replica had the number of {old.Replica} before; the next free one is {current.NextReplica}";
+            return $"the number of {old.Replica} was already used by another replica; the next free one is {current.NextReplica}";
         if (next.Commitments.FirstOrDefault() is { } key && key == current.Commitments.FirstOrDefault()
             && !next.Committee.Members.SequenceEqual(current.Committee.Members))
         {
-            return "its replicas are others and its group key is not: who leaves could go on signing with the old share";
+            return "the members changed but the group key did not: a removed replica could still sign with its old share";
         }
 
         var expected = Math.Max(current.NextReplica, next.Validators[^1].Replica.Index + 1);
@@ -48,8 +48,8 @@ internal static class EpochRules
         var size = CommandSegment.HeaderSize + lengths + bytes;
         if (limits.MaxCommandBytes > 0 && commands <= limits.MaxBlockCommands && size <= limits.MaxBlockBytes)
             return null;
-        return $"a change of the epoch has {bytes} bytes and must fit a block, which has at most {limits.MaxBlockBytes} bytes and "
-            + $"{limits.MaxBlockCommands} commands of {limits.MaxCommandBytes} bytes";
+        return $"an epoch change has {bytes} bytes and must fit in a block, "
+            + $"which has at most {limits.MaxBlockBytes} bytes and {limits.MaxBlockCommands} commands of {limits.MaxCommandBytes} bytes";
     }
 }
 

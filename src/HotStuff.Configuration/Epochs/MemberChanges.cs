@@ -29,7 +29,7 @@ internal sealed record MemberChanges
         if (named.GroupBy(number => number.TrimStart('0')).FirstOrDefault(same => same.Count() > 1) is { } twice)
         {
             throw new ConfigurationProblemException(
-                $"replica {twice.First()} is named twice; allowed is once in all of --replace, --remove and --rotate");
+                $"replica {twice.First()} is named twice; it may appear only once across --replace, --remove and --rotate");
         }
     }
 
@@ -123,7 +123,7 @@ internal sealed record DraftedMembers(MemberKeys? Keys, IReadOnlyList<ReplicaId>
         where Renewed.Contains(validator.Replica) && !Rotated.Contains(validator.Replica)
         let ports = validator.Address.Ports
         select $"{validator.Replica}: on {validator.Address.Host} with the ports {ports.Consensus} (replicas), {ports.Client} (clients), "
-            + $"{ports.Ops} (management cluster), {ports.Http} (HTTP) and {ports.Command} (operator commands); --base-port gives it others";
+            + $"{ports.Ops} (management cluster), {ports.Http} (HTTP) and {ports.Command} (operator commands); --base-port changes them";
 
     private string KeyFileOf(string file, ReplicaId replica)
     {
@@ -139,7 +139,7 @@ internal sealed record DraftedMembers(MemberKeys? Keys, IReadOnlyList<ReplicaId>
         // Rotated keys stay in this file until the node adopts them.
         var whatToDo = path == RenewedKeyFile.NameOf(Path.ChangeExtension(path, null))
             ? RenewedKeyFile.WhatToDo
-            : "delete it if its epoch was never submitted, or another one began in its place";
+            : "delete it if its epoch was never submitted, or a different epoch began instead";
         throw new ConfigurationProblemException($"{path}: the file exists, and keys are never overwritten; {whatToDo}");
     }
 }

@@ -222,7 +222,7 @@ public sealed class NextEpoch
             .Select(replica => before is not null && before.Find(replica) is null ? $"{replica} (new)"
                 : Approvers.Contains(replica) ? $"{replica} (with its other key)"
                 : $"{replica}");
-        return $"{approved.Count} of {configuration.Committee.Quorum} approvals with keys of epoch {configuration.Epoch.Number} are there; "
+        return $"{approved.Count} of {configuration.Committee.Quorum} required approvals with keys of epoch {configuration.Epoch.Number}; "
             + $"missing: {string.Join(", ", others)}";
     }
 }

@@ -21,11 +21,11 @@ internal static class ConfigurationFile
         {
             content.Write(chunk, 0, read);
             if (content.Length > maxBytes)
-                throw new ConfigurationProblemException($"{path}: the file is longer than {maxBytes} bytes; allowed: at most that");
+                throw new ConfigurationProblemException($"{path}: the file is longer than the limit of {maxBytes} bytes");
         }
 
         if (content.Length == 0 && IsPipe(path))
-            throw new ConfigurationProblemException($"{path}: nothing comes through the pipe, which can be read only once");
+            throw new ConfigurationProblemException($"{path}: the pipe is empty; a pipe can be read only once");
 
         return TextEncoding.ToUtf8(content.ToArray());
     });
@@ -92,7 +92,7 @@ internal static class ConfigurationFile
         if (File.Exists(copy))
         {
             if (!content.AsSpan().SequenceEqual(File.ReadAllBytes(copy)))
-                throw new IOException($"{copy} exists, and has other keys");
+                throw new IOException($"{copy} exists and contains different keys");
             return;
         }
 
@@ -183,7 +183,7 @@ internal static class ConfigurationFile
         FileNotFoundException or DirectoryNotFoundException => "there is no such file",
         _ when Directory.Exists(path) => "it is a directory; allowed: a file",
         UnauthorizedAccessException =>
-            $"user {Environment.UserName} has no right to; look at the owner and the mode of the file and of its folders",
+            $"permission denied for user {Environment.UserName}; check the owner and mode of the file and its directories",
         _ => problem.Message.ReplaceLineEndings(" "),
     };
 

@@ -9,8 +9,8 @@ internal static class PathNames
     /// <summary>Describes the problem as a relative clause for the error message; null if the path is fine or exists.</summary>
     public static string? Problem(string path)
     {
-        var problem = path.StartsWith('~') ? "whose ~ only a shell replaces"
-            : path.Split('/', '\\').Any(IsVariable) ? "whose variable only a shell replaces"
+        var problem = path.StartsWith('~') ? "whose ~ only a shell expands"
+            : path.Split('/', '\\').Any(IsVariable) ? "whose variable only a shell expands"
             : IsQuoted(path) ? "whose quotes would be part of the name"
             : HasNewSemicolon(path) ? "whose semicolon would be part of the name"
             : path.FirstOrDefault(char.IsControl) is var control and not '\0'

@@ -187,7 +187,8 @@ internal static class GenesisFile
             {
                 null => false,
                 Pages => true,
-                var other => throw terms.Problem("checkpoints", $"\"{GivenText.Shown(other)}\"", $"{Pages}, or no such key for whole ones"),
+                var other => throw terms.Problem(
+                    "checkpoints", $"\"{GivenText.Shown(other)}\"", $"{Pages}, or no such key for full snapshots"),
             },
         };
         fields.NoOthers();

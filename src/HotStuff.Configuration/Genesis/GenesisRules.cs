@@ -74,8 +74,8 @@ internal static class GenesisRules
                 source,
                 "signatures",
                 signatures,
-                $"ed25519 and bls-multi, because with {protocol} every replica makes each certificate itself, and a threshold signature "
-                + "takes longer than the round that is saved");
+                $"ed25519 and bls-multi, because with {protocol} every replica builds each certificate itself, "
+                + "and a threshold signature takes longer than the round that is saved");
         }
 
         if (leaders != LeaderElections.DefaultOf(protocol))
@@ -84,7 +84,7 @@ internal static class GenesisRules
                 source,
                 "leaders",
                 leaders,
-                $"{LeaderElections.DefaultOf(protocol)}, because {protocol} needs one leader for each view, however it begins");
+                $"{LeaderElections.DefaultOf(protocol)}, because {protocol} needs a single leader for each view, however the view starts");
         }
     }
 
@@ -169,13 +169,13 @@ internal static class GenesisRules
         if (terms.Epoch == Epoch.Genesis)
             return index == position ? null : $"{position}, the position in the list";
         var least = position == 0 ? 0 : terms.Validators[position - 1].Replica.Index + 1;
-        return index >= least && index < terms.NextReplica ? null : $"{least} to {terms.NextReplica - 1}, in rising order";
+        return index >= least && index < terms.NextReplica ? null : $"{least} to {terms.NextReplica - 1}, in ascending order";
     }
 
     private static void CheckDistinct(string source, Dictionary<string, string> seen, string key, string value)
     {
         if (!seen.TryAdd(value, key))
-            throw ConfigurationProblemException.Of(source, key, value, $"another one, because this is {seen[value]} already");
+            throw ConfigurationProblemException.Of(source, key, value, $"a unique value, and this one is already used by {seen[value]}");
     }
 
     private static void CheckName(string source, string key, string name, IEnumerable<string> names)

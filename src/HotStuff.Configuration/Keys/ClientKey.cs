@@ -49,7 +49,7 @@ public sealed class ClientKey : IDisposable
         if (stated.Equals(key.ToString(), StringComparison.OrdinalIgnoreCase))
             return key;
         key.Dispose();
-        throw fields.Problem("publicKey", $"\"{GivenText.Shown(stated)}\"", "that of the secret");
+        throw fields.Problem("publicKey", $"\"{GivenText.Shown(stated)}\"", "the public key that belongs to the secret");
     }
 
     /// <summary>Signs with the key.</summary>

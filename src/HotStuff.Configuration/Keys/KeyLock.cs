@@ -59,8 +59,8 @@ public sealed class KeyLock : IDisposable
         catch (IOException e) when (IsLocked(e))
         {
             throw new ConfigurationProblemException(
-                $"{keyFile}: another process on this machine runs with this key ({path} is locked): "
-                + "stop that one, or give this one the key file of another replica",
+                $"{keyFile}: another process on this machine uses this key ({path} is locked): "
+                + "stop that process, or use another replica's key file",
                 e);
         }
     }

@@ -12,8 +12,8 @@ internal delegate void KeyFileLog(string line, bool isProblem);
 internal static class RenewedKeyFile
 {
     public const string WhatToDo =
-        "delete the file if its epoch was never submitted, or another one began in its place; otherwise move it to your backup "
-        + "once the replica's key file has its keys, or now if the epoch has begun and the replica stays down until the next one";
+        "delete the file if its epoch was never submitted, or a different epoch began instead; otherwise move it to your backup once the "
+        + "replica's key file contains its keys, or now if the epoch has begun and the replica stays down until the next one";
 
     private const string Retired = ".epoch-";
 
@@ -58,7 +58,8 @@ internal static class RenewedKeyFile
     public static void RequireFile(string keyFile)
     {
         if (ConfigurationFile.IsPipe(keyFile))
-            throw new ConfigurationProblemException($"{keyFile}: the replica's new keys go beside its key file, and this is a pipe");
+            throw new ConfigurationProblemException(
+                $"{keyFile}: the key file must not be a pipe, because the replica's new keys are written next to it");
     }
 
     /// <summary>
@@ -93,7 +94,7 @@ internal static class RenewedKeyFile
         {
             throw new ConfigurationProblemException(
                 $"{keys.Replica} has a new share key in epoch {next.Epoch.Number}, which is neither in {renewed} nor in {shareFile}; "
-                + "who made the keys has the file");
+                + "get the file from the operator who generated the keys");
         }
 
         var whole = keys.WithShare(ShareSecret.Load(shareFile, next.ChainId, keys.Replica).Secret);

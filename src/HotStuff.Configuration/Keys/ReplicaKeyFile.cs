@@ -90,6 +90,6 @@ public static class ReplicaKeyFile
             return signer;
         var wrong = signer.IdentityKey != validator.IdentityKey ? "identity" : "share";
         signer.Dispose();
-        throw fields.Problem($"{wrong}Secret", "another key's", $"the secret of {at}.{wrong}Key of {where}");
+        throw fields.Problem($"{wrong}Secret", "the secret of a different key", $"the secret of {at}.{wrong}Key of {where}");
     }
 }

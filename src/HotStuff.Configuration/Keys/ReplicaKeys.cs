@@ -40,7 +40,8 @@ public sealed class ReplicaKeys
         var suite = SignatureSuites.Get(configuration.Signatures);
         if (suite.HasCommitments)
             throw new ConfigurationProblemException(
-                $"keys of {suite.Name} belong together: hotstuff epoch draft makes those of all replicas at once");
+                $"{suite.Name} keys cannot be generated for a single replica: "
+                + "hotstuff epoch draft generates them for all replicas at once");
         var shares = suite.GenerateKeys(1, 1, RandomNumberGenerator.GetBytes);
         return new ReplicaKeys(configuration.ChainId, suite, replica, RandomNumberGenerator.GetBytes(SecretSize), shares.Secrets[0]);
     }
@@ -58,7 +59,7 @@ public sealed class ReplicaKeys
         Replica,
         IdentitySecret,
         _suite.ImportShare(ShareSecret)
-            ?? throw new ConfigurationProblemException($"the share secret of {Replica} is no key of {_suite.Name}"));
+            ?? throw new ConfigurationProblemException($"the share secret of {Replica} is not a valid {_suite.Name} key"));
 
     /// <summary>Names the owner, without secrets.</summary>
     public override string ToString() => $"keys of {Replica} on {Chain}";

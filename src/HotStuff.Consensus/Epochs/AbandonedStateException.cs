@@ -10,9 +10,9 @@ public sealed class AbandonedStateException : HotStuffException
 {
     internal AbandonedStateException(Height executed, Epoch ended)
         : base(
-            $"this replica has executed height {executed.Number}, and the others ended epoch {ended.Number} without it: "
-            + "what it has beyond them is lost to the chain. "
-            + "Keep a copy of its data directory if you need to look at that, remove the directory, and start the replica again")
+            $"this replica has executed height {executed.Number}, but the others ended epoch {ended.Number} without that block, "
+            + "so the replica has blocks that the chain has abandoned. "
+            + "Copy its data directory if you want to inspect them, remove the directory, and start the replica again")
     {
     }
 }

@@ -44,7 +44,7 @@ public sealed record Committee
         for (var i = 0; i < members.Length; i++)
         {
             if (members[i].Index < 0 || (i > 0 && members[i].Index <= members[i - 1].Index))
-                throw new ArgumentException("members are not in rising order", nameof(members));
+                throw new ArgumentException("members are not in ascending order", nameof(members));
         }
 
         if (members[^1].Index >= members.Length)

@@ -267,7 +267,7 @@ public sealed partial class MessageVerifier
                 _certificates.Add(DigestCache.KeyOf(-1, statement, combined.Signature.Bytes.Span));
                 return new Combination<T>(certificate(combined.Signature));
             default:
-                throw new InvalidOperationException("the scheme answered with neither a signature nor bad shares");
+                throw new InvalidOperationException("the scheme returned neither a signature nor invalid shares");
         }
     }
 }

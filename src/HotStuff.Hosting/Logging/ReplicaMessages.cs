@@ -18,7 +18,8 @@ internal static partial class ReplicaMessages
     [LoggerMessage(
         4,
         LogLevel.Warning,
-        "operator commands come from other machines without TLS (hotstuff.commands.certificate-file): who sees the traffic sees the token")]
+        "operator commands are accepted from other machines without TLS, so eavesdroppers can read the token: "
+        + "set hotstuff.commands.certificate-file")]
     public static partial void CommandsInTheClear(this ILogger log);
 
     [LoggerMessage(5, LogLevel.Information, "{Line}")]

@@ -44,7 +44,7 @@ internal sealed class ReplicaService(
             return (!stopped.IsCompleted, readiness);
         }
 
-        return (false, new Readiness($"the replica does not run"));
+        return (false, new Readiness($"the replica is not running"));
     }
 
     /// <inheritdoc/>
@@ -67,7 +67,8 @@ internal sealed class ReplicaService(
             if ((Typed = machine as TypedStateMachine) is { } typed)
                 typed.Failed = new TypedFailures(_log).Add;
             if (Typed is not null && !_identity.Genesis.Limits.TimedBlocks)
-                throw new SettingsException("a TypedStateMachine needs the time of blocks, which this chain lacks: make one with keygen");
+                throw new SettingsException(
+                    "a TypedStateMachine needs block time, which this chain does not have: create a new chain with hotstuff keygen");
             var setup = new ReplicaSetup(settings, files, _identity, machine, log, log);
             _replica = await HostedReplica.StartAsync(setup, cancellationToken);
         }

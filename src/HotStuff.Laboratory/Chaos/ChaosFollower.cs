@@ -44,12 +44,12 @@ internal sealed class ChaosFollower : IAsyncDisposable
         while (Interlocked.Read(ref _height) < now.Number)
         {
             if (TimeProvider.System.GetElapsedTime(start) > bound)
-                throw new ProblemException($"a follower of the changes stays at height {_height}, and the chain is at {now.Number}");
+                throw new ProblemException($"a change feed subscriber is stuck at height {_height}, while the chain is at {now.Number}");
             await await Task.WhenAny(_following, Task.Delay(10, cancellation));
         }
 
         if (!mayLack && Restarts > _excused)
-            throw new ProblemException("no f+1 replicas had the changes for a follower, although at most f had failed");
+            throw new ProblemException("fewer than f+1 replicas had the changes that a subscriber needed, although at most f had failed");
         _excused = Restarts;
     }
 
@@ -86,7 +86,7 @@ internal sealed class ChaosFollower : IAsyncDisposable
             return;
         var value = long.Parse(digits, CultureInfo.InvariantCulture);
         if ((_counters.TryGetValue(key, out var before) || Restarts == 0) && value != before + 1)
-            throw new ProblemException($"a follower of the changes saw {key} go from {before} to {value}");
+            throw new ProblemException($"a change feed subscriber saw {key} go from {before} to {value}");
         _counters[key] = value;
     }
 }

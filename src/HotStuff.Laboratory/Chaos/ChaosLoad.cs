@@ -183,7 +183,7 @@ internal sealed class CounterBook(string key)
         {
             var acknowledged = _sums.Count + _repeated;
             if (_repeated > 0)
-                return $"{_repeated} increments of {key} were answered with a sum that another one had been answered with";
+                return $"{_repeated} increments of {key} returned the same sum as another increment";
             if (value < acknowledged)
                 return $"{key} is {value} after {acknowledged} acknowledged increments: {acknowledged - value} are lost";
             if (value > acknowledged + _unanswered)

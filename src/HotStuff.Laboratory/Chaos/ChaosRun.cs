@@ -33,10 +33,10 @@ internal sealed class ChaosRun(
     public string Summary => string.Create(
         CultureInfo.InvariantCulture,
         $"{_progress.Count} rounds of seed {schedule.Seed} in {Seconds:0} s "
-        + $"({string.Join(", ", _actions.Select(action => $"{action.Value} {action.Key}"))}; "
-        + $"{_refusals} damaged disks refused): {load.Answered:N0} commands answered, {load.Unanswered} not; "
-        + $"{_judged:N0} judged in {_checks} {(_checks == 1 ? "check" : "checks")}; "
-        + $"a follower saw {_followed.Changes:N0} changes and began anew {_followed.Restarts} times; "
+        + $"({string.Join(", ", _actions.Select(action => $"{action.Value} {action.Key}"))}; {_refusals} damaged disks refused): "
+        + $"{load.Answered:N0} commands answered, {load.Unanswered} not; {_judged:N0} verified in {_checks} "
+        + $"{(_checks == 1 ? "check" : "checks")}; "
+        + $"a subscriber saw {_followed.Changes:N0} changes and restarted {_followed.Restarts} times; "
         + $"answers came after {_progress.DefaultIfEmpty().Average():0} ms on average, {_progress.DefaultIfEmpty().Max():0} ms at most");
 
     /// <summary>Checks every <paramref name="checkEvery"/> rounds and after the last. Both counts must be positive.</summary>
@@ -103,7 +103,7 @@ internal sealed class ChaosRun(
         Terminal.Line(string.Create(
             CultureInfo.InvariantCulture,
             $"round {round,4}  {action,-48} answers after {progress,7:N0} ms, "
-            + $"whole after {Stopwatch.GetElapsedTime(start, whole).TotalMilliseconds,7:N0} ms"
+            + $"recovered after {Stopwatch.GetElapsedTime(start, whole).TotalMilliseconds,7:N0} ms"
             + $"{(outcome.Words is null ? "" : $"  ({outcome.Words})")}"));
     }
 

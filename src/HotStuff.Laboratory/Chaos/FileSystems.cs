@@ -33,7 +33,7 @@ internal sealed class SmallDisk(string directory) : IAsyncDisposable
 
     private readonly string _filler = Path.Combine(directory, "filler");
 
-    public static string Needs => "a full disk needs Linux, root and the right to mount a tmpfs";
+    public static string Needs => "the full-disk fault needs Linux, root and permission to mount a tmpfs";
 
     public static Task<bool> IsPossibleAsync() => FileSystems.MayMountAsync("-t", "tmpfs", "hotstuff-chaos");
 
@@ -95,7 +95,7 @@ internal sealed class PoweredDisk(IReadOnlyList<string> directories) : IAsyncDis
     private readonly string _mounted = Path.GetDirectoryName(directories[0]) + ".disk.mounted";
     private bool _hasLostPower;
 
-    public static string Needs => "a loss of power needs Linux, root, mkfs.ext4 and the right to mount a file";
+    public static string Needs => "the power-loss fault needs Linux, root, mkfs.ext4 and permission to mount a file";
 
     public static async Task<bool> IsPossibleAsync()
     {
@@ -164,7 +164,7 @@ internal sealed class PoweredDisk(IReadOnlyList<string> directories) : IAsyncDis
     private static void Require(string? problem)
     {
         if (problem is not null)
-            throw new ProblemException($"no disk could be made that loses its power: {problem}");
+            throw new ProblemException($"cannot create a disk for power-loss faults: {problem}");
     }
 
     private static async Task<string?> MakeAsync(string image, long size)

@@ -34,7 +34,7 @@ internal sealed class NetworkLab(int replicas) : IAsyncDisposable
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ProblemException)
         {
             await lab.DisposeAsync();
-            throw ProblemException.Usage($"--network needs network namespaces and TUN devices, which cannot be made here: {e.Message}");
+            throw ProblemException.Usage($"--network needs network namespaces and TUN devices, which cannot be created here: {e.Message}");
         }
     }
 
@@ -54,7 +54,7 @@ internal sealed class NetworkLab(int replicas) : IAsyncDisposable
         using var attempt = Process.Start(
             new ProcessStartInfo("unshare", ["--net", "true"]) { UseShellExecute = false, RedirectStandardError = true })!;
         attempt.WaitForExit();
-        return attempt.ExitCode == 0 ? null : "the right to make network namespaces";
+        return attempt.ExitCode == 0 ? null : "permission to create network namespaces";
     }
 
     public string AddressOf(int replica) => Address(replica + 1);

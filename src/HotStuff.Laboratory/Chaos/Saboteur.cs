@@ -75,10 +75,10 @@ internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, V
         var exit = await cluster.ExitAsync(
             die.Victim, die.Point.Point == PersistencePoint.BeforePut ? PutBound : DeathBound, cancellationToken);
         if (exit is not null and not { Code: ReplicaExit.Killed })
-            throw new ProblemException($"replica {die.Victim} was to die at {die.Point}, and stopped: {exit.Reason}");
+            throw new ProblemException($"replica {die.Victim} should have crashed at {die.Point}, but stopped: {exit.Reason}");
         await cluster.KillAsync(die.Victim);
         await RestartAsync(die.Victims);
-        return exit is null ? new SabotageOutcome($"it never got to {die.Point}") : default;
+        return exit is null ? new SabotageOutcome($"it never reached {die.Point}") : default;
     }
 
     private async Task<SabotageOutcome> DamageAsync(DamageAction action)
@@ -88,7 +88,7 @@ internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, V
         var done = DiskFaults.Do(DataOf(victim), action.Damage, new Dice(action.Seed));
         cluster.Start(victim);
         if (await RefusalAsync(victim) is not { } refusal)
-            return new SabotageOutcome(done ?? "there was none");
+            return new SabotageOutcome(done ?? "nothing to damage");
 
         // Refusing a damaged disk is correct. An operator would replace the replica; here it restarts with an empty disk.
         DiskFaults.Empty(DataOf(victim));
@@ -112,7 +112,7 @@ internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, V
                 disk.Fill();
                 result = await cluster.ExitAsync(victim, FullBound, cancellationToken) is { } exit
                     ? $"it stopped: {Short(exit.Reason, victim)}"
-                    : "it went on";
+                    : "it kept running";
             }
             finally
             {
@@ -129,7 +129,7 @@ internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, V
     private async Task<SabotageOutcome> BadNetworkAsync(NetworkConditions conditions, TimeSpan duration)
     {
         if (network is null)
-            throw new InvalidOperationException("the machine's own network is not to be touched");
+            throw new InvalidOperationException("network faults need network namespaces");
         network.Conditions = conditions;
         await Task.Delay(duration, cancellationToken);
         network.Conditions = NetworkConditions.Fine;
@@ -152,7 +152,7 @@ internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, V
             && replicas.Where(replica => !recovered.Contains(cluster.HolderOf(replica))).ToArray() is { Length: > 0 } behind)
         {
             cluster.RequireRunning(behind);
-            await polling.PauseAsync($"{string.Join(", ", behind)} not whole");
+            await polling.PauseAsync($"{string.Join(", ", behind)} not recovered");
         }
     }
 
@@ -172,7 +172,8 @@ internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, V
             cancellationToken.ThrowIfCancellationRequested();
             await whole.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (whole.IsCanceled)
-                throw new ProblemException($"replica {victim} with a damaged disk is not whole after {RecoveryBound.TotalSeconds:0} s");
+                throw new ProblemException(
+                    $"replica {victim} with a damaged disk has not recovered after {RecoveryBound.TotalSeconds:0} s");
             await whole;
             return null;
         }
@@ -180,7 +181,7 @@ internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, V
         await Task.WhenAll(whole, exiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return exit.Code is ExitCode.Failed or ExitCode.BadUsage
             ? Short(exit.Reason, victim)
-            : throw new ProblemException($"replica {victim} with a damaged disk ended with exit code {exit.Code}: {exit.Reason}");
+            : throw new ProblemException($"replica {victim} with a damaged disk exited with code {exit.Code}: {exit.Reason}");
     }
 
     /// <summary>Strips the replica's name, path and advice from an exit reason.</summary>

@@ -118,7 +118,7 @@ internal sealed partial class TunDevice(string name, SafeFileHandle handle) : ID
 
         var error = Marshal.GetLastPInvokeErrorMessage();
         handle.Dispose();
-        throw new IOException($"the interface {name} cannot be made: {error}");
+        throw new IOException($"cannot create the interface {name}: {error}");
     }
 
     /// <summary>Blocks for an outgoing packet and returns its length; 0 when the interface is gone.</summary>

@@ -175,13 +175,13 @@ internal sealed class BenchCommand : HostCommand
         RefuseTogether(arguments);
         if (load.Outstanding < load.Clients)
             throw ProblemException.Usage(
-                $"--outstanding is '{load.Outstanding}'; allowed is no less than --clients, which is {load.Clients}");
+                $"--outstanding is '{load.Outstanding}'; it must be at least --clients, which is {load.Clients}");
         if (arguments.GetValue(_killLeaderAt) is { } at && at >= arguments.GetValue(_duration))
             throw ProblemException.Usage(
-                $"--kill-leader-at is '{at}'; allowed is less than --duration, which is {arguments.GetValue(_duration)}");
+                $"--kill-leader-at is '{at}'; it must be less than --duration, which is {arguments.GetValue(_duration)}");
         if (arguments.GetValue(_clientProcesses) is var processes && processes > load.Clients)
             throw ProblemException.Usage(
-                $"--client-processes is '{processes}'; allowed is no more than --clients, which is {load.Clients}");
+                $"--client-processes is '{processes}'; it must be at most --clients, which is {load.Clients}");
         if (arguments.GetValue(_genesis) is null)
             CheckFaults(arguments);
     }
@@ -191,11 +191,13 @@ internal sealed class BenchCommand : HostCommand
         var bearable = Committee.Of(arguments.GetRequiredValue(_cluster.Protocol), arguments.GetValue(_cluster.Replicas)).MaxFaulty;
         var crashed = arguments.GetValue(_crashed);
         if (crashed > bearable)
-            throw ProblemException.Usage($"--crashed is '{crashed}'; {arguments.GetValue(_cluster.Replicas)} replicas bear {bearable}");
+            throw ProblemException.Usage(
+                $"--crashed is '{crashed}'; {arguments.GetValue(_cluster.Replicas)} replicas tolerate at most {bearable}");
         if (arguments.GetValue(_killLeaderAt) is not null && crashed + 1 > bearable)
         {
             throw ProblemException.Usage(
-                $"--kill-leader-at makes {crashed + 1} of {arguments.GetValue(_cluster.Replicas)} replicas faulty; they bear {bearable}");
+                $"--kill-leader-at makes {crashed + 1} of {arguments.GetValue(_cluster.Replicas)} replicas faulty; "
+                + $"they tolerate at most {bearable}");
         }
     }
 
@@ -206,7 +208,7 @@ internal sealed class BenchCommand : HostCommand
             throw ProblemException.Usage(
                 $"{_misbehave.Name} starts the last replica as a process of its own; it cannot be combined with {other.Name}");
         if (arguments.GetValue(_check) && arguments.IsGiven(_payload))
-            throw ProblemException.Usage("--payload is for empty commands; it cannot be combined with --check");
+            throw ProblemException.Usage("--payload sets the size of no-op commands; it cannot be combined with --check");
         if (arguments.GetValue(_check) && (Given(_rate, _clientProcesses) is { } closed))
             throw ProblemException.Usage($"--check is a closed loop in this process; it cannot be combined with {closed.Name}");
         if (arguments.GetValue(_rate) is not null && arguments.IsGiven(_outstanding))

@@ -139,8 +139,8 @@ internal sealed class DemoCommand : HostCommand
         if (behaviour is not null && spec.Replicas < (victim == "none" ? 4 : ReplicasForTwoFaults(spec)))
         {
             throw ProblemException.Usage(
-                $"--replicas is '{spec.Replicas}'; "
-                + $"one Byzantine replica takes 4 or more, and another one killed {ReplicasForTwoFaults(spec)} or more (or --kill none)");
+                $"--replicas is '{spec.Replicas}'; a Byzantine replica needs 4 or more, "
+                + $"and killing another replica as well needs {ReplicasForTwoFaults(spec)} or more (or use --kill none)");
         }
 
         if (victim != "none")

@@ -76,7 +76,8 @@ internal sealed class ExperimentCommand : HostCommand
             new BenchRun(specs[combination.Name], log: _ => { }, show: (work, _, _) => work).RunAsync(cancellationToken));
         if (await experiment.RunAsync(plan, cancellationToken) is > 0 and var failed)
             throw new ProblemException(
-                $"{failed} of {plan.Count} runs failed; results.csv in {directory} says why, and removing a file in raw/ runs it again");
+                $"{failed} of {plan.Count} runs failed; "
+                + $"results.csv in {directory} has the reasons, and removing a run's file from raw/ repeats that run");
         if (arguments.GetValue(_markdown) is { } page)
             experiment.WriteSection(plan, page, $"hotstuff {string.Join(' ', arguments.Tokens.Select(token => token.Value))}");
         return ExitCode.Ok;

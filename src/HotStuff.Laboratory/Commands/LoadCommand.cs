@@ -28,7 +28,7 @@ internal sealed class LoadCommand : HostCommand
             Genesis.Load(arguments.GetRequiredValue(_genesis)!), load, history: null, cancellationToken);
         Send(new LoadLine(Ready: true));
 
-        var told = await Console.In.ReadLineAsync(cancellationToken) ?? throw new ProblemException("the parent has gone");
+        var told = await Console.In.ReadLineAsync(cancellationToken) ?? throw new ProblemException("the parent process has exited");
         if (LoadLine.TryRead<LoadWindow?>(told) is not { } window)
             throw ProblemException.Usage($"standard input has '{told}'; allowed is what bench writes");
 

@@ -39,12 +39,12 @@ internal sealed class StepFolder(string root)
         {
             var folder = Directory.CreateDirectory(path).FullName;
             if (Directory.EnumerateFiles(folder, "*.steps").Any())
-                throw ProblemException.Usage($"--record is '{path}', where steps of another run are; name a new directory");
+                throw ProblemException.Usage($"--record is '{path}', which contains the steps of another run; choose a new directory");
             return new StepFolder(folder);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw ProblemException.Usage($"--record is '{path}'; it cannot be made: {exception.Message}");
+            throw ProblemException.Usage($"--record is '{path}'; it cannot be created: {exception.Message}");
         }
     }
 
@@ -66,13 +66,14 @@ internal sealed class StepFolder(string root)
         }
 
         if (run.Refusal is { } refusal)
-            throw new ProblemException($"{refusal}. The proven model does not have this step: the replica may do what safety forbids");
+            throw new ProblemException($"{refusal}. The proven model does not allow this step, so the replica may violate safety");
         var replicas = run.Replicas == 1 ? "1 replica" : $"{run.Replicas} replicas";
         Terminal.Line($"All {run.Steps:N0} recorded steps of {replicas} are steps of the proven model.");
         if (run.Unknown > 0)
         {
-            Terminal.Line($"{run.Unknown:N0} steps were left out: "
-                + "more replicas had lost votes than the model allows, or operators had chosen a block.");
+            Terminal.Line(
+                $"{run.Unknown:N0} steps were skipped: "
+                + "more replicas had lost votes than the model allows, or operators had salvaged the chain.");
         }
     }
 

@@ -105,7 +105,7 @@ internal sealed class SimulateCommand : HostCommand
             throw ProblemException.Usage($"--scenario is '{scenario}'; allowed are {string.Join(", ", Scenarios.Names)}");
         var unfit = ((Option[])[_leaders, _replicas, _seeds, _faults, _lanes, _seed, _twins, _json]).FirstOrDefault(arguments.IsGiven);
         if (unfit is not null)
-            throw ProblemException.Usage($"{unfit.Name} is for worlds that a seed decides; it cannot be combined with --scenario");
+            throw ProblemException.Usage($"{unfit.Name} applies only to seeded runs; it cannot be combined with --scenario");
     }
 
     private void CheckSeeds(ParseResult arguments)
@@ -114,7 +114,7 @@ internal sealed class SimulateCommand : HostCommand
         {
             var unfit = ((Option[])[_leaders, _faults, _lanes]).FirstOrDefault(arguments.IsGiven);
             if (unfit is not null)
-                throw ProblemException.Usage($"{unfit.Name} is for worlds that a seed decides; it cannot be combined with --twins");
+                throw ProblemException.Usage($"{unfit.Name} applies only to seeded runs; it cannot be combined with --twins");
             if (arguments.GetValue(_replicas) is < SimulationRun.ExhaustiveReplicas or > 10)
                 throw ProblemException.Usage($"--replicas is '{arguments.GetValue(_replicas)}'; with --twins allowed are 4 to 10");
         }

@@ -140,8 +140,8 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
         else if (IsKeyInUse(id))
         {
             throw new ProblemException(
-                $"replica {id} runs, but {path} does not name its process; "
-                + $"the last line with 'ready' in {Directory.LogFile(id)} does: end that one");
+                $"replica {id} is running, but {path} does not name its process; "
+                + $"stop the process that the last 'ready' line in {Directory.LogFile(id)} names");
         }
 
         File.Delete(path);
@@ -166,7 +166,7 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
     private static string LastLine(ReplicaId id, StreamReader errors)
     {
         var lines = errors.ReadToEnd().Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return ReplicaProcess.WithoutProgram(lines.LastOrDefault() ?? "it said nothing")
+        return ReplicaProcess.WithoutProgram(lines.LastOrDefault() ?? "no output")
             .Replace($"replica {id} stopped: ", "", StringComparison.Ordinal);
     }
 }

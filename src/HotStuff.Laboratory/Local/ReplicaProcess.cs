@@ -34,7 +34,7 @@ internal sealed class ReplicaProcess : IAsyncDisposable
 
     public bool HasExited => _process.HasExited;
 
-    public string ExitReason => _lastErrorLine is { } line ? WithoutProgram(line) : $"it ended with exit code {_process.ExitCode}";
+    public string ExitReason => _lastErrorLine is { } line ? WithoutProgram(line) : $"it exited with code {_process.ExitCode}";
 
     /// <summary>Strips the program's name, which the enclosing message already has.</summary>
     internal static string WithoutProgram(string line) =>

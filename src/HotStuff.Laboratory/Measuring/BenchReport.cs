@@ -179,7 +179,7 @@ internal record BenchReport
         if (!Consistent)
             failures.Add("the replicas' states differ, or none could be compared");
         if (Linearizable == false)
-            failures.Add("the answers to clients are not those of one server: the history is not linearizable");
+            failures.Add("the responses to clients could not have come from a single server: the history is not linearizable");
         if (Lost > 0)
             failures.Add($"{Lost} acknowledged commands are lost");
         if (Duplicated > 0)

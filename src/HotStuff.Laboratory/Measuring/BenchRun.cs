@@ -110,7 +110,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         if (spec.Load.Credentials is not null)
             _ = CredentialOptions.AuthoritiesOf(genesis);
         else if (genesis.Limits.Authorities is not null)
-            throw new ProblemException($"authorities decide what clients of {genesis.Chain} may do: --client-key and --grant are missing");
+            throw new ProblemException($"clients of {genesis.Chain} need a grant: --client-key and --grant are missing");
         return genesis;
     }
 
@@ -126,7 +126,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         var others = await ProcessorShare.UsedByOthersAsync(cancellationToken);
         var cluster = new LocalCluster(spec.Cluster) { Misbehaviour = spec.Misbehaviour, OwnSessions = others >= BusyProcessors };
         if (cluster.OwnSessions)
-            log($"other programs keep {others:0.0} processors busy, so each replica has a session of its own");
+            log($"other programs keep {others:0.0} CPUs busy, so each replica runs in its own process session");
         return cluster;
     }
 

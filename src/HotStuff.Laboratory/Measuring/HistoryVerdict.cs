@@ -8,7 +8,7 @@ internal sealed record HistoryVerdict(int Operations, int Keys, TimeSpan Elapsed
 {
     public bool IsLinearizable => Violation is null;
 
-    public string Summary => $"{Operations:N0} commands on {Keys:N0} keys judged in {Elapsed.TotalSeconds:0.0} s";
+    public string Summary => $"{Operations:N0} commands on {Keys:N0} keys checked in {Elapsed.TotalSeconds:0.0} s";
 
     public static HistoryVerdict Of(IReadOnlyList<HistoryOperation> history)
     {
@@ -28,7 +28,7 @@ internal sealed record HistoryVerdict(int Operations, int Keys, TimeSpan Elapsed
         [
             "The history is not linearizable. The last commands before it went wrong:",
             .. violation.Before.Select(operation => $"  {KeyModel.Describe(operation)}"),
-            $"then the value could be: {string.Join(", ", violation.States)}; under way were:",
+            $"possible values at that point: {string.Join(", ", violation.States)}; in flight were:",
             .. violation.UnderWay.Select(operation => $"  {KeyModel.Describe(operation)}"),
             "and no order of these explains:",
             $"  {KeyModel.Describe(violation.Impossible)}",

@@ -16,14 +16,14 @@ internal static class ReportTable
             $"{report.Replicas} replicas, {report.Protocol}, {report.Signatures}, {report.Durability}, "
             + $"batch {report.Batch}, payload {report.Payload}");
         if (report.InProcess)
-            figures.AddRow("", "[yellow]replicas and clients share one process: for a quick look, not for figures[/]");
+            figures.AddRow("", "[yellow]replicas and clients share one process: for a quick check, not for measurements[/]");
         if (report.OfferedRps is { } offered)
             figures.AddRow(
                 "offered",
                 $"{offered:N0} commands/s, {report.Arrivals}; "
-                + $"{report.ClientLimitRejected:N0} refused by the clients' own limit of {report.MaxOutstanding:N0} under way each");
+                + $"{report.ClientLimitRejected:N0} not sent because of the limit of {report.MaxOutstanding:N0} in flight per client");
         if (report.HostileClient is { } kind)
-            figures.AddRow("hostile client", $"{kind}, {report.HostileBatches:N0} batches sent; the figures count honest clients only");
+            figures.AddRow("hostile client", $"{kind}, {report.HostileBatches:N0} batches sent; the results count honest clients only");
         figures.AddRow("throughput", $"[bold]{report.ThroughputRps:N0}[/] commands/s over {report.DurationS:0.0} s");
         if (report.LinkUse is { } use)
             figures.AddRow("link use", $"{use:0.00} of {report.Bandwidth:N0} bytes/s; whole blocks allow 1/{report.Replicas - 1}");
@@ -34,7 +34,7 @@ internal static class ReportTable
         figures.AddRow("commands", $"{report.Submitted:N0} submitted, {report.Committed:N0} committed, {report.Rejected:N0} rejected, "
             + $"{report.Lost:N0} lost, {report.Duplicated:N0} duplicated");
         if (report.SendDelayMs is { } late)
-            figures.AddRow("of that late (ms)", $"the clients themselves: mean {late.Mean:0.0}, p99 {late.P99:0.0}, max {late.Max:0.0}");
+            figures.AddRow("of that late (ms)", $"before sending: mean {late.Mean:0.0}, p99 {late.P99:0.0}, max {late.Max:0.0}");
         figures.AddRow(
             "blocks",
             $"{report.Blocks:N0} in {report.Views:N0} views, {report.MeanBatch:0.0} commands each, {report.Timeouts:N0} timeouts");

@@ -27,7 +27,7 @@ internal sealed class SimulationRun(
         {
             ReplayRecorder? recorder = null;
             var events = Demonstration.Run(scenario, spec.Protocol, cluster => recorder = new ReplayRecorder(cluster));
-            var title = scenario == "view-change" ? "a dead leader" : "commands without trouble";
+            var title = scenario == "view-change" ? "a dead leader" : "commands without faults";
             await WritePageAsync(recorder!, title, $"--scenario {scenario}", events, violation: null);
         }
 
@@ -192,9 +192,9 @@ internal static class SimulationSummary
             string.Join(", ", counters.Figures().Select(figure => $"{(double)figure.Value / result.Seeds:0.##} {figure.Name}")));
         figures.AddRow(
             "after GST",
-            $"views met within {counters.LongestSync.TotalMilliseconds:0} ms, "
-            + $"commands ran everywhere within {counters.MostViewsToExecute} views");
-        figures.AddRow("proven model", $"{counters.ModelSteps:N0} steps replayed, {counters.BeyondModel:N0} worlds left it");
+            $"views synchronized within {counters.LongestSync.TotalMilliseconds:0} ms, "
+            + $"all replicas executed commands within {counters.MostViewsToExecute} views");
+        figures.AddRow("proven model", $"{counters.ModelSteps:N0} steps replayed, {counters.BeyondModel:N0} runs went beyond the model");
         figures.AddRow("violations", result.Violations.Count == 0 ? "[green]none[/]" : $"[red]{result.Violations.Count:N0}[/]");
         Terminal.Output.Write(figures);
         foreach (var (seed, violation) in result.Violations.OrderBy(found => found.Key).Take(ViolationsShown))
@@ -209,7 +209,7 @@ internal static class SimulationSummary
             "twins",
             $"{result.Scenarios:N0} scenarios, {protocol}, {replicas} replicas, {Committee.Of(protocol, replicas).MaxFaulty} with a twin");
         figures.AddRow("speed", $"{seconds:0.0} s: {result.Scenarios / seconds:N0} scenarios/s, {result.Steps / seconds:N0} steps/s");
-        figures.AddRow("all rounds passed in", $"{result.ReachedEnd:N0}; in the others one lasted until the network healed");
+        figures.AddRow("all rounds passed in", $"{result.ReachedEnd:N0}; in the others, a round lasted until the network healed");
         figures.AddRow("violations", result.Violations.Count == 0 ? "[green]none[/]" : $"[red]{result.Violations.Count:N0}[/]");
         Terminal.Output.Write(figures);
         foreach (var (number, violation) in result.Violations.OrderBy(found => found.Key).Take(ViolationsShown))

@@ -174,7 +174,7 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
     {
         _isOver = true;
         gate.Forget(this);
-        connection.Disassociate("it is over", Akka.Event.NoLogger.Instance);
+        connection.Disassociate("the connection is closed", Akka.Event.NoLogger.Instance);
     }
 }
 

@@ -23,8 +23,8 @@ internal sealed class RefusalLog(ActorSystem system, TimeProvider time)
         {
             _log.Warning(
                 problem is null
-                    ? "refused what {0}:{1} sent: {2} ({3} so far; the next line about this not before {4} s)"
-                    : "{0}:{1} {2} ({3} so far; the next line about this not before {4} s)",
+                    ? "refused what {0}:{1} sent: {2} ({3} so far; logged at most once every {4} s)"
+                    : "{0}:{1} {2} ({3} so far; logged at most once every {4} s)",
                 remote.Host,
                 remote.Port,
                 problem ?? reason.ToString(),

@@ -53,7 +53,7 @@ internal sealed class ReplicaSecurity(
             return new SecuredConnection(stream);
         var expected = replicaAt?.Invoke(remote);
         if (replicaAt is not null && expected is null)
-            return Refused(TransportRefusal.NotAPeer, "is where no replica is");
+            return Refused(TransportRefusal.NotAPeer, "is not the address of a replica");
 
         var check = new CertificateCheck(chain, expected, verify, time) { Secret = Secret };
         try
@@ -91,7 +91,7 @@ internal sealed class ReplicaSecurity(
         }
         catch (Exception exception) when (IsHandshakeFailure(exception))
         {
-            return check is null ? Refused(TransportRefusal.Silent, "said nothing")
+            return check is null ? Refused(TransportRefusal.Silent, "sent nothing")
                 : check.Problem is { } problem ? Refused(TransportRefusal.Certificate, problem)
                 : Refused(TransportRefusal.Handshake, $"did not complete the TLS handshake: {exception.GetBaseException().Message}");
         }

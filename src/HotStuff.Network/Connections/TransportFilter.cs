@@ -93,7 +93,7 @@ internal abstract class FilteredConnection : ConnectionHandle, IHandleEventListe
     /// <summary>Removes the closed connection from its filter's list.</summary>
     protected abstract void Forget();
 
-    protected override void Close() => Below.Disassociate("it is over", Akka.Event.NoLogger.Instance);
+    protected override void Close() => Below.Disassociate("the connection is closed", Akka.Event.NoLogger.Instance);
 
     /// <summary>Closes the connection, and ignores frames that still arrive.</summary>
     protected void Reject()

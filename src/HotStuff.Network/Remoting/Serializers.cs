@@ -56,7 +56,7 @@ public sealed class GuardedMiscSerializer(ExtendedActorSystem system, Config con
     /// <inheritdoc/>
     public override object FromBinary(byte[] bytes, string manifest) => manifest is not null && _inbound.Contains(manifest)
         ? _inner.FromBinary(bytes, manifest)
-        : throw new SerializationException("refused a message of Akka's own that no replica sends");
+        : throw new SerializationException("rejected an internal Akka message that replicas never send");
 }
 
 /// <summary>

@@ -33,8 +33,8 @@ public sealed class ActorPalette : ICommandPalette
         var paths = context.Member.Systems.SelectMany(system => ActorTree.Paths(system, start, depth)).Take(MaxLines + 1).ToArray();
         return paths.Length switch
         {
-            0 => throw new CommandProblemException($"there is no actor at '{start}'; 'actor hierarchy -d 2' lists where to begin"),
-            > MaxLines => CommandResult.Lines(paths.Take(MaxLines), $"and more; -d and -s show less at a time"),
+            0 => throw new CommandProblemException($"there is no actor at '{start}'; 'actor hierarchy -d 2' lists the top-level paths"),
+            > MaxLines => CommandResult.Lines(paths.Take(MaxLines), "output truncated; use -d and -s to list fewer actors"),
             _ => CommandResult.Lines(paths),
         };
     }

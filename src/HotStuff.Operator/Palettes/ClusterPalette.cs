@@ -33,7 +33,7 @@ public sealed class ClusterPalette : ICommandPalette
     ];
 
     private static OpsSystem Membership(OperatorContext context) => context.Member.Ops
-        ?? throw new CommandProblemException("this node is in no management cluster; 'cluster join' brings it back");
+        ?? throw new CommandProblemException("this node is not in the management cluster; use 'cluster join' to join it");
 
     private static CommandResult Show(OperatorContext context)
     {
@@ -64,11 +64,11 @@ public sealed class ClusterPalette : ICommandPalette
         if (arguments.Text(Target) is { } address && Find(ops, address) is var member && !member.IsAt(ops.Address))
         {
             ops.Leave(member);
-            return CommandResult.Line($"{member.Address} was asked to leave; consensus goes on");
+            return CommandResult.Line($"{member.Address} was asked to leave; consensus continues");
         }
 
         await ops.LeaveAsync().WaitAsync(cancellation);
-        return CommandResult.Line($"{ops.Address} has left; consensus goes on, and 'cluster join' brings it back");
+        return CommandResult.Line($"{ops.Address} has left; consensus continues, and 'cluster join' brings it back");
     }
 
     private static CommandResult Down(OperatorContext context, CommandArguments arguments)
@@ -76,7 +76,7 @@ public sealed class ClusterPalette : ICommandPalette
         var ops = Membership(context);
         var member = Find(ops, arguments.Text(Downed) ?? "");
         ops.Down(member);
-        return CommandResult.Line($"{member.Address} is being removed; consensus goes on");
+        return CommandResult.Line($"{member.Address} is being removed; consensus continues");
     }
 
     private static CommandResult DownUnreachable(OperatorContext context)
@@ -87,11 +87,11 @@ public sealed class ClusterPalette : ICommandPalette
             ops.Down(member);
         return unreachable.Length == 0
             ? CommandResult.Line("no member is unreachable")
-            : CommandResult.Lines(unreachable.Select(member => $"{member.Address} is being removed; consensus goes on"));
+            : CommandResult.Lines(unreachable.Select(member => $"{member.Address} is being removed; consensus continues"));
     }
 
     private static CommandResult Join(OperatorContext context) => context.Member.JoinOps()
-        ? CommandResult.Line("joining the management cluster; 'cluster show' tells when")
+        ? CommandResult.Line("joining the management cluster; check the progress with 'cluster show'")
         : throw new CommandProblemException("this node is in the management cluster already, or hotstuff.ops.enabled is off");
 
     private static LineStream Tail(OperatorContext context) => new(ChangesAsync(Membership(context)));
@@ -103,12 +103,12 @@ public sealed class ClusterPalette : ICommandPalette
             yield return member.ToString();
         await foreach (var change in ops.Changes.WatchAsync(0, cancellation))
             yield return $"{LogTime.Of(TimeProvider.System.GetUtcNow())} {change}";
-        yield return "the membership of this node is over";
+        yield return "this node is no longer a member";
     }
 
     private static OpsMember Find(OpsSystem ops, string address) => ops.Members.FirstOrDefault(member => member.IsAt(address))
         ?? throw CommandProblemException.Usage(
-            $"{Target.Name} is '{address}', which is no member; "
+            $"{Target.Name} is '{address}', which is not a member; "
             + $"allowed are {string.Join(", ", ops.Members.Select(member => member.Address))}");
 
     private sealed record MemberRow(string Address, IReadOnlyList<string> Roles, string Status, string Reachability, string Version);

@@ -100,14 +100,14 @@ internal sealed class EpochPalette : ICommandPalette
         var terms = next.Configuration;
         string[] made = renewed is null
             ? []
-            : [$"{renewed}: private, for {node.Self} only; the node takes it when epoch {terms.Epoch.Number} begins"];
+            : [$"{renewed}: private, for {node.Self} only; the node switches to it when epoch {terms.Epoch.Number} starts"];
         return CommandResult.Lines(
             [
                 .. made,
                 $"{file}: epoch {terms.Epoch.Number} with {string.Join(", ", terms.Committee.Members)}, digest {next.Digest}",
                 $"approved by {string.Join(", ", next.Approvers)}",
             ],
-            next.Problem(node.Configuration) ?? "no approval is missing: 'epoch submit' begins it");
+            next.Problem(node.Configuration) ?? "no approval is missing: 'epoch submit' starts the epoch");
     }
 
     private static async Task<CommandResult> SubmitAsync(IEpochNode node, CommandArguments arguments, CancellationToken cancellation)
@@ -128,7 +128,7 @@ internal sealed class EpochPalette : ICommandPalette
         if (missing is null)
             await RequireFollowersAsync(node, next, file, cancellation);
         if (node.Propose(next) is not { } problem)
-            return CommandResult.Line($"epoch {number} is on its way; 'epoch status' shows when it has begun");
+            return CommandResult.Line($"epoch {number} was submitted; 'epoch status' shows when it has begun");
         if (joining.Count == 0 || !next.MayFollow(present) || next.ApprovedBy(present).Count == 0)
             throw new CommandProblemException(problem);
         await node.AnnounceAsync(next, file, cancellation);
@@ -195,7 +195,7 @@ internal static class EpochDraft
         if (!Changes.Any(arguments.Has))
         {
             var allowed = string.Join(", ", Changes.Select(option => option.LongName));
-            throw CommandProblemException.Usage($"nothing is to change; allowed are {allowed}");
+            throw CommandProblemException.Usage($"no change was specified; use one of {allowed}");
         }
 
         var present = node.Configuration;

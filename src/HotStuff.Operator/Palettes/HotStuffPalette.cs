@@ -129,7 +129,7 @@ public sealed class HotStuffPalette : ICommandPalette
         ];
         return CommandResult.Table(
             links.Select(link => new { Replica = link.Address.Replica.ToString(), Address = AddressOf(link.Address), link.Proven }),
-            $"{links.Count(link => link.Proven)} of {links.Length} have proven who they are; "
+            $"{links.Count(link => link.Proven)} of {links.Length} are authenticated; "
             + $"{(refused.Length == 0 ? "nothing was refused" : $"refused: {string.Join(", ", refused)}")}");
     }
 
@@ -195,7 +195,7 @@ public sealed class HotStuffPalette : ICommandPalette
     }
 
     private static CommandResult Kill(OperatorContext context) =>
-        CommandResult.Line($"{context.Node.Self} dies") with { Afterwards = context.Kill };
+        CommandResult.Line($"{context.Node.Self} is terminating") with { Afterwards = context.Kill };
 
     private static CommandResult ShowEvidence(OperatorContext context)
     {
@@ -203,7 +203,7 @@ public sealed class HotStuffPalette : ICommandPalette
         return CommandResult.Table(
             pieces.Select(piece => new EvidenceRow(
                 piece.Culprit.ToString(), KindOf(piece), piece is DoubleProcess ? null : piece.View.Number)),
-            pieces.Count == 0 ? "no replica has contradicted itself" : "'hotstuff evidence' of the program fetches and checks the proof");
+            pieces.Count == 0 ? "no replica has contradicted itself" : "to verify the evidence, run 'hotstuff evidence' in a shell");
     }
 
     private static string KindOf(Evidence piece) => piece switch

@@ -36,6 +36,6 @@ public sealed class LogPalette : ICommandPalette
         context.Log.Level = level;
         foreach (var system in context.Member.Systems)
             AkkaLogs.SetLevel(system, level);
-        return CommandResult.Line($"the log has {level} now; it had {before}");
+        return CommandResult.Line($"the log level is now {level}; it was {before}");
     }
 }

@@ -53,7 +53,7 @@ internal sealed class FrameChannel(Stream stream, int maxRead)
         while (!_frames.HasNext)
         {
             if (!await ReceiveAsync(bound.Token))
-                throw new EndOfStreamException("the connection ended within a message");
+                throw new EndOfStreamException("the connection closed in the middle of a message");
         }
 
         return _frames.TryRead(out var json)
@@ -73,7 +73,7 @@ internal sealed class FrameChannel(Stream stream, int maxRead)
     {
         try
         {
-            return JsonSerializer.Deserialize<T>(json, Options) ?? throw new InvalidDataException("a message that is nothing");
+            return JsonSerializer.Deserialize<T>(json, Options) ?? throw new InvalidDataException("the message is null");
         }
         catch (Exception exception) when (exception is JsonException or NotSupportedException)
         {

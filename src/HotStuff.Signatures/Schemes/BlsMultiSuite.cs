@@ -31,7 +31,7 @@ public sealed class BlsMultiSuite : ISignatureSuite
 
     /// <inheritdoc/>
     public string? CommitmentProblem(int quorum, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments) =>
-        commitments.Count == 0 ? null : $"{commitments.Count}; {Name} has none";
+        commitments.Count == 0 ? null : $"{commitments.Count}; {Name} uses none";
 
     /// <inheritdoc/>
     public QuorumKeys GenerateKeys(int replicas, int quorum, Func<int, byte[]> random)

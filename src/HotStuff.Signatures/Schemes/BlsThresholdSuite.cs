@@ -27,17 +27,17 @@ public sealed class BlsThresholdSuite : ISignatureSuite
     public string? CommitmentProblem(int quorum, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments)
     {
         if (shareKeys.Count > ThresholdKeys.MaxParticipants)
-            return $"for {shareKeys.Count} validators; {Name} serves up to {ThresholdKeys.MaxParticipants}";
+            return $"for {shareKeys.Count} validators; {Name} supports up to {ThresholdKeys.MaxParticipants}";
         if (commitments.Count != quorum)
-            return $"{commitments.Count}; {quorum} make the threshold of {shareKeys.Count} validators";
+            return $"{commitments.Count}; {quorum} are needed for the threshold of {shareKeys.Count} validators";
         var points = commitments.Select(BlsKeyText.TryRead).ToList();
         if (points.FindIndex(point => point is null) is var bad and >= 0)
-            return $"no point of G2 at position {bad}";
+            return $"invalid: position {bad} is not a point of G2";
         var feldman = new FeldmanCommitments(points!);
         for (var i = 0; i < shareKeys.Count; i++)
         {
             if (!feldman.Verify(i + 1, BlsKeyText.Read(shareKeys[i])))
-                return $"of another group than the share key of validator {i}";
+                return $"inconsistent with the share key of validator {i}";
         }
 
         return null;

@@ -22,7 +22,7 @@ public sealed class Ed25519Suite : ISignatureSuite
 
     /// <inheritdoc/>
     public string? CommitmentProblem(int quorum, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments) =>
-        commitments.Count == 0 ? null : $"{commitments.Count}; {Name} has none";
+        commitments.Count == 0 ? null : $"{commitments.Count}; {Name} uses none";
 
     /// <inheritdoc/>
     public QuorumKeys GenerateKeys(int replicas, int quorum, Func<int, byte[]> random)

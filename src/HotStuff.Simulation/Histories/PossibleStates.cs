@@ -27,7 +27,7 @@ internal sealed class PossibleStates<TState>(ISequentialModel<TState> model)
         var slot = BitOperations.TrailingZeroCount(~_used);
         if (slot >= _underWay.Length)
             throw new ArgumentException(
-                $"more than {_underWay.Length} operations are under way at the same time, from {operation} on", nameof(operation));
+                $"more than {_underWay.Length} operations are in flight at the same time, starting with {operation}", nameof(operation));
         _underWay[slot] = operation;
         _used |= 1UL << slot;
         return slot;

@@ -32,7 +32,7 @@ internal sealed class ModelEpoch
     public ModelEpoch(string protocol, IEnumerable<ReplicaId> members, IReadOnlySet<ReplicaId> faulty)
     {
         if (!Has(protocol))
-            throw new ArgumentException($"the model does not have {protocol}", nameof(protocol));
+            throw new ArgumentException($"the model does not cover {protocol}", nameof(protocol));
         _rules = ProtocolRules.Create(protocol)!;
         _variant = (byte)Array.IndexOf(Variants, protocol);
         var all = members.ToList();
@@ -106,7 +106,7 @@ internal sealed class ModelEpoch
         foreach (var step in _accepted)
         {
             if (!step(_replay))
-                throw new InvalidOperationException("the model does not accept what it accepted before");
+                throw new InvalidOperationException("the model rejects a step that it accepted before");
         }
     }
 
@@ -278,7 +278,7 @@ internal sealed class ModelEpoch
         foreach (var block in blocks)
         {
             if (NumberOf(block) is var number && !Do(replay => replay.Commit(r, number, last, phase)))
-                return $"{block} is no ancestor of {blocks[^1]}";
+                return $"{block} is not an ancestor of {blocks[^1]}";
             _committed.Add((r, block));
         }
 
@@ -310,6 +310,6 @@ internal sealed class ModelEpoch
             : _replay.locks[r] != NumberOf(record.Lock) ? Say("lock")
             : null;
 
-        static string Say(string what) => $"the {what} in the record cannot be";
+        static string Say(string what) => $"the {what} in the record and in the model differ";
     }
 }

@@ -33,7 +33,7 @@ public sealed class History(Func<ClientId, long, bool> isCommitted)
             || !long.TryParse(read.Value.Span, NumberStyles.Integer, CultureInfo.InvariantCulture, out var value))
         {
             throw new InvariantBrokenException(
-                "AcknowledgedIsKept", $"client {client.Value} was told something that is no number for {sequence}");
+                "AcknowledgedIsKept", $"client {client.Value} received a result that is not a number for {sequence}");
         }
 
         if (!_told.Add(value))
@@ -41,7 +41,7 @@ public sealed class History(Func<ClientId, long, bool> isCommitted)
                 "ExecutedOnce", $"two commands were answered with {value}, one of them {sequence} of client {client.Value}");
         if (value <= given)
             throw new InvariantBrokenException(
-                "Linearizable", $"{sequence} of client {client.Value} was answered with {value} after somebody had been told {given}");
+                "Linearizable", $"{sequence} of client {client.Value} returned {value} after another command had returned {given}");
         _highest = Math.Max(_highest, value);
     }
 }

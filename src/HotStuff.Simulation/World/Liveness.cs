@@ -79,7 +79,7 @@ public sealed class Liveness
     {
         // Each recent Byzantine leader may have left out a replica, which catches up with the next command.
         if (ViewsApart() is not { } apart || apart > 1 + _cluster.Replicas.Count(replica => replica.Behaviour is not null))
-            throw new InvariantBrokenException("ViewSync", $"at rest replicas are in {Views()}");
+            throw new InvariantBrokenException("ViewSync", $"the idle replicas are in {Views()}");
         // A Byzantine leader may keep proposing its own commands, so heights may differ.
         var states = Honest().Select(replica => (replica.Id, replica.State.Height, Digest: replica.State.Digest())).ToList();
         var isDisturbed = _cluster.Replicas.Any(replica => replica.Behaviour is not null);

@@ -15,8 +15,8 @@ internal static class FailedCommand
     /// </summary>
     public static string? Explain(Exception exception) => exception.Data[Key] is string place
         ? $"Apply threw {exception.GetType().Name} at {place}: "
-            + $"{exception.GetBaseException().Message.ReplaceLineEndings(" ").TrimEnd('.')}. "
-            + "Nothing is lost, but each start meets the command again. If all replicas stopped there, install a program that answers it "
-            + "with an error on all of them; otherwise compare this replica's program and machine with the others"
+            + $"{exception.GetBaseException().Message.ReplaceLineEndings(" ").TrimEnd('.')}. Nothing is lost, but every restart executes "
+            + "the command again. If all replicas stopped there, install a binary on all of them that returns an error for this command; "
+            + "otherwise compare this replica's binary and machine with the others"
         : null;
 }

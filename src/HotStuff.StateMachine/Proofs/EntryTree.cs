@@ -51,7 +51,7 @@ internal sealed class EntryTree(IProvableState state, int count, IReadOnlyList<E
         var levels = MerkleTree.LevelsOver(LeavesOf(entries, digests));
         return entries.Length > 0 && levels[^1][0] == _pages[page].Root
             ? new OpenPage(this, page, entries, digests, levels)
-            : throw new InvalidDataException($"Page {page} of the snapshot has other entries than before.");
+            : throw new InvalidDataException($"The entries of page {page} of the snapshot have changed.");
     }
 
     private static Digest[] LeavesOf(SnapshotEntry[] entries, Digest[] values) =>
@@ -119,7 +119,7 @@ internal sealed class EntryTreeBuilder(IProvableState state, Stream snapshot, lo
     private void Add(SnapshotEntry entry)
     {
         if (_count > 0 && _last.Span.SequenceCompareTo(entry.Key.Span) >= 0)
-            throw new InvalidDataException($"Entry {_count} of the snapshot is not above the one before.");
+            throw new InvalidDataException($"Entry {_count} of the snapshot is out of order.");
         if (_leaves.Count == 0)
             _page.FirstKey = entry.Key.ToArray();
         _last = entry.Key;

@@ -57,7 +57,7 @@ internal sealed class KeyValueFormat : ISnapshotFormat
         }
 
         if (!reader.IsAtEnd)
-            throw new InvalidDataException("Further bytes follow the snapshot's last entry.");
+            throw new InvalidDataException("The snapshot has extra bytes after its last entry.");
     }
 
     private static int ReadCount(FieldReader reader)

@@ -140,7 +140,7 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
         if (File.Exists(SealOf(name)) && File.ReadAllBytes(SealOf(name)) is { Length: sizeof(long) } seal
             && BitConverter.ToInt64(seal) != ManifestBytes(name))
         {
-            throw StateErrors.Damaged($"The state in {PathOf(name)}", "its MANIFEST has another length than it had");
+            throw StateErrors.Damaged($"The state in {PathOf(name)}", "the length of its MANIFEST has changed");
         }
     }
 

@@ -286,7 +286,8 @@ internal static class SnapshotHead
             return null;
         if (reader.Byte() is var version and > Version)
             throw new StoreException(
-                $"The snapshot {file} has version {version}, this program reads up to {Version}: start the newer program that wrote it.");
+                $"The snapshot {file} has version {version}, but this binary reads only versions up to {Version}: "
+                + "use the newer binary that wrote it.");
         if (new ChainId(reader.Digest()) != chain || SnapshotManifest.TryDecode(reader.Take(reader.Int32())) is not { } manifest)
             return null;
         var certificate = reader.Byte() == 1 ? new CheckpointCertificate(reader.ReadCheckpoint(), reader.ReadSignature()) : null;

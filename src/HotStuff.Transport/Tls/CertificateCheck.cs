@@ -44,7 +44,7 @@ internal sealed class CertificateCheck(ChainId chain, ReplicaId? expected, Ident
     private string? WhyNot(ReplicaCertificate? stated)
     {
         if (stated is null)
-            return "has no certificate of a replica";
+            return "does not have a replica's certificate";
         if (stated.Chain != chain)
             return $"has a certificate of another chain ({stated.Chain})";
         if (expected is { } one && stated.Replica != one)

@@ -118,7 +118,7 @@ internal sealed class CertificateFile : IDisposable
         }
 
         (_present, _days) = (context, days);
-        Renewed?.Invoke($"{_certificateFile}: the new certificate is in use, and ends on {CertificateDays.Written(days.Until)}");
+        Renewed?.Invoke($"{_certificateFile}: the new certificate is in use, and expires on {CertificateDays.Written(days.Until)}");
     }
 
     private (string Certificates, string Key) ReadFiles() =>
@@ -166,8 +166,8 @@ internal sealed record PemPair(string CertificateFile, string Certificates, stri
         catch (Exception problem) when (problem is CryptographicException or ArgumentException)
         {
             throw new ConfigurationProblemException(
-                $"{KeyFile}: the key is not that of the first certificate in {CertificateFile}, or it is damaged; "
-                + "name the key with which that certificate was asked for, and let the node's own certificate be the first",
+                $"{KeyFile}: the key is damaged, or does not match the first certificate in {CertificateFile}; "
+                + "use the key with which that certificate was requested, and put the node's own certificate first",
                 problem);
         }
     }
@@ -179,7 +179,7 @@ internal sealed record PemPair(string CertificateFile, string Certificates, stri
     private string? WhyNoKey() =>
         WhyNoPem(Key, "pkey")
         ?? (Key.Contains("ENCRYPTED", StringComparison.Ordinal)
-            ? "the key is encrypted with a passphrase, which nobody types when a node starts; write it without: "
+            ? "the key is encrypted with a passphrase, which a node cannot prompt for; remove the passphrase: "
                 + "openssl pkey -in FILE -out NEW-FILE"
             : Has(Key, "PRIVATE KEY") ? null
             : Has(Key, "PUBLIC KEY") ? "the file has the public key; allowed: the private one"

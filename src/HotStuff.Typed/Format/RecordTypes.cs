@@ -73,7 +73,8 @@ internal static class RecordTypes
         {
             var (name, since) = (((MemberInfo)member.AttributeProvider!).Name, TypedJson.SinceOf(member));
             if (member.CustomConverter is not null)
-                return $"{type.Name}.{name} has a [JsonConverter], which knows no versions: remove it; enums are names anyway";
+                return $"{type.Name}.{name} has a [JsonConverter], which cannot be versioned: remove it; "
+                    + "enums are already written as names";
             if (since == 1)
                 return null;
             if (member.AssociatedParameter is not { IsMemberInitializer: false } parameter)

@@ -85,7 +85,7 @@ internal sealed class Declarations
         if (!field.FieldType.IsAssignableTo(typeof(ITable)))
             return;
         if (value is not ITable table)
-            throw Mistake($"{name} needs its table where it is declared, not in a constructor");
+            throw Mistake($"{name} must be initialized where it is declared, not in a constructor");
         if (Tables.Exists(other => other.Table.Name == table.Name))
             throw Mistake($"two tables are called {table.Name}");
         var since = Math.Max(TypedJson.SinceOf(field), TypedJson.SinceOf(field.DeclaringType!.GetProperty(name, Declared)));

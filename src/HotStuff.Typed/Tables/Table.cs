@@ -20,7 +20,7 @@ namespace HotStuff.Typed;
 /// name and key have up to 1,000 bytes together.
 /// </typeparam>
 /// <typeparam name="TRow">A type that can be written as JSON, of up to 16 MiB.</typeparam>
-[SuppressMessage("Naming", "CA1710:Identifiers should have correct suffix", Justification = "Table is the word of the field.")]
+[SuppressMessage("Naming", "CA1710:Identifiers should have correct suffix", Justification = "Table is the usual term.")]
 public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     where TKey : notnull
 {

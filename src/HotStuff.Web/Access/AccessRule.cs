@@ -60,7 +60,7 @@ internal sealed class AccessRule(AccessToken? token, string host, string cookie)
         if (access.IsForAnyone && reads)
             return default;
         if (!(access.IsForOtherSites && reads) && IsFromAnotherSite(request))
-            return new AccessVerdict(StatusCodes.Status403Forbidden, "requests that pages of other sites make are refused");
+            return new AccessVerdict(StatusCodes.Status403Forbidden, "cross-site requests are rejected");
         if (token is not null)
         {
             if (Bearer(request) is { } bearer && token.IsToken(bearer))
@@ -78,15 +78,15 @@ internal sealed class AccessRule(AccessToken? token, string host, string cookie)
             return token is null
                 ? new AccessVerdict(
                     StatusCodes.Status403Forbidden,
-                    "callers from elsewhere may read /healthz and /readyz; a token (hotstuff.http.token-file) would let them do more")
-                : new AccessVerdict(StatusCodes.Status401Unauthorized, "callers from elsewhere show the token: Authorization: Bearer ...");
+                    "remote callers may read only /healthz and /readyz; set hotstuff.http.token-file to allow more")
+                : new AccessVerdict(StatusCodes.Status401Unauthorized, "remote callers must send the token: Authorization: Bearer ...");
         }
 
         return IsNameOfThisMachine(request.Host)
             ? default
             : new AccessVerdict(
                 StatusCodes.Status403Forbidden,
-                $"the Host header is none of {string.Join(", ", OwnNames.Append(host).Distinct(StringComparer.OrdinalIgnoreCase))}");
+                $"the Host header is not one of {string.Join(", ", OwnNames.Append(host).Distinct(StringComparer.OrdinalIgnoreCase))}");
     }
 
     // Forwarding headers reveal a local proxy that relays remote callers.

@@ -14,25 +14,26 @@ internal static class ApiEndpoints
     public static void Map(IEndpointRouteBuilder routes, IOperatedNode node, NodeObserver observer, LiveFeed feed)
     {
         routes.MapGet("/healthz", () => Health(node))
-            .WithMetadata(Access.Health).WithSummary("Whether the process and its replica run.")
+            .WithMetadata(Access.Health).WithSummary("Whether the process and its replica are running.")
             .Produces<HealthDescription>().Produces<HealthDescription>(StatusCodes.Status503ServiceUnavailable);
         routes.MapGet("/readyz", async () => Ready(node, (await observer.LookAsync()).Readiness))
-            .WithMetadata(Access.Health).WithSummary("Whether the replica can do its part.")
+            .WithMetadata(Access.Health).WithSummary("Whether the replica has caught up and can vote.")
             .Produces<HealthDescription>().Produces<HealthDescription>(StatusCodes.Status503ServiceUnavailable);
 
         var api = routes.MapGroup("/api/v1").WithTags("node")
             .ProducesProblem(StatusCodes.Status401Unauthorized).ProducesProblem(StatusCodes.Status403Forbidden);
-        api.MapGet("/cluster", () => TypedResults.Ok(ClusterDescription.Of(node))).WithSummary("The chain, and where its replicas are.");
+        api.MapGet("/cluster", () => TypedResults.Ok(ClusterDescription.Of(node)))
+            .WithSummary("The chain and the addresses of its replicas.");
         api.MapGet("/node", async () => await NodeAsync(node, observer))
-            .WithSummary("How this replica is.").Produces<NodeDescription>().ProducesProblem(StatusCodes.Status503ServiceUnavailable);
+            .WithSummary("This replica's status.").Produces<NodeDescription>().ProducesProblem(StatusCodes.Status503ServiceUnavailable);
         api.MapGet("/blocks", (int? n) => Blocks(node, n ?? UsualBlocks))
-            .WithSummary("The newest n blocks that it has, the highest first; "
-                + $"n is 1 to {IOperatedNode.MaxBlocks}, {UsualBlocks} when it is not given.")
+            .WithSummary($"The replica's newest n blocks, highest first; n is 1 to {IOperatedNode.MaxBlocks}, by default {UsualBlocks}.")
             .Produces<IReadOnlyList<BlockView>>().ProducesProblem(StatusCodes.Status400BadRequest);
         api.MapGet("/evidence", () => TypedResults.Ok((IReadOnlyList<EvidenceView>)[.. node.Evidence.Select(EvidenceView.Of)]))
-            .WithSummary("What shows that replicas contradicted themselves.");
+            .WithSummary("Evidence that replicas signed conflicting messages.");
         api.MapGet("/feed", (Delegate)feed.ServeAsync)
-            .WithMetadata(Access.Feed).WithSummary("Server-sent events: frames of all replicas, and this one's state and newest blocks.")
+            .WithMetadata(Access.Feed)
+            .WithSummary("Server-sent events: the activity of all replicas, and this replica's status and newest blocks.")
             .Produces(StatusCodes.Status200OK, contentType: "text/event-stream").ProducesProblem(StatusCodes.Status503ServiceUnavailable);
     }
 
@@ -41,7 +42,7 @@ internal static class ApiEndpoints
         && (name.Equals("/healthz", StringComparison.OrdinalIgnoreCase) || name.Equals("/readyz", StringComparison.OrdinalIgnoreCase));
 
     private static IResult Health(IOperatedNode node) => node.ConsensusSystem.WhenTerminated.IsCompleted
-        ? Unavailable(new HealthDescription("failed", node.Self.Index, "the node has ended"))
+        ? Unavailable(new HealthDescription("failed", node.Self.Index, "the node has stopped"))
         : TypedResults.Ok(new HealthDescription("ok", node.Self.Index));
 
     private static IResult Ready(IOperatedNode node, Readiness readiness) => readiness.IsReady

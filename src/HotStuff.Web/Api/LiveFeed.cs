@@ -30,7 +30,7 @@ internal sealed class LiveFeed(IOperatedNode node, NodeObserver observer, TimePr
         if (Interlocked.Increment(ref _watchers) > MaxWatchers)
         {
             Interlocked.Decrement(ref _watchers);
-            await Problems.Of(StatusCodes.Status503ServiceUnavailable, $"{MaxWatchers} watch already, as many as may")
+            await Problems.Of(StatusCodes.Status503ServiceUnavailable, $"too many watchers (limit {MaxWatchers})")
                 .ExecuteAsync(context);
             return;
         }

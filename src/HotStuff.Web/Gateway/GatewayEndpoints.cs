@@ -24,7 +24,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
 
     private const string Bytes = "application/octet-stream";
     private const string Json = "application/json";
-    private const string Receipts = " With receipt=true: 200 with a receipt of the command, whatever its result is.";
+    private const string Receipts = " With receipt=true: 200 with a receipt for the command, whatever its result.";
 
     private int _underWay;
 
@@ -40,12 +40,12 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
     public void Map(IEndpointRouteBuilder routes)
     {
         Describe(routes.MapGet("/kv/{**key}", GetAsync), "kv")
-            .WithSummary("A key's value. read=linearizable (as it is when the answer comes; the default), "
-                + "read=stale (as f+1 replicas have it; at height X-HotStuff-Height) "
-                + "or read=proven (a proof of what it was at a checkpoint)." + Receipts)
+            .WithSummary(
+                "Gets a key's value. read=linearizable (the default) reflects all earlier writes; read=stale returns the value on which "
+                + "f+1 replicas agree, at height X-HotStuff-Height; read=proven returns a proof of the value at a checkpoint." + Receipts)
             .Produces(StatusCodes.Status200OK, contentType: Bytes).ProducesProblem(StatusCodes.Status404NotFound);
         Describe(routes.MapPut("/kv/{**key}", PutAsync), "kv")
-            .WithSummary("Sets a key's value to the body: 201 when it had none, else 204." + Receipts)
+            .WithSummary("Sets a key's value to the request body. Returns 201 if the key is new, otherwise 204." + Receipts)
             .Accepts<Stream>(isOptional: true, "*/*")
             .Produces(StatusCodes.Status201Created).Produces(StatusCodes.Status204NoContent)
             .ProducesProblem(StatusCodes.Status413PayloadTooLarge);
@@ -53,7 +53,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
             .WithSummary("Removes a key." + Receipts)
             .Produces(StatusCodes.Status204NoContent).ProducesProblem(StatusCodes.Status404NotFound);
         Describe(routes.MapPost("/commands", PostAsync), "commands")
-            .WithSummary("Executes the body, a command of the state machine, and answers its result." + Receipts)
+            .WithSummary("Executes the request body as a command of the state machine, and returns its result." + Receipts)
             .Accepts<Stream>(isOptional: true, "*/*")
             .Produces(StatusCodes.Status200OK, contentType: Bytes).ProducesProblem(StatusCodes.Status413PayloadTooLarge);
     }
@@ -61,7 +61,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
     public static void MapOff(IEndpointRouteBuilder routes)
     {
         foreach (var path in (string[])["/kv/{**key}", "/commands"])
-            routes.Map(path, () => Problems.Of(StatusCodes.Status404NotFound, "no commands are taken here: hotstuff.http.gateway is off"))
+            routes.Map(path, () => Problems.Of(StatusCodes.Status404NotFound, "commands are disabled here: hotstuff.http.gateway is off"))
                 .ExcludeFromDescription();
     }
 
@@ -84,7 +84,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
         {
             return read == "linearizable"
                 ? await ProveAsync(context, command, receipt)
-                : Problems.Of(StatusCodes.Status400BadRequest, "there are receipts with read=linearizable only");
+                : Problems.Of(StatusCodes.Status400BadRequest, "receipts require read=linearizable");
         }
 
         switch (read)
@@ -143,12 +143,13 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
 
     private static ProblemHttpResult BadKey(string? key) => Problems.Of(
         StatusCodes.Status400BadRequest,
-        $"'{key}' is not a key: a key has 1 to {KeyValueCommand.MaxKeyBytes} bytes, and follows /kv/ with %xx for what a path cannot hold");
+        $"'{key}' is not a key: "
+        + $"a key has 1 to {KeyValueCommand.MaxKeyBytes} bytes, and follows /kv/ with special characters percent-encoded");
 
     private ProblemHttpResult TooLarge() => CommandProblems.Of(
         StatusCodes.Status413PayloadTooLarge,
         nameof(ClientFailure.CommandTooLarge),
-        $"a command has at most {MaxBytes} bytes, with its key and value");
+        $"a command has at most {MaxBytes} bytes, including its key and value");
 
     private static IResult OfStore(ReadOnlyMemory<byte> answer) => KeyValueResult.TryRead(answer) switch
     {
@@ -161,7 +162,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
     private static ProblemHttpResult OtherStateMachine() => CommandProblems.Of(
         StatusCodes.Status501NotImplemented,
         nameof(ClientFailure.WrongChain),
-        "the replicas' answer is not one of a key-value store: they run another state machine",
+        "the replicas' response is not from a key-value store: they run another state machine",
         mayHaveRun: true);
 
     private async Task<ReadOnlyMemory<byte>> SubmitAsync(HttpContext context, byte[] command) =>

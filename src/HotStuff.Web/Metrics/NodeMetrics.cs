@@ -27,13 +27,13 @@ internal sealed class NodeMetrics : IDisposable
         ObserveHoldings();
         ObserveRefusals(node);
         ObserveExpiriesAndDisk(node);
-        _answering = Gauge("hotstuff.answering", null, "1 while the replica answers, else 0", () => _report is null ? 0 : 1);
-        Gauge("hotstuff.ready", null, "1 while the replica has caught up (/readyz), else 0", () => _isReady ? 1 : 0);
-        Gauge("hotstuff.paused", null, "1 while an operator keeps it paused, else 0", () => node.IsPaused ? 1 : 0);
-        Gauge("hotstuff.evidence", "{piece}", "Pieces of evidence that it holds against replicas", () => node.Evidence.Count);
-        Gauge("hotstuff.ops_members", "{member}", "Members of the management cluster that it sees", () => node.Ops?.Members.Count ?? 0);
-        Gauge("hotstuff.watchers", "{watcher}", "Watchers of the live page here", () => watchers());
-        ByReason<Consensus.EntryReason>("hotstuff.views_entered", "{view}", "Views entered, by what opened them", node.Counters.EnteredBy);
+        _answering = Gauge("hotstuff.answering", null, "1 if the replica responds, else 0", () => _report is null ? 0 : 1);
+        Gauge("hotstuff.ready", null, "1 if the replica is ready (/readyz), else 0", () => _isReady ? 1 : 0);
+        Gauge("hotstuff.paused", null, "1 if an operator has paused the replica, else 0", () => node.IsPaused ? 1 : 0);
+        Gauge("hotstuff.evidence", "{piece}", "Pieces of evidence that a replica signed conflicting messages", () => node.Evidence.Count);
+        Gauge("hotstuff.ops_members", "{member}", "Visible members of the management cluster", () => node.Ops?.Members.Count ?? 0);
+        Gauge("hotstuff.watchers", "{watcher}", "Open live pages that this node serves", () => watchers());
+        ByReason<Consensus.EntryReason>("hotstuff.views_entered", "{view}", "Views entered, by what started them", node.Counters.EnteredBy);
         Counter("hotstuff.blocks", "{block}", "Blocks committed", () => node.Counters.BlocksCommitted);
         Counter("hotstuff.blocks_fetched", "{block}", "Blocks fetched from other replicas", () => node.Counters.BlocksFetched);
         Counter("hotstuff.snapshots_fetched", "{snapshot}", "Snapshots fetched from other replicas", () => node.Counters.SnapshotsFetched);
@@ -55,78 +55,78 @@ internal sealed class NodeMetrics : IDisposable
 
     private void ObserveProtocol()
     {
-        StatusGauge("hotstuff.view", null, "The view it is in", status => status.View.Number);
-        StatusGauge("hotstuff.leader", null, "The leader of that view", status => status.Leader.Index);
-        StatusGauge("hotstuff.locked_view", null, "The view of the lock", status => status.LockedView.Number);
+        StatusGauge("hotstuff.view", null, "The current view", status => status.View.Number);
+        StatusGauge("hotstuff.leader", null, "The leader of the current view", status => status.Leader.Index);
+        StatusGauge("hotstuff.locked_view", null, "The view of the locked block", status => status.LockedView.Number);
         StatusGauge("hotstuff.high_qc_view", null, "The view of the highest quorum certificate", status => status.HighQcView.Number);
         StatusGauge("hotstuff.committed_height", null, "The height of the last committed block", status => status.Committed.Number);
         StatusGauge("hotstuff.executed_height", null, "The height of the last executed block", status => status.Executed.Number);
         StatusGauge("hotstuff.checkpoint_height", null, "The height of the newest certified snapshot", status => status.Checkpoint.Number);
-        StatusGauge("hotstuff.oldest_height", null, "The height of the oldest block that it still has", status => status.Oldest.Number);
-        StatusGauge("hotstuff.peers_proven", "{peer}", "Other replicas that have proven who they are", status => status.PeersProven);
-        StatusGauge("hotstuff.pending_commands", "{command}", "Commands that wait", status => status.PendingCommands);
-        StatusGauge("hotstuff.uptime", "s", "How long the process runs", status => status.Uptime.TotalSeconds);
+        StatusGauge("hotstuff.oldest_height", null, "The height of the oldest stored block", status => status.Oldest.Number);
+        StatusGauge("hotstuff.peers_proven", "{peer}", "Other replicas that are connected and authenticated", status => status.PeersProven);
+        StatusGauge("hotstuff.pending_commands", "{command}", "Commands waiting to be proposed", status => status.PendingCommands);
+        StatusGauge("hotstuff.uptime", "s", "Time since the process started", status => status.Uptime.TotalSeconds);
         ReportGauge(
             "hotstuff.clock_difference",
             "s",
-            "How far the clocks of others are ahead of its own, or behind it when negative; 0 while that does no harm",
+            "How far the other replicas' clocks are ahead of this one's (negative: behind); 0 for harmless differences",
             report => report.Protocol is { } protocol ? protocol.ClockDifference?.TotalSeconds ?? 0 : null);
-        StatusCounter("hotstuff.timeouts", "{view}", "Views that a quorum gave up", status => status.Timeouts);
+        StatusCounter("hotstuff.timeouts", "{view}", "Views that ended with a timeout certificate", status => status.Timeouts);
         StatusCounter("hotstuff.commands", "{command}", "Commands executed", status => status.CommandsExecuted);
         StatusCounter(
-            "hotstuff.duplicates", "{command}", "Commands that came again and were not executed again", status => status.Duplicates);
+            "hotstuff.duplicates", "{command}", "Duplicate commands that were not executed again", status => status.Duplicates);
     }
 
     private void ObserveHoldings()
     {
-        ReportGauge("hotstuff.mempool", "By", "Bytes of commands that wait", report => report.Holdings?.Bytes);
+        ReportGauge("hotstuff.mempool", "By", "Size of the commands waiting to be proposed", report => report.Holdings?.Bytes);
         ReportGauge(
-            "hotstuff.uncommitted_blocks", "{block}", "Blocks that it holds and that are not committed", report => report.Holdings?.Blocks);
-        ReportGauge("hotstuff.shares", "{share}", "Shares of votes and complaints that it holds", report => report.Holdings?.Shares);
-        ReportGauge("hotstuff.orphans", "{proposal}", "Proposals whose parent it does not have", report => report.Holdings?.Orphans);
+            "hotstuff.uncommitted_blocks", "{block}", "Uncommitted blocks in memory", report => report.Holdings?.Blocks);
+        ReportGauge("hotstuff.shares", "{share}", "Signature shares of votes and complaints in memory", report => report.Holdings?.Shares);
+        ReportGauge("hotstuff.orphans", "{proposal}", "Proposals whose parent block is missing", report => report.Holdings?.Orphans);
     }
 
     private void ObserveRefusals(IOperatedNode node)
     {
         var transport = TransportCounters.Of(node.ConsensusSystem);
         var drops = MailboxDrops.Of(node.ConsensusSystem);
-        ByReason<Consensus.Refusal>("hotstuff.refusals", "{input}", "Inputs that the protocol did not accept", node.Counters.RefusedFor);
+        ByReason<Consensus.Refusal>("hotstuff.refusals", "{input}", "Inputs that the protocol rejected", node.Counters.RefusedFor);
         ByReason<LinkRefusal>(
-            "hotstuff.link_refusals", "{message}", "Messages about links between replicas that were not accepted", node.Links.Refused);
+            "hotstuff.link_refusals", "{message}", "Rejected handshake messages from other replicas", node.Links.Refused);
         ByReason<TransportRefusal>(
             "hotstuff.transport_refusals",
             "{refusal}",
-            "Connections and messages that the transport between replicas did not let in",
+            "Connections and messages that the consensus port rejected",
             transport.Refused);
         ByReason<TransportRefusal>(
             "hotstuff.ops_refusals",
             "{refusal}",
-            "What the port of the management cluster did not let in",
+            "Connections and messages that the management port rejected",
             reason => node.Ops is { } ops ? TransportCounters.Of(ops.System).Refused(reason) : 0);
         ByReason<ClientDisconnect>(
-            "hotstuff.client_disconnects", "{connection}", "Connections of clients that ended, by why", node.ClientDisconnects);
+            "hotstuff.client_disconnects", "{connection}", "Closed client connections, by reason", node.ClientDisconnects);
         Counter(
             "hotstuff.unproven_messages",
             "{message}",
-            "Messages of peers that had not proven who they are",
+            "Messages from unauthenticated senders",
             () => node.Counters.UnprovenMessages);
         Counter("hotstuff.failed_queries", "{query}", "Queries that the state machine failed to answer", () => node.Counters.QueriesFailed);
         Counter(
             "hotstuff.dropped_while_paused",
             "{message}",
-            "Messages dropped because an operator kept the replica paused",
+            "Messages dropped while the replica was paused by an operator",
             () => node.Counters.DroppedWhilePaused);
         Counter(
             "hotstuff.transport_unsent",
             "{message}",
-            "Messages to replicas that were dropped because too many waited",
+            "Outgoing messages dropped because a replica's send queue was full",
             () => transport.Unsent);
         _meter.CreateObservableCounter(
             "hotstuff.mailbox_drops",
             () => (Measurement<long>[])
                 [new(drops.Peer, _replica, new("source", "peer")), new(drops.Client, _replica, new("source", "client"))],
             "{message}",
-            "Messages that a full mailbox dropped");
+            "Incoming messages dropped because a mailbox was full");
     }
 
     private void ObserveExpiriesAndDisk(IOperatedNode node)
@@ -136,7 +136,7 @@ internal sealed class NodeMetrics : IDisposable
             () => node.Expiries.Select(end =>
                 new Measurement<long>(end.Value().ToUnixTimeSeconds(), _replica, new("of", Names.Of(end.Key)))),
             "s",
-            "When a certificate or a grant of the node ends, in Unix time");
+            "Unix time at which a certificate or grant of the node expires");
         if (node.DataDirectory is not { } directory)
             return;
         Gauge("hotstuff.data_directory", "By", "Size of the files in the data directory", () => DataDirectory.Size(directory));

@@ -52,10 +52,10 @@ public sealed class EpochListenerTests
         var garbage = EpochChange.Create(new Epoch(1), new byte[1000]);
         var cases = new[]
         {
-            ([], "no proposal"),
-            (new byte[100], "no proposal"),
-            (CommandSegment.Create(new ClientId(1), 1, [new byte[1]]).Encoded.ToArray(), "no proposal"),
-            ([.. change.Encoded.Span, 0], "no proposal"),
+            ([], "not a valid proposal"),
+            (new byte[100], "not a valid proposal"),
+            (CommandSegment.Create(new ClientId(1), 1, [new byte[1]]).Encoded.ToArray(), "not a valid proposal"),
+            ([.. change.Encoded.Span, 0], "not a valid proposal"),
             (EpochChange.Create(new Epoch(7), new byte[1000]).Encoded.ToArray(), "epoch 1 comes next"),
             (garbage.Encoded.ToArray(), "breaks a rule"),
         };

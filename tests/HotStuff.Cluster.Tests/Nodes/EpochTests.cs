@@ -90,8 +90,8 @@ public sealed class EpochTests
         var left = (await nodes.StatusAsync())[0]!.HighestCertified!;
         var view = Salvage.ViewAt(TimeProvider.System.GetUtcNow());
         var invented = left with { Statement = left.Statement with { View = left.View.Next } };
-        Assert.Contains("no certificate", nodes.Nodes[1].Propose(Decide(invented)), StringComparison.Ordinal);
-        Assert.Contains("no certificate", NotApproved(nodes.Nodes[1], Decide(invented)), StringComparison.Ordinal);
+        Assert.Contains("no valid certificate", nodes.Nodes[1].Propose(Decide(invented)), StringComparison.Ordinal);
+        Assert.Contains("no valid certificate", NotApproved(nodes.Nodes[1], Decide(invented)), StringComparison.Ordinal);
         Assert.Null(nodes.Nodes[1].Propose(Decide(left)));
 
         await Eventually.Holds(() => nodes.Nodes.Values.All(node => node.Configuration.Epoch == new Epoch(1)));
@@ -220,7 +220,7 @@ public sealed class EpochTests
         var other = Crypto.EpochConfiguration.Of(Crypto.KeyGenerator.Generate("other", 1).Genesis);
         Assert.Contains("it is for the chain other", NotApproved(node, Crypto.NextEpoch.Draft(other)), StringComparison.Ordinal);
         Assert.Contains(
-            "knows version 1 of the state machine's rules",
+            "supports the state machine's rules up to version 1",
             NotApproved(node, Crypto.NextEpoch.Draft(present, stateMachineVersion: 2)),
             StringComparison.Ordinal);
     }

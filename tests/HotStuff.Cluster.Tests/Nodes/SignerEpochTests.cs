@@ -27,8 +27,8 @@ public sealed class SignerEpochTests
 
         var refused = Assert.Throws<ConfigurationProblemException>(() => node.Approve(next, "next.json"));
         Assert.Equal(
-            "r3 signs by a signer process, which approves nothing for a node: "
-            + "run 'hotstuff epoch approve next.json --key FILE' where the key file is",
+            "r3 uses a signer process, which does not approve epochs for a node: "
+            + "run 'hotstuff epoch approve next.json --key FILE' on the machine that has the key file",
             refused.Message);
         File.Move($"{keyFile}.next", $"{keyFile}.away");
         Assert.StartsWith("r3 cannot load its new keys", node.Propose(next), StringComparison.Ordinal);
@@ -51,7 +51,7 @@ public sealed class SignerEpochTests
         File.Move($"{keyFile}.epoch-0", keyFile);
         using var restored = SignerServer.Start(options, _ => { });
         await Eventually.Holds(async () =>
-            (await observer.LookAsync()).Readiness.Reason?.Contains("lacks the keys of the present epoch",
+            (await observer.LookAsync()).Readiness.Reason?.Contains("lacks the keys of the current epoch",
                 StringComparison.Ordinal) == true);
         File.Move($"{keyFile}.away", keyFile, overwrite: true);
         await Eventually.Holds(() => signer.Link.Problem is null);

@@ -110,17 +110,17 @@ public sealed class HoconFileTests : IDisposable
         "${DATA_DIRECTORY} in line 2 is neither a key nor set in the environment; ${?DATA_DIRECTORY} may be unset")]
     [InlineData(
         "hotstuff {\n data-directory = $HOME/data\n}",
-        "line 2 has $HOME, which stands for nothing; allowed: ${HOME}, or quotes around the value")]
+        "line 2 has $HOME, which is not a valid substitution; allowed: ${HOME}, or quotes around the value")]
     [InlineData("hotstuff {\n data-directory = ${?X\n}", "the '${' in line 2 is never closed")]
     [InlineData(
         "hotstuff {\n data-directory = \"C:\\data\"\n}",
-        "line 2 has \\d in quotes, which means nothing; allowed: \\\\ for a backslash")]
+        "line 2 has the unknown escape sequence \\d in quotes; allowed: \\\\ for a backslash")]
     [InlineData(
         "hotstuff { durability = os log-level = info }",
         "the '=' in line 1 is inside a value; allowed: a line for each key, or quotes around the value")]
     [InlineData("hotstuff {\n durability\n log-level = info }", "durability in line 2 has no value")]
     [InlineData("hotstuff { durability = }", "durability in line 1 has no value")]
-    [InlineData("hotstuff { ops.seeds = [a:1] x }", "the value in line 1 is text, a list and an object in one; allowed: one of them")]
+    [InlineData("hotstuff { ops.seeds = [a:1] x }", "the value in line 1 mixes different kinds of values; allowed: only text, only lists or only objects")]
     [InlineData("include url(\"http://x\")", "the include in line 1 names no file; allowed: include \"FILE\"")]
     [InlineData("a = ${b}, b = ${a}", "${a} in line 1 is neither a key nor set in the environment; ${?a} may be unset")]
     public void A_mistake_is_named_with_its_line(string text, string problem)
@@ -133,7 +133,7 @@ public sealed class HoconFileTests : IDisposable
     public void A_file_that_includes_itself_or_requires_one_that_is_not_there_is_refused()
     {
         var file = Write("node.conf", "include \"node.conf\"");
-        Assert.Contains("more than 10 files one inside the other", RefusalOf(file), StringComparison.Ordinal);
+        Assert.Contains("nests includes more than 10 deep", RefusalOf(file), StringComparison.Ordinal);
         file = Write("node.conf", "include required(\"other.conf\")");
         Assert.StartsWith($"{Path.Combine(_files.FullName, "other.conf")} cannot be read: ", RefusalOf(file), StringComparison.Ordinal);
     }
@@ -142,7 +142,7 @@ public sealed class HoconFileTests : IDisposable
     public void Brackets_without_end_are_refused_rather_than_followed()
     {
         var file = Write("node.conf", $"a = {new string('[', 1_000_000)}");
-        Assert.EndsWith("line 1 has more than 100 brackets inside each other", RefusalOf(file), StringComparison.Ordinal);
+        Assert.EndsWith("line 1 nests brackets more than 100 deep", RefusalOf(file), StringComparison.Ordinal);
     }
 
     [Fact]

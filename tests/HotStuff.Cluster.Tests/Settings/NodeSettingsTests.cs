@@ -122,14 +122,14 @@ public sealed class NodeSettingsTests : IDisposable
     [Theory]
     [InlineData("durability = disk", "hotstuff.durability is 'disk'; allowed: fsync, os, memory")]
     [InlineData("durability = 1", "hotstuff.durability is '1'; allowed: fsync, os, memory")]
-    [InlineData("moved-to = 0.0.0.0", "hotstuff.moved-to is '0.0.0.0'; allowed: the name or address under which others reach this replica")]
+    [InlineData("moved-to = 0.0.0.0", "hotstuff.moved-to is '0.0.0.0'; allowed: the host name or address at which others reach this replica")]
     [InlineData("transport = pigeons", "hotstuff.transport is 'pigeons'; allowed: sockets, dotnetty")]
     [InlineData("consensus.max-queued-bytes = 1 KiB", "hotstuff.consensus.max-queued-bytes is '1 KiB'; allowed: 1 MiB to 1 GiB")]
     [InlineData("data-directory = \"\"", "hotstuff.data-directory is empty; allowed: something")]
     [InlineData("data-directory = [a]", "hotstuff.data-directory is '[...]'; allowed: one value")]
     [InlineData("view-timeout.base = fast", "hotstuff.view-timeout.base is 'fast'; allowed: 1 ms to 10 m")]
     [InlineData("view-timeout.base = 0 s", "hotstuff.view-timeout.base is '0 s'; allowed: 1 ms to 10 m")]
-    [InlineData("view-timeout.max = 100 ms", "hotstuff.view-timeout.max is '100 ms'; allowed: view-timeout.base and more")]
+    [InlineData("view-timeout.max = 100 ms", "hotstuff.view-timeout.max is '100 ms'; allowed: at least view-timeout.base")]
     [InlineData("batch.max-commands = -1", "hotstuff.batch.max-commands is '-1'; allowed: 1 to 1000000, or 0")]
     [InlineData("batch.max-bytes = 17 MiB", "hotstuff.batch.max-bytes is '17 MiB'; allowed: 1 KiB to 16 MiB, or 0")]
     [InlineData("consensus.test-delay = 11 s", "hotstuff.consensus.test-delay is '11 s'; allowed: 0 ms to 10 s")]
@@ -140,8 +140,8 @@ public sealed class NodeSettingsTests : IDisposable
     [InlineData("signer.address = 7053", "hotstuff.signer.address is '7053'; allowed: unix:PATH, or HOST:PORT")]
     [InlineData(
         "signer.address = \"unix:~/signer.sock\"",
-        "hotstuff.signer.address is 'unix:~/signer.sock', whose ~ only a shell replaces; allowed: unix:PATH, or HOST:PORT")]
-    [InlineData("signer.address = \"10.0.0.7:7053\"", "hotstuff.signer.token-file is empty; allowed: the token that the signer at 10.0.0.7:7053 has, too, because it is on another machine")]
+        "hotstuff.signer.address is 'unix:~/signer.sock', whose ~ only a shell expands; allowed: unix:PATH, or HOST:PORT")]
+    [InlineData("signer.address = \"10.0.0.7:7053\"", "hotstuff.signer.token-file is empty; allowed: a file with the token of the signer at 10.0.0.7:7053, because the signer is on another machine")]
     [InlineData("traces.sample = 1.5", "hotstuff.traces.sample is '1.5'; allowed: 0 to 1")]
     [InlineData("traces.sample = NaN", "hotstuff.traces.sample is 'NaN'; allowed: 0 to 1")]
     [InlineData("traces.endpoint = \"collector:4318\"", "hotstuff.traces.endpoint is 'collector:4318'; allowed: http://... or https://...")]
@@ -198,9 +198,9 @@ public sealed class NodeSettingsTests : IDisposable
 
     [Theory]
     [InlineData("hotstuff { durability = os", "the '{' in line 1 is never closed")]
-    [InlineData("hotstuff {\n durability = os\n}\n}", "the '}' in line 4 closes nothing")]
-    [InlineData("}{", "the '}' in line 1 closes nothing")]
-    [InlineData("hotstuff {\n ops.seeds = [a:1, b:2\n}", "the '}' in line 3 closes nothing")]
+    [InlineData("hotstuff {\n durability = os\n}\n}", "the '}' in line 4 has no opening bracket")]
+    [InlineData("}{", "the '}' in line 1 has no opening bracket")]
+    [InlineData("hotstuff {\n ops.seeds = [a:1, b:2\n}", "the '}' in line 3 has no opening bracket")]
     public void A_file_whose_brackets_do_not_match_is_refused_rather_than_read_in_part(string text, string problem)
     {
         var file = WriteFile(text);
@@ -216,9 +216,9 @@ public sealed class NodeSettingsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("hotstuf { durability = os }", "there is no section hotstuf; allowed: hotstuff, akka, and names unlike these and their keys")]
-    [InlineData("durabilty = os", "there is no section durabilty; allowed: hotstuff, akka, and names unlike these and their keys")]
-    [InlineData("durability = os", "there is no section durability; allowed: hotstuff, akka, and names unlike these and their keys")]
+    [InlineData("hotstuf { durability = os }", "there is no section hotstuf; allowed: hotstuff, akka, and custom sections whose names do not resemble these or their keys")]
+    [InlineData("durabilty = os", "there is no section durabilty; allowed: hotstuff, akka, and custom sections whose names do not resemble these or their keys")]
+    [InlineData("durability = os", "there is no section durability; allowed: hotstuff, akka, and custom sections whose names do not resemble these or their keys")]
     [InlineData("hotstuff = 3", "hotstuff is a value; allowed: a section hotstuff { }")]
     public void Keys_outside_the_sections_are_rejected_rather_than_ignored(string text, string problem)
     {

@@ -71,32 +71,32 @@ public sealed class WrittenValueTests
     }
 
     [Theory]
-    [InlineData("VIEW_TIMEOUT__BASE", "1,500 ms", ", whose comma may be a point or part thousands; allowed: 1 ms to 10 m")]
-    [InlineData("VIEW_TIMEOUT__BASE", "2 fortnights", ", whose unit is none of ns, us, ms, s, m, h or d; allowed: 1 ms to 10 m")]
+    [InlineData("VIEW_TIMEOUT__BASE", "1,500 ms", ", whose comma could be a decimal or a thousands separator; allowed: 1 ms to 10 m")]
+    [InlineData("VIEW_TIMEOUT__BASE", "2 fortnights", ", whose unit is not one of ns, us, ms, s, m, h or d; allowed: 1 ms to 10 m")]
     [InlineData("VIEW_TIMEOUT__BASE", "1 2 s", "; allowed: 1 ms to 10 m")]
-    [InlineData("BOUNDS__MEMPOOL_BYTES", "1 gig", ", whose unit is none of B, kB, KiB, MB, MiB, GB or GiB; allowed: 64 KiB to 16 GiB")]
+    [InlineData("BOUNDS__MEMPOOL_BYTES", "1 gig", ", whose unit is not one of B, kB, KiB, MB, MiB, GB or GiB; allowed: 64 KiB to 16 GiB")]
     [InlineData("BOUNDS__MEMPOOL_BYTES", "1 TiB", "; allowed: 64 KiB to 16 GiB")]
-    [InlineData("BOUNDS__MEMPOOL_COMMANDS", "100.000", ", whose point may part thousands; allowed: 1 to 10000000")]
-    [InlineData("BOUNDS__MEMPOOL_COMMANDS", "100,000", ", whose comma may be a point or part thousands; allowed: 1 to 10000000")]
+    [InlineData("BOUNDS__MEMPOOL_COMMANDS", "100.000", ", whose dot could be a thousands separator; allowed: 1 to 10000000")]
+    [InlineData("BOUNDS__MEMPOOL_COMMANDS", "100,000", ", whose comma could be a decimal or a thousands separator; allowed: 1 to 10000000")]
     [InlineData("LOG_LEVEL", "trace", "; allowed: debug, info, warning, error, off")]
-    [InlineData("GATEWAY__HOST", "http://localhost", ", which is the address of a page or service; allowed: a host name or an IP address")]
+    [InlineData("GATEWAY__HOST", "http://localhost", ", which is a URL; allowed: a host name or an IP address")]
     [InlineData("GATEWAY__HOST", "0.0.0.0:6053", ", which has a port; allowed: a host name or an IP address")]
-    [InlineData("OPS__HOST", "10.0.0.300", ", which is no IPv4 address; allowed: a host name or an IP address")]
-    [InlineData("OPS__HOST", "fe80::x", ", which is no IPv6 address; allowed: a host name or an IP address")]
+    [InlineData("OPS__HOST", "10.0.0.300", ", which is not a valid IPv4 address; allowed: a host name or an IP address")]
+    [InlineData("OPS__HOST", "fe80::x", ", which is not a valid IPv6 address; allowed: a host name or an IP address")]
     [InlineData("OPS__SEEDS", "::1:4053", ", whose IPv6 address needs brackets: [ADDRESS]:PORT; allowed: host:port for each seed")]
-    [InlineData("OPS__SEEDS", "http://seed-0:4053", ", which is the address of a page or service; allowed: host:port for each seed")]
-    [InlineData("DATA_DIRECTORY", "~/data", ", whose ~ only a shell replaces; allowed: a path in full")]
-    [InlineData("DATA_DIRECTORY", "~user/data", ", whose ~ only a shell replaces; allowed: a path in full")]
-    [InlineData("DATA_DIRECTORY", "y;comment", ", whose semicolon would be part of the name; allowed: a path in full")]
-    [InlineData("DATA_DIRECTORY", "y;see/docs", ", whose semicolon would be part of the name; allowed: a path in full")]
-    [InlineData("DATA_DIRECTORY", "$HOME/data", ", whose variable only a shell replaces; allowed: a path in full")]
-    [InlineData("COMMANDS__TOKEN_FILE", "${HOME}/token", ", whose variable only a shell replaces; allowed: a path in full")]
-    [InlineData("KEY_FILE", "\"/etc/replica.key\"", ", whose quotes would be part of the name; allowed: a path in full")]
-    [InlineData("DATA_DIRECTORY", "\u201c./data\u201d", ", whose quotes would be part of the name; allowed: a path in full")]
-    [InlineData("DATA_DIRECTORY", "r0 ; the disk", ", whose semicolon would be part of the name; allowed: a path in full")]
-    [InlineData("DATA_DIRECTORY", "/srv/r0;", ", whose semicolon would be part of the name; allowed: a path in full")]
-    [InlineData("KEY_FILE", "C:\node", ", which has the control character \\n (\\\\ in quotes is a backslash); allowed: a path in full")]
-    [InlineData("DATA_DIRECTORY", "/srv/caf\uFFFD", ", which is not UTF-8; allowed: a path in full")]
+    [InlineData("OPS__SEEDS", "http://seed-0:4053", ", which is a URL; allowed: host:port for each seed")]
+    [InlineData("DATA_DIRECTORY", "~/data", ", whose ~ only a shell expands; allowed: a literal path")]
+    [InlineData("DATA_DIRECTORY", "~user/data", ", whose ~ only a shell expands; allowed: a literal path")]
+    [InlineData("DATA_DIRECTORY", "y;comment", ", whose semicolon would be part of the name; allowed: a literal path")]
+    [InlineData("DATA_DIRECTORY", "y;see/docs", ", whose semicolon would be part of the name; allowed: a literal path")]
+    [InlineData("DATA_DIRECTORY", "$HOME/data", ", whose variable only a shell expands; allowed: a literal path")]
+    [InlineData("COMMANDS__TOKEN_FILE", "${HOME}/token", ", whose variable only a shell expands; allowed: a literal path")]
+    [InlineData("KEY_FILE", "\"/etc/replica.key\"", ", whose quotes would be part of the name; allowed: a literal path")]
+    [InlineData("DATA_DIRECTORY", "\u201c./data\u201d", ", whose quotes would be part of the name; allowed: a literal path")]
+    [InlineData("DATA_DIRECTORY", "r0 ; the disk", ", whose semicolon would be part of the name; allowed: a literal path")]
+    [InlineData("DATA_DIRECTORY", "/srv/r0;", ", whose semicolon would be part of the name; allowed: a literal path")]
+    [InlineData("KEY_FILE", "C:\node", ", which has the control character \\n (\\\\ in quotes is a backslash); allowed: a literal path")]
+    [InlineData("DATA_DIRECTORY", "/srv/caf\uFFFD", ", which is not UTF-8; allowed: a literal path")]
     public void An_unclear_value_is_rejected_with_the_reason(string variable, string text, string reason)
     {
         var refused = Assert.Throws<SettingsException>(() => Read(variable, text));
@@ -117,7 +117,7 @@ public sealed class WrittenValueTests
     [InlineData("/srv/r0  # the disk")]
     [InlineData("/srv/r0 #disk")]
     public void A_comment_behind_a_variable_is_no_part_of_a_path(string text) => Assert.Equal(
-        $"HOTSTUFF__DATA_DIRECTORY is '{text}', whose comment would be part of the value; allowed: the value alone",
+        $"HOTSTUFF__DATA_DIRECTORY is '{text}', whose comment would become part of the value; allowed: the value without a comment",
         Assert.Throws<SettingsException>(() => Read("DATA_DIRECTORY", text)).Message);
 
     [Theory]

@@ -111,7 +111,7 @@ public sealed class CeremonyFileTests : IDisposable
         Check("Roster of r1: protocol is basic; allowed: chained, as in this operator's own enrolment", enrolment => enrolment with { Terms = TestCeremony.Terms(4, "basic") });
         Check("Roster of r1: replicas is 7; allowed: 4, as in this operator's own enrolment", enrolment => enrolment with { Terms = TestCeremony.Terms(7) });
         Check("Roster of r1: body.encryptionKey is \"0000000000000000000000000000000000000000...\"; allowed: an X25519 public key", enrolment => enrolment with { EncryptionKey = new string('0', 64) });
-        Check("Roster of r1: replicas[1].consensusPort is 127.0.0.1:5053; allowed: another one, because this is replicas[0].consensusPort already", enrolment => enrolment with { Address = PortPlan.Default.Local(0) });
+        Check("Roster of r1: replicas[1].consensusPort is 127.0.0.1:5053; allowed: a unique value, and this one is already used by replicas[0].consensusPort", enrolment => enrolment with { Address = PortPlan.Default.Local(0) });
         Check("Roster of r1: replicas[1].host is \"no host\"; allowed: a host name or an IP address", enrolment => enrolment with { Address = enrolment.Address with { Host = "no host" } });
 
         static void Check(string expected, Func<CeremonyBody.Enrolment, CeremonyBody> change)

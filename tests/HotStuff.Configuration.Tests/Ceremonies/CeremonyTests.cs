@@ -70,7 +70,7 @@ public sealed class CeremonyTests
 
         var finished = ceremony.Finish();
 
-        Assert.Equal("r1: it did not justify itself to r2", Assert.Single(finished[0].Disqualified).ToString());
+        Assert.Equal("r1: it did not publish a valid share in response to the complaint of r2", Assert.Single(finished[0].Disqualified).ToString());
         Assert.Equal(ceremony.GroupKeyOf(0, 2, 3), finished[0].Genesis.Commitments[0]);
         Signs(finished, 0, 1, 2);
     }
@@ -97,7 +97,7 @@ public sealed class CeremonyTests
 
         var finished = ceremony.Finish();
 
-        Assert.Equal("r1: 2 replicas complained about its shares (r2, r3); 1 can be wrong", Assert.Single(finished[0].Disqualified).ToString());
+        Assert.Equal("r1: 2 replicas complained about its shares (r2, r3); at most 1 can be faulty", Assert.Single(finished[0].Disqualified).ToString());
         Signs(finished, 1, 2, 3);
     }
 
@@ -116,10 +116,10 @@ public sealed class CeremonyTests
     {
         { "no proof", "it did not prove that it knows its secret" },
         { "another's proof", "it did not prove that it knows its secret" },
-        { "no point", "its commitment 1 is no point of G2" },
-        { "too few commitments", "2 commitments and 4 shares; 3 and 4 make a deal" },
-        { "too few shares", "3 commitments and 3 shares; 3 and 4 make a deal" },
-        { "another's polynomial", "it dealt another polynomial than it had committed to" },
+        { "no point", "its commitment 1 is not a point of G2" },
+        { "too few commitments", "2 commitments and 4 shares; a deal needs 3 and 4" },
+        { "too few shares", "3 commitments and 3 shares; a deal needs 3 and 4" },
+        { "another's polynomial", "it dealt a different polynomial than it had committed to" },
     };
 
     [Theory]
@@ -154,7 +154,7 @@ public sealed class CeremonyTests
         ceremony.Corrupt<CeremonyBody.Commitment>(3, _ => ceremony.Message(CeremonyRound.Commit, 0).Body);
         ceremony.Corrupt<CeremonyBody.Deal>(3, _ => ceremony.Message(CeremonyRound.Deal, 0).Body);
 
-        Assert.Equal("r3: it dealt another polynomial than it had committed to", Assert.Single(ceremony.Finish()[0].Disqualified).ToString());
+        Assert.Equal("r3: it dealt a different polynomial than it had committed to", Assert.Single(ceremony.Finish()[0].Disqualified).ToString());
     }
 
     [Theory]
@@ -199,7 +199,7 @@ public sealed class CeremonyTests
         ceremony.LeaveOut(6, by: [0, 1, 2, 3]);
         ceremony.Put(ceremony.Signed(6, ceremony.Message(CeremonyRound.Deal, 0) with { From = new ReplicaId(6) }, ceremony.Message(CeremonyRound.Deal, 0).Body));
 
-        Assert.Equal("r0 goes on without r6 since deal, and this operator does not; all must leave out the same", Assert.IsType<CeremonyStep.Fail>(ceremony.Run()[4]).Reason);
+        Assert.Equal("r0 has excluded r6 since deal, but this operator has not; all operators must exclude the same replicas", Assert.IsType<CeremonyStep.Fail>(ceremony.Run()[4]).Reason);
     }
 
     [Fact]
@@ -213,7 +213,7 @@ public sealed class CeremonyTests
 
         var steps = ceremony.Run();
 
-        Assert.Equal("r1 rests on another deal of r3 than the one here; one of both is faulty, and the operators can go on without it", Assert.IsType<CeremonyStep.Fail>(steps[0]).Reason);
+        Assert.Equal("r1 saw a different deal from r3 than this operator did; one of the two is faulty, and the operators can continue without it", Assert.IsType<CeremonyStep.Fail>(steps[0]).Reason);
         ceremony.LeaveOut(3, by: [0, 1, 2]);
         Signs(ceremony.Finish(faulty: 3), 0, 1, 2);
     }
@@ -228,7 +228,7 @@ public sealed class CeremonyTests
         ceremony.Put(ceremony.Signed(3, deal, (CeremonyBody.Deal)deal.Body with { Proof = "" }));
 
         Assert.Equal(
-            "r3 signed two different messages for deal: the one there now, and another that this operator's complain rests on; the operators can go on without r3",
+            "r3 signed two different messages for deal: the current one, and another on which this operator's complain is based; the operators can continue without r3",
             Assert.IsType<CeremonyStep.Fail>(ceremony.Advance(0)).Reason);
     }
 
@@ -241,7 +241,7 @@ public sealed class CeremonyTests
             .Corrupt<CeremonyBody.Confirmation>(3, other => other with { Genesis = new string('0', 64) })
             .Corrupt<CeremonyBody.Confirmation>(2, other => other with { Share = "" });
 
-        Assert.Equal("r2, r3 did not confirm the same keys, so that there is no quorum of 3", Assert.IsType<CeremonyStep.Fail>(two.Run()[0]).Reason);
+        Assert.Equal("r2, r3 did not confirm the same keys, so there is no quorum of 3", Assert.IsType<CeremonyStep.Fail>(two.Run()[0]).Reason);
     }
 
     [Fact]
@@ -253,7 +253,7 @@ public sealed class CeremonyTests
         Assert.Equal("a replica to leave out is 4; allowed: 0 to 3", Assert.Throws<ConfigurationProblemException>(() => ceremony.LeaveOut(4, by: 0)).Message);
         Waits(ceremony.Run()[0], CeremonyRound.Confirm, 2, 3);
 
-        Assert.Equal("r0 has confirmed the keys; nobody can be left out any more", Assert.Throws<ConfigurationProblemException>(() => ceremony.LeaveOut(3, by: 0)).Message);
+        Assert.Equal("r0 has already confirmed the keys, so no replica can be left out any more", Assert.Throws<ConfigurationProblemException>(() => ceremony.LeaveOut(3, by: 0)).Message);
     }
 
     [Fact]

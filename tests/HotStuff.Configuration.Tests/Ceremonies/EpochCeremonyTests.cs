@@ -77,7 +77,7 @@ public sealed class EpochCeremonyTests : IDisposable
         var plan = new EpochPlan(Refresh.Terms with { Commitments = other.Commitments });
 
         var message = Assert.Throws<ConfigurationProblemException>(() => CeremonyState.New(plan, new ReplicaId(1), First.Keys[1])).Message;
-        Assert.Equal("the share key of r1 does not belong to the group key that is to stay", message);
+        Assert.Equal("the share key of r1 does not belong to the group key that is being kept", message);
     }
 
     [Fact]
@@ -87,10 +87,10 @@ public sealed class EpochCeremonyTests : IDisposable
         Assert.Equal(
             "the identity key is not that of r1 in epoch 1", Refused(() => CeremonyState.New(Replacement, new ReplicaId(1), impostor)));
         Assert.Equal(
-            "r1 is a replica of this chain, and signs with its key file",
+            "r1 is already a replica of this chain, and must sign with its key file",
             Refused(() => CeremonyState.New(Replacement, new ReplicaId(1), null)));
         Assert.Equal(
-            "r3 is no validator of epoch 1; allowed: r0, r1, r2, r4",
+            "r3 is not a validator of epoch 1; allowed: r0, r1, r2, r4",
             Refused(() => CeremonyState.New(Replacement, new ReplicaId(3), First.Keys[3])));
 
         // An impostor who bypasses the program can sign the message with the key that the message contains.
@@ -118,7 +118,7 @@ public sealed class EpochCeremonyTests : IDisposable
         Refresh.Save(file);
 
         Assert.Equal(
-            $"{file}: the share keys are not made yet; hotstuff keygen --distributed --epoch next.json makes them",
+            $"{file}: the share keys have not been generated yet; run hotstuff keygen --distributed --epoch next.json",
             Refused(() => NextEpoch.Load(file)));
         Assert.Equal(Refresh.Digest, EpochPlan.Load(file)!.Digest);
         NextEpoch.Draft(Present, protocol: "basic").Save(file);

@@ -108,7 +108,7 @@ public sealed class BlsMultiSchemeTests
         Assert.False(suite.IsShareKey(new string('x', 288)));
         var problem = Assert.Throws<ConfigurationProblemException>(() =>
             Genesis.Create("c", "chained", "round-robin", "bls-multi", Group.Genesis.Limits, Group.Genesis.Validators, [first]));
-        Assert.Equal("genesis: commitments are 1; bls-multi has none", problem.Message);
+        Assert.Equal("genesis: commitments are 1; bls-multi uses none", problem.Message);
     }
 
     [Fact]

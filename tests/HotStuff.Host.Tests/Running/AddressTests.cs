@@ -35,7 +35,7 @@ public sealed class AddressTests : IAsyncLifetime, IDisposable
         Assert.Equal("green\n", (await RunAsync("kv", "get", "colour")).Succeeded());
         Assert.Contains($"[::1]:{basePort + 200}", (await RunAsync("status")).Succeeded(), StringComparison.Ordinal);
         var peers = (await HotStuffProcess.RunAsync("pbm", $"[::1]:{basePort + 400}", "hotstuff", "peers")).Succeeded();
-        Assert.Contains("3 of 3 have proven", peers, StringComparison.Ordinal);
+        Assert.Contains("3 of 3 are authenticated", peers, StringComparison.Ordinal);
 
         await HasMembersAsync(basePort + 400, 4);
         var members = (await HotStuffProcess.RunAsync("pbm", $"[::1]:{basePort + 400}", "cluster", "show")).Succeeded();

@@ -157,7 +157,7 @@ public sealed class BenchTests : IDisposable
             RunningCluster.Bound, "bench", "--check", "--duration", "2", "--warmup", "0", "--outstanding", "64", "--kill-leader-at", "1", "--timeout", "200",
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
 
-        Assert.Contains("commands on 16 keys judged", result.Succeeded(), StringComparison.Ordinal);
+        Assert.Contains("commands on 16 keys checked", result.Succeeded(), StringComparison.Ordinal);
         var json = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("bench.json"))).RootElement;
         Assert.True(json.GetProperty("linearizable").GetBoolean());
         Assert.Equal(json.GetProperty("submitted").GetInt64(), json.GetProperty("committed").GetInt64());

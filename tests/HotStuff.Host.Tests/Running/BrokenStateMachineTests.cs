@@ -37,7 +37,7 @@ public sealed class BrokenStateMachineTests : IDisposable
                 if (file.EndsWith("first.log", StringComparison.Ordinal))
                     await SubmitAsync(genesis, node);
                 var exit = await node.WhenStopped.WaitAsync(RunningCluster.Bound);
-                Assert.Matches(@"at command 0 of the block at height \d+: the dog ate it\. Nothing is lost, .* install a program", exit.Failure);
+                Assert.Matches(@"at command 0 of the block at height \d+: the dog ate it\. Nothing is lost, .* install a binary", exit.Failure);
             }
 
             var log = await File.ReadAllTextAsync(file);

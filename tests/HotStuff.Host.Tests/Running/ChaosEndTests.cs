@@ -26,7 +26,7 @@ public sealed class ChaosEndTests : IDisposable
         await rest.WaitAsync(RunningCluster.Bound);
         await chaos.WaitForExitAsync().WaitAsync(RunningCluster.Bound);
         Assert.Equal(1, chaos.ExitCode);
-        Assert.Contains("replica r2 stopped: it ended with exit code 137", error, StringComparison.Ordinal);
+        Assert.Contains("replica r2 stopped: it exited with code 137", error, StringComparison.Ordinal);
         Assert.EndsWith("replay: hotstuff chaos --replicas 4 --seed 5 --rounds 1000 --faults freeze)", error.Trim(), StringComparison.Ordinal);
         Assert.Contains(": increment by 1", await File.ReadAllTextAsync(Path.Combine(_directory.File("run"), "history.txt")), StringComparison.Ordinal);
         using var report = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("chaos.json")));

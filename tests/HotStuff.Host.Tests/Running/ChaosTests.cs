@@ -37,7 +37,7 @@ public sealed class ChaosTests : IDisposable
             DeathPoint.Names.Take((int)PersistencePoint.BeforeBatch),
             name => Assert.Contains($"dies at {name}:", output, StringComparison.Ordinal));
         // The crash points for storing blocks are reached only if the replica has missed something.
-        Assert.DoesNotMatch("never got to (before|after)-(persist|commit)", output);
+        Assert.DoesNotMatch("never reached (before|after)-(persist|commit)", output);
     }
 
     [Fact]

@@ -32,11 +32,11 @@ public sealed class EpochCommandTests
 
             Assert.Equal("epoch 1 has begun already\n", (await cluster.RunAsync("epoch", "submit", first)).Succeeded());
             Assert.Equal(
-                "hotstuff: epoch 1 has begun with another change, and this one did not begin: draft it again",
+                "hotstuff: epoch 1 has begun with a different change, so this one was not applied: draft it again",
                 (await cluster.RunAsync("epoch", "submit", second)).FailedWith(1));
             Assert.Empty((await cluster.RunAsync("epoch", "status", "--epoch", first)).ErrorLines);
             Assert.Equal(
-                $"hotstuff: epoch 1 has begun with another change than {second}",
+                $"hotstuff: epoch 1 has begun with a different change than the one in {second}",
                 Assert.Single((await cluster.RunAsync("epoch", "status", "--epoch", second)).ErrorLines));
         }
         finally
@@ -60,7 +60,7 @@ public sealed class EpochCommandTests
             await ApproveAsync(cluster, file, "replica-0.key", "replica-1.key", "replica-2.key", "draft/replica-2.key.next");
             Assert.DoesNotContain("--force", (await cluster.RunAsync("epoch", "submit", file)).FailedWith(1), StringComparison.Ordinal);
 
-            const string Stands = "the chain stands: 3 replicas must run in the epoch; missing: r2, r3";
+            const string Stands = "the chain is halted: 3 replicas must run in the epoch; missing: r2, r3";
             Assert.StartsWith(
                 $"hotstuff: epoch 1 has begun, but {Stands}",
                 (await cluster.RunAsync("epoch", "submit", file, "--force", "--wait", "15")).FailedWith(1),

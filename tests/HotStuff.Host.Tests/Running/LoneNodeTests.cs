@@ -70,7 +70,7 @@ public sealed class LoneNodeTests : IAsyncLifetime
         (await HotStuffProcess.RunAsync("kv", "put", "a", "1", "--genesis", genesis)).Succeeded();
 
         Assert.Equal(
-            "hotstuff: /dev/stdin: nothing comes through the pipe, which can be read only once",
+            "hotstuff: /dev/stdin: the pipe is empty; a pipe can be read only once",
             (await HotStuffProcess.RunAsync("epoch", "approve", next, "--key", "/dev/stdin")).FailedWith(2));
 
         static async Task WriteAsync(TestProcess process, string text)

@@ -22,7 +22,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
         Assert.Contains($"ops@127.0.0.1:{cluster.BasePort + 3} | [replica] | up | reachable | {version}", output, StringComparison.Ordinal);
         Assert.Contains("akka://hotstuff/user/consensus\n", output, StringComparison.Ordinal);
         Assert.Contains("replica            r2\n", output, StringComparison.Ordinal);
-        Assert.Contains("3 of 3 have proven who they are", output, StringComparison.Ordinal);
+        Assert.Contains("3 of 3 are authenticated", output, StringComparison.Ordinal);
         Assert.Contains("no replica has contradicted itself", output, StringComparison.Ordinal);
     }
 
@@ -77,7 +77,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
             await AskAsync(replica, $"epoch approve epoch-{epoch + 1}.json");
 
         Assert.Equal(
-            $"epoch {epoch + 1} is on its way; 'epoch status' shows when it has begun\n",
+            $"epoch {epoch + 1} was submitted; 'epoch status' shows when it has begun\n",
             await PbmAsync(3, "epoch", "submit", $"epoch-{epoch + 1}.json"));
 
         await Eventually.Holds(async () => (await AskAsync(1, "epoch status")).Data["epoch"]!.GetValue<long>() == epoch + 1);
@@ -109,9 +109,9 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
         var load = HotStuffProcess.RunAsync(
             RunningCluster.Bound, "bench", "--genesis", cluster.File("genesis.json"), "--duration", "3", "--warmup", "0", "--outstanding", "50");
 
-        Assert.Contains("has left; consensus goes on", await PbmAsync(3, "cluster", "leave"), StringComparison.Ordinal);
+        Assert.Contains("has left; consensus continues", await PbmAsync(3, "cluster", "leave"), StringComparison.Ordinal);
         await HasMembersAsync(0, 3);
-        Assert.Equal("hotstuff: this node is in no management cluster; 'cluster join' brings it back", (await RunAsync(3, "cluster", "show")).FailedWith(1));
+        Assert.Equal("hotstuff: this node is not in the management cluster; use 'cluster join' to join it", (await RunAsync(3, "cluster", "show")).FailedWith(1));
 
         var report = (await load).Succeeded();
         Assert.Contains("0 lost, 0 duplicated", report, StringComparison.Ordinal);
@@ -126,7 +126,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
         var leader = int.Parse(JsonDocument.Parse(await PbmAsync(0, "hotstuff", "leader", "--json")).RootElement.GetProperty("leader").GetString()![1..], CultureInfo.InvariantCulture);
         var process = cluster.PidOf(leader);
 
-        Assert.Equal($"r{leader} dies\n", await PbmAsync(leader, "hotstuff", "kill"));
+        Assert.Equal($"r{leader} is terminating\n", await PbmAsync(leader, "hotstuff", "kill"));
 
         await Processes.AllEndedAsync([process]);
         (await cluster.RunAsync("kv", "put", "second", "x")).Succeeded();

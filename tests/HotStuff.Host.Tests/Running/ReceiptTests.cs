@@ -62,10 +62,10 @@ public sealed class ReceiptTests(ReceiptFiles files) : IClassFixture<ReceiptFile
             Assert.Contains("proven: command", (await NodeAsync(file)).Succeeded(), StringComparison.Ordinal);
             await RefusesAsync(file, "did not sign this", receipt => receipt["height"] = receipt["height"]!.GetValue<long>() + 1);
             await RefusesAsync(file, "did not sign this", receipt => receipt["command"] = "01");
-            await RefusesAsync(file, "another chain", receipt => receipt["chainId"] = new string('0', 64));
+            await RefusesAsync(file, "different chain", receipt => receipt["chainId"] = new string('0', 64));
             await RefusesAsync(file, "1 replicas signed", receipt => receipt["signatures"]!.AsArray().RemoveAt(1));
-            await RefusesAsync(file, "is there twice", receipt => receipt["signatures"]![1] = receipt["signatures"]![0]!.DeepClone());
-            await RefusesAsync(file, "is no validator", receipt => receipt["signatures"]![1]!["replica"] = 4);
+            await RefusesAsync(file, "appears twice", receipt => receipt["signatures"]![1] = receipt["signatures"]![0]!.DeepClone());
+            await RefusesAsync(file, "is not a validator", receipt => receipt["signatures"]![1]!["replica"] = 4);
         }
 
         Assert.Contains("had the value 677265656e", (await NodeAsync(files.Value)).Succeeded(), StringComparison.Ordinal);
@@ -75,12 +75,12 @@ public sealed class ReceiptTests(ReceiptFiles files) : IClassFixture<ReceiptFile
         await RefusesAsync(files.NoValue, "is not a whole number", proof => proof["entries"]![0]!["position"] = 0.5);
         await RefusesAsync(files.Value, "has an unknown field", proof => proof["entries"]![0]!["more"] = 1);
         await RefusesAsync(files.Value, "path is too short", proof => proof["count"] = 2);
-        await RefusesAsync(files.Value, "do not show", proof => proof["key"] = "72");
-        await RefusesAsync(files.NoValue, "do not show", proof => proof["key"] = proof["entries"]![0]!["key"]!.DeepClone());
-        await RefusesAsync(files.NoValue, "do not show", proof => proof["entries"]!.AsArray().Clear());
+        await RefusesAsync(files.Value, "do not prove", proof => proof["key"] = "72");
+        await RefusesAsync(files.NoValue, "do not prove", proof => proof["key"] = proof["entries"]![0]!["key"]!.DeepClone());
+        await RefusesAsync(files.NoValue, "do not prove", proof => proof["entries"]!.AsArray().Clear());
 
-        await RefusesAsync(files.Later, "lacks the ends", receipt => receipt["handovers"]!.AsArray().Clear());
-        await RefusesAsync(files.Later, "no quorum of epoch 0", receipt =>
+        await RefusesAsync(files.Later, "end-of-epoch certificate", receipt => receipt["handovers"]!.AsArray().Clear());
+        await RefusesAsync(files.Later, "the end of epoch 0 is not signed by a quorum", receipt =>
             receipt["handovers"]![0] = Flipped(receipt["handovers"]![0]!.GetValue<string>()));
     }
 

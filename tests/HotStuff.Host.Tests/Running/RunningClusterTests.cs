@@ -39,7 +39,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
         Assert.Equal(string.Concat(entries), (await cluster.RunAsync("kv", "scan", "scan/")).Succeeded());
         var some = await cluster.RunAsync("kv", "scan", "scan/", "--from", "scan/2", "--limit", "2");
         Assert.Equal(string.Concat(entries[1..3]), some.Succeeded());
-        Assert.Equal("hotstuff: there are more; --from KEY goes on at a key, and --limit N shows more of them", Assert.Single(some.ErrorLines));
+        Assert.Equal("hotstuff: there are more entries; --from KEY continues at a key, and --limit N shows more of them", Assert.Single(some.ErrorLines));
         var proven = await cluster.RunAsync("kv", "scan", "scan/", "--receipt", cluster.File("scan.json"));
         Assert.EndsWith("a receipt covers at most --limit entries and 64 KiB", Assert.Single(proven.ErrorLines), StringComparison.Ordinal);
     }
@@ -81,7 +81,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
     {
         var result = await cluster.TryAsync("kv", "put", "long", new string('x', 70_000));
 
-        Assert.Equal("hotstuff: a command has 70006 bytes; allowed are 65536, with key and value", result.FailedWith(2));
+        Assert.Equal("hotstuff: a command has 70006 bytes; allowed are 65536, including key and value", result.FailedWith(2));
         Assert.Equal("hotstuff: the key has no value", (await cluster.TryAsync("kv", "get", "long")).FailedWith(1));
     }
 
@@ -95,7 +95,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
 
         var result = await InProcess.RunAsync([.. command, "--genesis", cluster.File("other.json")]);
 
-        Assert.StartsWith("hotstuff: the replicas are of another chain than the genesis file's", result.FailedWith(1), StringComparison.Ordinal);
+        Assert.StartsWith("hotstuff: the replicas belong to a different chain than the genesis file", result.FailedWith(1), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -113,7 +113,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
         var result = await HotStuffProcess.RunAsync(
             "node", "--genesis", cluster.File("genesis.json"), "--key", cluster.File("replica-0.key"), "--data", cluster.File("elsewhere"));
 
-        Assert.Contains("another process on this machine runs with this key", result.FailedWith(2), StringComparison.Ordinal);
+        Assert.Contains("another process on this machine uses this key", result.FailedWith(2), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -38,6 +38,6 @@ public sealed class ValuesOnTerminalsTests(ClusterUnderTest cluster)
 
         var output = await terminal.StandardOutput.ReadToEndAsync();
 
-        Assert.Contains("'k\uFFFD' is not UTF-8; kv takes keys", output, StringComparison.Ordinal);
+        Assert.Contains("'k\uFFFD' is not UTF-8; for binary keys", output, StringComparison.Ordinal);
     }
 }

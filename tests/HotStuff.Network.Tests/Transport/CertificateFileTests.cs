@@ -102,7 +102,7 @@ public sealed class CertificateFileTests : IDisposable
 
         Assert.Contains("openssl pkey -in FILE -out NEW-FILE", ProblemOf(certificate, encrypted), StringComparison.Ordinal);
         Assert.StartsWith(
-            $"{Key}: the key is not that of the first certificate in {Certificate}",
+            $"{Key}: the key is damaged, or does not match the first certificate in {Certificate}",
             ProblemOf(certificate, other.ExportPkcs8PrivateKeyPem()), StringComparison.Ordinal);
         Assert.Equal(
             $"{Key}: the file has the public key; allowed: the private one", ProblemOf(certificate, key.ExportSubjectPublicKeyInfoPem()));

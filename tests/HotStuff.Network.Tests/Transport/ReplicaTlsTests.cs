@@ -80,7 +80,7 @@ public sealed class ReplicaTlsTests
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var own = new CertificateRequest("CN=replica-1", key, HashAlgorithmName.SHA256)
             .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        Assert.Equal("has no certificate of a replica", await RefusalOfAsync(SslStreamCertificateContext.Create(own, null, offline: true)));
+        Assert.Equal("does not have a replica's certificate", await RefusalOfAsync(SslStreamCertificateContext.Create(own, null, offline: true)));
     }
 
     [Fact]

@@ -181,7 +181,7 @@ public sealed class StoredStateTests : IDisposable
 
         Assert.Equal("green"u8.ToArray(), Get(replica, "colour"u8));
         Assert.Equal(snapshotsLeft, replica.Store.Snapshots.All.Count);
-        Assert.Contains("MANIFEST is cut short", replica.Stored.Checkpoints.Damage, StringComparison.Ordinal);
+        Assert.Contains("MANIFEST is truncated", replica.Stored.Checkpoints.Damage, StringComparison.Ordinal);
         Assert.True(Directory.Exists(_directory.File("state/live.bak")));
     }
 

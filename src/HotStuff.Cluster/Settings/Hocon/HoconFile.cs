@@ -57,7 +57,7 @@ internal static class HoconFile
     private static HoconFields Include(HoconInclusion inclusion, string by, int depth)
     {
         if (depth >= MaxInclusions)
-            throw new HoconException($"it includes {inclusion.File}, and more than {MaxInclusions} files one inside the other");
+            throw new HoconException($"it includes {inclusion.File}, which nests includes more than {MaxInclusions} deep");
         var file = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(by))!, inclusion.File);
         if (!File.Exists(file))
             file = Extensions.Select(extension => file + extension).FirstOrDefault(File.Exists) ?? file;

@@ -179,7 +179,7 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
         {
             var name = VariableName().Match(text, _at + 1).Value;
             var meant = name.Length > 0 ? name : "NAME";
-            throw Problem($"line {_line} has ${name}, which stands for nothing", $"${{{meant}}}, or quotes around the value");
+            throw Problem($"line {_line} has ${name}, which is not a valid substitution", $"${{{meant}}}, or quotes around the value");
         }
 
         if (end < 0 || text[_at + end] != '}')
@@ -188,7 +188,7 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
         var isOptional = path.StartsWith('?');
         path = path.TrimStart('?').Trim().Trim('"');
         if (path.IsEmpty)
-            throw new HoconException($"the '${{' in line {_line} names nothing");
+            throw new HoconException($"the '${{' in line {_line} has no name");
         _at += end + 1;
         return new HoconReference(path.ToString(), isOptional, _line, place);
     }
@@ -268,7 +268,7 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
                 return character;
             default:
                 var shown = char.IsControl(Current) ? ' ' : Current;
-                throw Problem($"line {_line} has \\{shown} in quotes, which means nothing", "\\\\ for a backslash");
+                throw Problem($"line {_line} has the unknown escape sequence \\{shown} in quotes", "\\\\ for a backslash");
         }
     }
 
@@ -291,7 +291,7 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
     private T Nested<T>(Func<T> read)
     {
         if (++_depth > MaxDepth)
-            throw new HoconException($"line {_line} has more than {MaxDepth} brackets inside each other");
+            throw new HoconException($"line {_line} nests brackets more than {MaxDepth} deep");
         var result = read();
         _depth--;
         return result;
@@ -345,7 +345,7 @@ internal sealed partial class HoconReader(string text, Func<HoconInclusion, Hoco
     private string Here() => AtEnd || Current == '\n' ? $"the end of line {_line}" : $"the '{Current}' in line {_line}";
 
     private HoconException ClosesNothingOr(string problem) =>
-        new(Current is '}' or ']' ? $"the '{Current}' in line {_line} closes nothing" : problem);
+        new(Current is '}' or ']' ? $"the '{Current}' in line {_line} has no opening bracket" : problem);
 
     [GeneratedRegex(
         """\Ginclude[ \t]+(?:(?<required>required[ \t]*\([ \t]*)?(?:file[ \t]*\([ \t]*)?"(?<file>[^"\r\n]+)"[ \t]*"""

@@ -120,7 +120,8 @@ internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<
         return solid.TrueForAll(value => !value.IsObject() && !value.IsArray())
             // Akka's GetString trims white space.
             ? Of(string.Concat(values.Select(part => part.Part is HoconText plain ? plain.Text : part.Value!.GetString())))
-            : throw new HoconException($"the value in line {parts.Line} is text, a list and an object in one; allowed: one of them");
+            : throw new HoconException(
+                $"the value in line {parts.Line} mixes different kinds of values; allowed: only text, only lists or only objects");
     }
 
     private static HoconArray ListOf(IEnumerable<HoconValue?> items)

@@ -47,7 +47,8 @@ internal sealed class DistributedEpochKeys
     {
         var found = _rounds.Find();
         if (_presentKeyFile is null && (found?.Terms.Next ?? _plan)?.Find(_replica).IdentityKey.Length > 0)
-            throw ProblemException.Usage($"--key is missing; {_replica} stays, and its new key file goes beside the present one");
+            throw ProblemException.Usage(
+                $"--key is missing; {_replica} stays in the next epoch, and its new key file is written next to the current one");
         if (found is not { } state)
         {
             if (_plan is null)
@@ -56,7 +57,7 @@ internal sealed class DistributedEpochKeys
         }
         else if (state.Terms.Next is null)
         {
-            throw ProblemException.Usage($"{_rounds.StateFile} is of a ceremony for a new chain; --out DIR writes elsewhere");
+            throw ProblemException.Usage($"{_rounds.StateFile} belongs to a ceremony for a new chain; --out DIR writes elsewhere");
         }
         else if (_plan is not null)
         {
@@ -100,7 +101,7 @@ internal sealed class DistributedEpochKeys
     {
         var next = NextEpoch.Load(_file);
         if (!File.Exists(_keyFile))
-            throw new ProblemException($"{_file}: the share keys are made, and {_keyFile} with that of {_replica} is not there");
+            throw new ProblemException($"{_file}: the ceremony has finished, but {_keyFile} with the share key of {_replica} is missing");
         ReplicaKeyFile.Load(_keyFile, next.Configuration).Dispose();
         Report(next);
         return true;

@@ -53,7 +53,7 @@ internal sealed class EpochApproveCommand : HostCommand
             $"{file}: epoch {terms.Epoch.Number} with {string.Join(", ", terms.Committee.Members)}, digest {next.Digest}");
         Console.Out.WriteLine($"approved by {string.Join(", ", next.Approvers)}");
         if (next.MissingOfItsOwn is { } missing)
-            Console.Out.WriteLine($"{missing}; new keys must approve, too");
+            Console.Out.WriteLine($"{missing}; the new keys must approve too");
         return Task.FromResult(ExitCode.Ok);
     }
 
@@ -62,6 +62,7 @@ internal sealed class EpochApproveCommand : HostCommand
     {
         var epoch = next.Configuration;
         if (RenewedKeyFile.Complete(key, keys, epoch, RenewedKeyFile.ShareFileOf(file, keys.Replica)) is { } renewed)
-            Console.Out.WriteLine($"{renewed}: private, for {keys.Replica} only; its node takes it when epoch {epoch.Epoch.Number} begins");
+            Console.Out.WriteLine(
+                $"{renewed}: private, for {keys.Replica} only; its node switches to it when epoch {epoch.Epoch.Number} starts");
     }
 }

@@ -90,12 +90,12 @@ internal sealed class EpochDraftCommand : HostCommand
         if (distributed && !SignatureSuites.Get(present.Signatures).HasCommitments)
         {
             throw ProblemException.Usage(
-                $"--distributed and --refresh are for the signatures {CeremonyTerms.Signatures}; "
-                + $"this chain has {present.Signatures}, where --rotate gives a replica new keys");
+                $"--distributed and --refresh require {CeremonyTerms.Signatures} signatures; "
+                + $"this chain uses {present.Signatures}, so use --rotate to give a replica new keys");
         }
 
         if (arguments.GetValue(_refresh) && present.Committee.Size == 1)
-            throw ProblemException.Usage("--refresh needs two replicas or more: the share of a single one is the group's key");
+            throw ProblemException.Usage("--refresh needs at least two replicas: a single replica's share is the group key itself");
         var drafted = changes.Make(present, renewsShares: arguments.GetValue(_distributed) && !arguments.GetValue(_refresh));
         var members = drafted.Keys;
         var next = NextEpoch.Draft(
@@ -137,12 +137,12 @@ internal sealed class EpochDraftCommand : HostCommand
     {
         Option[] changes = [_replace, _add, _remove, _rotate, _protocol, _leaders, _version, _distributed, _refresh, .. _limits.All];
         if (!changes.Any(arguments.IsGiven))
-            throw ProblemException.Usage($"nothing is to change; allowed are {string.Join(", ", changes.Select(option => option.Name))}");
+            throw ProblemException.Usage($"no change was specified; use one of {string.Join(", ", changes.Select(option => option.Name))}");
         if (arguments.GetValue(_refresh) && ((Option[])[_replace, _add, _remove, _rotate]).FirstOrDefault(arguments.IsGiven) is { } other)
             throw ProblemException.Usage(
-                $"--refresh cannot be combined with {other.Name}: the group key stays only where the replicas stay");
+                $"--refresh cannot be combined with {other.Name}: the group key can only be kept if the replicas stay the same");
         if (arguments.GetValue(_distributed) && arguments.IsGiven(_rotate))
             throw ProblemException.Usage(
-                "--distributed cannot be combined with --rotate; --replace gives the place of a replica to a new one");
+                "--distributed cannot be combined with --rotate; use --replace to replace the replica with a new one");
     }
 }

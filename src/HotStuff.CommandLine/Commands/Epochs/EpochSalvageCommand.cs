@@ -35,14 +35,14 @@ internal sealed class EpochSalvageCommand : HostCommand
         if (replicas.Count < quorum)
         {
             throw new ProblemException(
-                $"{replicas.Count} of {present.Committee.Size} replicas answer, "
-                + $"and what is left is known when {quorum} do: start the others");
+                $"{replicas.Count} of {present.Committee.Size} replicas respond, "
+                + $"but {quorum} are needed to find the highest surviving block: start the others");
         }
 
         if (replicas.All(replica => replica.Floor is null && !replica.IsRemembering))
         {
             // An idle chain may not have noticed the lost records yet.
-            Console.Out.WriteLine("No replica says that it forgot what it signed: while commands are answered, nothing is to be salvaged.");
+            Console.Out.WriteLine("No replica reports lost votes. As long as commands are being committed, there is nothing to salvage.");
         }
 
         var verifier = MessageVerifier.Create(present, status.Epochs?.End);
@@ -58,17 +58,17 @@ internal sealed class EpochSalvageCommand : HostCommand
             var has = replica.HighestCertified is { } certificate
                 ? $"certified up to view {certificate.View.Number}"
                 : "no certified block";
-            var forgot = replica.Floor is not null ? ", forgot what it signed last"
-                : replica.IsRemembering ? ", still asks the others what it signed last"
+            var forgot = replica.Floor is not null ? ", lost its last votes"
+                : replica.IsRemembering ? ", is still asking the others for its last votes"
                 : "";
             Console.Out.WriteLine($"{replica.Replica}: executed height {replica.Executed.Number}, {has}{forgot}");
         }
 
         Console.Out.WriteLine(
-            $"{file}: epoch {next.Configuration.Epoch.Number} goes on from block {from.Block} of view {from.View.Number} or above, "
+            $"{file}: epoch {next.Configuration.Epoch.Number} continues from block {from.Block} of view {from.View.Number} or above, "
             + $"digest {next.Digest}");
         Console.Out.WriteLine(
-            "What came after that block and too few replicas remember is lost, also where clients have an answer. "
+            "Later blocks that too few replicas still have are lost, even if clients received results for them. "
             + "Have the epoch approved and submit it.");
         return ExitCode.Ok;
     }

@@ -77,7 +77,7 @@ internal sealed class EpochStatusCommand : HostCommand
         if (_present.Read(arguments).EpochFile is { } named && !ConfigurationFile.IsPipe(named) && NextEpoch.Load(named) is var draft
             && status.Epochs?.Find(draft.Configuration.Epoch) is { } begun && !draft.Describes(begun))
         {
-            Console.Error.WriteLine($"hotstuff: epoch {begun.Epoch.Number} has begun with another change than {named}");
+            Console.Error.WriteLine($"hotstuff: epoch {begun.Epoch.Number} has begun with a different change than the one in {named}");
         }
 
         return ExitCode.Ok;

@@ -89,7 +89,8 @@ internal sealed class EpochSubmitCommand : HostCommand
             return false;
         return next.Describes(begun)
             ? true
-            : throw new ProblemException($"epoch {epoch.Number} has begun with another change, and this one did not begin: draft it again");
+            : throw new ProblemException(
+                $"epoch {epoch.Number} has begun with a different change, so this one was not applied: draft it again");
     }
 
     /// <summary>Waits until a quorum runs in the epoch.</summary>
@@ -123,6 +124,7 @@ internal sealed class EpochSubmitCommand : HostCommand
             await Task.Delay(TimeSpan.FromMilliseconds(200), cancellationToken);
         }
 
-        throw new ProblemException($"epoch {next.Configuration.Epoch.Number} {outcome}; hotstuff epoch status says how the replicas are");
+        throw new ProblemException(
+            $"epoch {next.Configuration.Epoch.Number} {outcome}; hotstuff epoch status shows the state of the replicas");
     }
 }

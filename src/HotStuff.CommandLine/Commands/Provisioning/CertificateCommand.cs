@@ -43,7 +43,7 @@ internal sealed class CertificateCommand : HostCommand
         }
 
         if (Path.GetFileName(name) != name)
-            throw ProblemException.Usage($"NAME is '{name}'; allowed is a name that a file can have, because the files are called so");
+            throw ProblemException.Usage($"NAME is '{name}'; it must be a valid file name, because the output files are named after it");
 
         var (authority, isNew) = (arguments.GetRequiredValue(_ca)!, arguments.GetValue(_newCa));
         CheckAuthority(authority, isNew);
@@ -65,9 +65,10 @@ internal sealed class CertificateCommand : HostCommand
     private void CheckAuthority(string file, bool isNew)
     {
         if (!isNew && !File.Exists(file))
-            throw ProblemException.Usage($"{file} is missing: fetch the authority's key; if there is none yet, {_newCa.Name} makes one");
+            throw ProblemException.Usage(
+                $"{file} is missing: copy the certificate authority's key there, or create a new authority with {_newCa.Name}");
         if (isNew && new[] { file, Path.ChangeExtension(file, "pem") }.FirstOrDefault(File.Exists) is { } existing)
-            throw ProblemException.Usage($"{existing} exists, and {_newCa.Name} replaces no authority");
+            throw ProblemException.Usage($"{existing} exists, and {_newCa.Name} never overwrites a certificate authority");
     }
 
     private static CertificateIssuer NewIssuer(string file)

@@ -102,7 +102,8 @@ internal sealed class CertificateIssuer : IDisposable
         var (begin, end) = (new DateTimeOffset(_certificate.NotBefore), new DateTimeOffset(_certificate.NotAfter));
         var expiry = now.AddDays(days);
         if (expiry > end)
-            throw new ProblemException($"the certificate authority ends on {end:yyyy-MM-dd}: --days must end before, or make another one");
+            throw new ProblemException(
+                $"the certificate authority expires on {end:yyyy-MM-dd}: choose fewer --days, or create a new authority");
         var serial = RandomNumberGenerator.GetBytes(SerialBytes);
         using var certificate = request.Create(_certificate, now - Earlier < begin ? begin : now - Earlier, expiry, serial);
         return new IssuedCertificate($"{certificate.ExportCertificatePem()}\n", $"{key.ExportPkcs8PrivateKeyPem()}\n");

@@ -61,9 +61,9 @@ internal sealed class ProvisionCommand : HostCommand
     {
         var directory = arguments.GetRequiredValue(_out).TrimEnd('/');
         if (directory.Length == 0)
-            throw ProblemException.Usage($"{_out.Name} names no new folder");
+            throw ProblemException.Usage($"{_out.Name} must name a new directory");
         if (Path.Exists(directory))
-            throw ProblemException.Usage($"{directory} exists, and nothing in it is changed; --out DIR writes elsewhere");
+            throw ProblemException.Usage($"{directory} exists and was not changed; --out DIR writes elsewhere");
         // The directory gets its final name only when it is complete.
         var unfinished = $"{directory}.{Environment.ProcessId}.tmp";
         try
@@ -130,7 +130,7 @@ internal sealed class ProvisionCommand : HostCommand
 
         var limits = _limits.Read(arguments, new ProtocolLimits());
         if (authority is null && limits.Authorities is not null)
-            throw ProblemException.Usage($"{_open.Name} leaves out authorities; it cannot be combined with --authorities");
+            throw ProblemException.Usage($"{_open.Name} creates a chain without authorities; it cannot be combined with --authorities");
         if (authority is not null)
             limits = limits with { Authorities = new ClientAuthorities([$"{authority}", .. limits.Authorities?.Keys ?? []]) };
         return KeyGenerator.Generate(
@@ -145,7 +145,8 @@ internal sealed class ProvisionCommand : HostCommand
     private void CheckHosts(string[] hosts, bool areServices)
     {
         if (hosts.Contains(Operator, StringComparer.OrdinalIgnoreCase))
-            throw ProblemException.Usage($"{_hosts.Name} has '{Operator}', the name of the operator's folder; allowed are other names");
+            throw ProblemException.Usage(
+                $"{_hosts.Name} has '{Operator}', which is reserved for the operator's folder; choose another name");
         if (hosts.GroupBy(host => host, StringComparer.OrdinalIgnoreCase).FirstOrDefault(host => host.Count() > 1) is { } twice)
             throw ProblemException.Usage($"{_hosts.Name} has '{twice.Key}' twice; allowed is one replica on each machine");
         var isLocal = hosts.All(ReplicaMachine.IsLoopback);
@@ -187,7 +188,7 @@ internal sealed class ProvisionCommand : HostCommand
         var isOpen = genesis.Limits.Authorities is null;
         var rights = isOpen ? "every client may do everything" : $"clients need rights from {desk}/{AuthorityKey}";
         Console.Out.WriteLine($"{directory}: chain {genesis.Chain}, id {genesis.ChainId}; {KeygenCommand.Resilience(genesis.Committee)}");
-        Console.Out.WriteLine($"for ever: {rights}; quorums sign with {genesis.Signatures}");
+        Console.Out.WriteLine($"permanent: {rights}; quorums sign with {genesis.Signatures}");
         Console.Out.WriteLine($"until {end:yyyy-MM-dd}: certificates{(isOpen ? "" : $", and the rights of {desk}/{FirstClient}.key")}");
         var quoted = directory.All(character => char.IsLetterOrDigit(character) || "/._-".Contains(character, StringComparison.Ordinal))
             ? directory

@@ -26,13 +26,13 @@ internal sealed class CredentialOptions
     }
 
     public static ClientAuthorities AuthoritiesOf(Genesis genesis) => genesis.Limits.Authorities
-        ?? throw new ProblemException($"clients of {genesis.Chain} need no grant: the chain was made without authorities");
+        ?? throw new ProblemException($"clients of {genesis.Chain} need no grant: the chain was created without authorities");
 
     public CredentialFiles? Files(ParseResult arguments) => (arguments.GetValue(_key), arguments.GetValue(_grant)) switch
     {
         (null, null) => null,
         ({ } key, { } grant) => new CredentialFiles(key, grant),
-        (null, _) => throw ProblemException.Usage($"{_key.Name} is missing; {_grant.Name} needs the key that it names"),
+        (null, _) => throw ProblemException.Usage($"{_key.Name} is missing; {_grant.Name} needs the key for which it was issued"),
         _ => throw ProblemException.Usage($"{_grant.Name} is missing; {_key.Name} gives no rights without it"),
     };
 }

@@ -61,7 +61,7 @@ internal sealed class GrantCommand : HostCommand
         var where = scope.Length == 0 ? "" : $", where keys begin with {scope}";
         Console.Out.WriteLine($"{file}: {name} may {string.Join(", ", names)} until {until.UtcDateTime:yyyy-MM-dd HH:mm} UTC{where}");
         if (!authorities.Contains(authority.PublicKey.Span))
-            Console.Out.WriteLine("the genesis file does not have this authority: the grant holds only in epochs that do");
+            Console.Out.WriteLine("the genesis file does not list this authority: the grant is valid only in epochs that list it");
         return Task.FromResult(ExitCode.Ok);
     }
 
@@ -81,6 +81,7 @@ internal sealed class GrantCommand : HostCommand
         var today = DateOnly.FromDateTime(TimeProvider.System.GetUtcNow().UtcDateTime);
         return day >= today
             ? new DateTimeOffset(day.AddDays(1).ToDateTime(TimeOnly.MinValue), TimeSpan.Zero)
-            : throw ProblemException.Usage($"--until is '{text}', which is over; allowed is today, {today:yyyy-MM-dd}, or a later day");
+            : throw ProblemException.Usage(
+                $"--until is '{text}', which is in the past; allowed is today, {today:yyyy-MM-dd}, or a later day");
     }
 }

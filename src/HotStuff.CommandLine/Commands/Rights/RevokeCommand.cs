@@ -27,7 +27,7 @@ internal sealed class RevokeCommand : HostCommand
         var key = File.Exists(given) ? GrantFile.Load(given).ClientKey.ToArray() : PublicKeys.Read("KEY", given);
         var options = _credentials.AddTo(_replicas.Read(arguments), arguments);
         if (options.Credentials is null)
-            throw ProblemException.Usage("--client-key and --grant are missing; they show the right to administer");
+            throw ProblemException.Usage("--client-key and --grant are missing; revoke needs a grant with the administer right");
         await using var client = await HotStuffClient.ConnectAsync(options, cancellationToken);
         await client.SubmitAsync(RightsCommand.Revoke(key), cancellationToken);
         Console.Out.WriteLine($"{Convert.ToHexStringLower(key)} has no rights any more");

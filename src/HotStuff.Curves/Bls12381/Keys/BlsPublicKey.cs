@@ -60,7 +60,7 @@ public sealed class BlsPublicKey : IEquatable<BlsPublicKey>
     internal static BlsPublicKey FromPoint(in Point<Fp2> point) =>
         Point<Fp2>.TryToAffine(point, out var affine)
             ? new BlsPublicKey(affine)
-            : throw new ArgumentException("infinity is no public key", nameof(point));
+            : throw new ArgumentException("the point at infinity is not a valid public key", nameof(point));
 
     /// <summary>Checks e(signature, generator) = e(message, key). The signature must be in G1.</summary>
     internal bool Verify(in HashedMessage message, in Point<Fp> signature)

@@ -17,7 +17,7 @@ public sealed class BlsSecretKey : IDisposable
     internal BlsSecretKey(in Fr scalar)
     {
         if (scalar.IsZero)
-            throw new ArgumentException("zero is no secret key", nameof(scalar));
+            throw new ArgumentException("zero is not a valid secret key", nameof(scalar));
         _scalar[0] = scalar;
     }
 
@@ -56,7 +56,7 @@ public sealed class BlsSecretKey : IDisposable
     {
         SecretMultiplication.MultiplyBlinded(message.Point, Scalar, out var point);
         if (!BlsSignature.TryWrite(point, signature))
-            throw new ArgumentException("a default value is no message", nameof(message));
+            throw new ArgumentException("a default value is not a valid message", nameof(message));
     }
 
     /// <summary>Signs the public key under a separate tag (48 or 96 bytes). This proof prevents rogue-key attacks on aggregates.</summary>

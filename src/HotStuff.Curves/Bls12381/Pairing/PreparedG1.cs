@@ -15,7 +15,7 @@ internal struct PreparedG1
         // Y is never zero: no point has order 2, and infinity has a nonzero Y.
         Fp.Mul(p.Y, q.Y, out var inverse);
         if (Fp.IsZero(inverse))
-            throw new ArgumentException("a default value is no point: it would pair to 1 with everything, and so would the other one");
+            throw new ArgumentException("a default value is not a valid point: both points would pair to 1 with everything");
         Fp.InvertPublic(inverse, out inverse);
         Fp.Mul(inverse, q.Y, out var inverseP);
         Fp.Mul(inverse, p.Y, out var inverseQ);

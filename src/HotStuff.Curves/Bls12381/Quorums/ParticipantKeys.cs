@@ -16,7 +16,8 @@ public abstract class ParticipantKeys
     {
         if (shareKeys.Length > mostParticipants || shareKeys.Length < threshold)
             throw new ArgumentException(
-                $"{shareKeys.Length} keys for a threshold of {threshold}; from that to {mostParticipants} are possible",
+                $"{shareKeys.Length} keys for a threshold of {threshold}; "
+                + $"the number of keys must be between the threshold and {mostParticipants}",
                 nameof(shareKeys));
 
         Threshold = threshold;
@@ -72,7 +73,7 @@ public abstract class ParticipantKeys
             Volatile.Write(ref _suspects[participant - 1], true);
         return bad.Count > 0
             ? false
-            : throw new InvalidOperationException("all shares are good and their combination is not: the keys make no group");
+            : throw new InvalidOperationException("all shares are valid but their combination is not: the keys do not belong to one group");
     }
 
     internal static void CheckParticipant(int participant, int participants)
@@ -140,7 +141,7 @@ public abstract class ParticipantKeys
         foreach (var share in shares)
         {
             if (share.Participant < 1 || share.Participant > Participants || seen[share.Participant])
-                throw new ArgumentException($"participant {share.Participant} is a stranger or there twice", nameof(shares));
+                throw new ArgumentException($"participant {share.Participant} is unknown or appears twice", nameof(shares));
             seen[share.Participant] = true;
         }
     }

@@ -62,7 +62,7 @@ internal sealed class LoadProcess(Process process, int number) : IAsyncDisposabl
         if (await Task.WhenAny(first, Task.Delay(ReadyBound, CancellationToken.None)) != first)
             throw new ProblemException($"client process {number} is not ready after {ReadyBound.TotalSeconds:0} s");
         if (await first is not { Ready: true })
-            throw new ProblemException($"client process {number} said something else than that it is ready");
+            throw new ProblemException($"client process {number} sent unexpected output instead of reporting that it is ready");
     }
 
     public async Task<LoadResult> RunAsync(LoadWindow window, CancellationToken cancellationToken)
@@ -108,7 +108,7 @@ internal sealed class LoadProcess(Process process, int number) : IAsyncDisposabl
             return LoadLine.TryRead<LoadLine>(line) ?? throw new ProblemException($"client process {number} said '{line}'");
         var reason = (await _errors.WaitAsync(cancellationToken))
             .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).LastOrDefault();
-        throw new ProblemException($"client process {number} stopped: {reason ?? "it said nothing"}");
+        throw new ProblemException($"client process {number} stopped: {reason ?? "no output"}");
     }
 }
 

@@ -22,7 +22,7 @@ builder.Services.AddHotStuffReplica<Counter>();
 builder.Services.AddHotStuffClient();
 builder.Services.AddHostedService<Clicker>();
 
-Console.WriteLine($"Ctrl-C ends process {Environment.ProcessId}. The next run goes on counting.");
+Console.WriteLine($"Press Ctrl-C to stop process {Environment.ProcessId}. The next run continues counting.");
 await builder.Build().RunAsync();
 
 /// <summary>The state machine: a number that commands add to. Every replica has one and applies the same commands to it.</summary>
