@@ -27,6 +27,7 @@ public sealed class CommandLineTests
     [InlineData("--batch is only for a cluster that bench starts itself; it cannot be combined with --genesis", "bench", "--genesis", "x", "--batch", "1")]
     [InlineData("--hostile-client is only for a cluster that bench starts itself; it cannot be combined with --genesis", "bench", "--genesis", "x", "--hostile-client", "flood")]
     [InlineData("--payload sets the size of no-op commands; it cannot be combined with --check", "bench", "--check", "--payload", "8")]
+    [InlineData("--typed starts replica processes and sends its own commands in a closed loop; it cannot be combined with --rate", "bench", "--typed", "--rate", "8")]
     [InlineData("--rate is '0'; allowed is a number of commands per second from 0.01 to 100000000", "bench", "--rate", "0")]
     [InlineData(
         "KEY is 'alice'; allowed is a public key as hotstuff client-key prints it, 64 hexadecimal digits",

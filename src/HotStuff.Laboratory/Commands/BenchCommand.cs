@@ -6,6 +6,8 @@ namespace HotStuff.Laboratory;
 /// <summary><c>hotstuff bench</c>: loads a cluster, in closed or open loop, and measures it.</summary>
 internal sealed class BenchCommand : HostCommand
 {
+    // Holds a batch with the largest command.
+    private const int MinBlockBytes = 128 * 1024;
     private const int MaxBlockBytes = 16 * 1024 * 1024;
 
     private readonly ClusterOptions _cluster = new();
@@ -29,6 +31,10 @@ internal sealed class BenchCommand : HostCommand
     private readonly Option<int> _clientProcesses = NewOption.Integer(
         "--client-processes", "The number of separate client processes; 0 runs the clients in this process", 0, 0, 64);
     private readonly Option<int> _payload = NewOption.Bytes("--payload", "The payload size of each command, in bytes", 0, 0, 64 * 1024);
+    private readonly Option<bool> _typed = NewOption.Flag(
+        "--typed", "Measures a typed service instead of the key-value store: the counter sample, with one counter per command in flight");
+    private readonly Option<int?> _blockBytes = NewOption.OptionalBytes(
+        "--block-bytes", "The maximum size of a block; by default large enough for --batch commands", MinBlockBytes, MaxBlockBytes);
     private readonly Option<double> _duration = NewOption.Seconds("--duration", "How long to measure, in seconds", 15, 0.1, 86_400);
     private readonly Option<double> _warmup = NewOption.Seconds(
         "--warmup", "How long to apply load before measuring, in seconds", 3, 0, 3600);
@@ -71,7 +77,7 @@ internal sealed class BenchCommand : HostCommand
     {
         Add([_genesis, .. _credentials.All, _outstanding, _rate, _arrivals, _maxOutstanding, _clients, _clientProcesses, _payload]);
         Add(_duration, _warmup, _killLeaderAt, _crashed, _delay, _places, _tls, _inProcess, _operators, _signers, _misbehave, _check);
-        Add([_hostileClient, .. _cluster.All, .. Files]);
+        Add([_typed, _hostileClient, _blockBytes, .. _cluster.All, .. Files]);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -79,6 +85,7 @@ internal sealed class BenchCommand : HostCommand
         "hotstuff bench --duration 15 --outstanding 4000 --json bench.json",
         "hotstuff bench --rate 20000 --arrivals poisson --csv seconds.csv --histogram latency.hgrm",
         "hotstuff bench --rate 2000000 --client-processes 2 --max-outstanding 50000",
+        "hotstuff bench --typed --warmup 12",
         "hotstuff bench --replicas 7 --payload 128 --durability os",
         "hotstuff bench --replicas 7 --crashed 2 --leaders reputation --rate 1000",
         "hotstuff bench --payload 512 --bandwidth 10000000 --delay 5",
@@ -105,6 +112,7 @@ internal sealed class BenchCommand : HostCommand
         {
             Clients = clients,
             Payload = arguments.GetValue(_payload),
+            Typed = arguments.GetValue(_typed),
             Outstanding = rate is null ? outstanding : null,
             Rate = rate,
             Arrivals = Enum.Parse<Arrivals>(arguments.GetRequiredValue(_arrivals), ignoreCase: true),
@@ -159,13 +167,14 @@ internal sealed class BenchCommand : HostCommand
             Operators = arguments.GetValue(_operators),
             Limits = limits with
             {
-                MaxBlockBytes = (int)Math.Clamp(batchBytes, limits.MaxBlockBytes, MaxBlockBytes),
+                MaxBlockBytes = arguments.GetValue(_blockBytes) ?? (int)Math.Clamp(batchBytes, limits.MaxBlockBytes, MaxBlockBytes),
                 ClientWindow = Math.Max(limits.ClientWindow, load.MostOf(0)),
             },
             DelayMs = arguments.GetValue(_delay),
             Places = arguments.GetValue(_places) is { } places ? Places.Load(places) : [],
             Signers = arguments.GetValue(_signers),
             Tls = arguments.GetValue(_tls),
+            Typed = load.Typed,
             StartsOnce = true,
         };
     }
@@ -207,6 +216,9 @@ internal sealed class BenchCommand : HostCommand
         if (arguments.GetValue(_misbehave) is not null && Given(_genesis, _inProcess, _crashed) is { } other)
             throw ProblemException.Usage(
                 $"{_misbehave.Name} starts the last replica as a process of its own; it cannot be combined with {other.Name}");
+        if (arguments.GetValue(_typed) && Given(_payload, _check, _rate, _genesis, _inProcess, _hostileClient) is { } untyped)
+            throw ProblemException.Usage(
+                $"--typed starts replica processes and sends its own commands in a closed loop; it cannot be combined with {untyped.Name}");
         if (arguments.GetValue(_check) && arguments.IsGiven(_payload))
             throw ProblemException.Usage("--payload sets the size of no-op commands; it cannot be combined with --check");
         if (arguments.GetValue(_check) && (Given(_rate, _clientProcesses) is { } closed))
@@ -224,8 +236,8 @@ internal sealed class BenchCommand : HostCommand
         if (arguments.GetValue(_genesis) is null && Given([.. _credentials.All]) is { } credential)
             throw ProblemException.Usage(
                 $"{credential.Name} is for a chain with authorities, which bench does not start; it needs --genesis");
-        if (arguments.GetValue(_genesis) is not null
-            && Given([.. _cluster.All, _killLeaderAt, _crashed, _delay, _places, _tls, _inProcess, _signers, _hostileClient]) is { } unfit)
+        Option[] ofNewCluster = [_killLeaderAt, _crashed, _delay, _places, _tls, _inProcess, _signers, _hostileClient, _blockBytes];
+        if (arguments.GetValue(_genesis) is not null && Given([.. _cluster.All, .. ofNewCluster]) is { } unfit)
             throw ProblemException.Usage(
                 $"{unfit.Name} is only for a cluster that bench starts itself; it cannot be combined with --genesis");
 

@@ -7,15 +7,16 @@ using Serilog;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Node options that make a replica Byzantine, or crash it at a write.</summary>
+/// <summary>Node options that make a replica Byzantine, crash it at a write, or replace its state machine.</summary>
 internal sealed class NodeFaults : INodeExtension
 {
     private readonly Option<string?> _misbehave = NewOption.OptionalChoice(
         "--misbehave", "Makes this replica Byzantine, for demonstrations", "BEHAVIOUR", [.. Behaviours.WithoutDelays]);
 
     private readonly Option<DeathPoint?> _dieAt = DieAtOption();
+    private readonly Option<bool> _typed = NewOption.Flag("--typed", "Runs the counter sample instead of the key-value store");
 
-    public IReadOnlyList<Option> Options => [_misbehave, _dieAt];
+    public IReadOnlyList<Option> Options => [_misbehave, _dieAt, _typed];
 
     public ReplicaSetup Change(ReplicaSetup setup, ParseResult arguments, ILogger log)
     {
@@ -27,6 +28,7 @@ internal sealed class NodeFaults : INodeExtension
         return setup with
         {
             Settings = setup.Settings with { State = state },
+            StateMachine = arguments.GetValue(_typed) ? new Counter() : setup.StateMachine,
             Misbehave = misbehaviour is null ? null : replica => Filter(misbehaviour, setup.Settings, setup.Identity, replica),
             Wrap = arguments.GetValue(_dieAt) is { } death ? store => new MortalStore(store, death, OwnProcess.Kill) : null,
         };

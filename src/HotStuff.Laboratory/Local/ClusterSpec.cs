@@ -60,6 +60,9 @@ internal sealed record ClusterSpec
     /// <summary>Whether each replica has its keys in a signer process.</summary>
     public bool Signers { get; init; }
 
+    /// <summary>Whether replica processes run <see cref="Counter"/> instead of the key-value store.</summary>
+    public bool Typed { get; init; }
+
     public PortPlan Ports => BasePort is { } port ? PortPlan.From(port) : PortPlan.Default;
 
     /// <exception cref="ProblemException">A killed replica would stop the cluster, or could not rejoin it.</exception>

@@ -64,10 +64,12 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
         var place = (id.Index + _starts[id.Index]++) % 2 == 0 ? "memory" : "disk";
         string[] state = spec.State == ClusterSpec.Alternating ? ["--state", place] : [];
         string[] session = OwnSessions ? ["--own-session"] : [];
+        string[] typed = spec.Typed ? ["--typed"] : [];
+        string[] options = [.. record, .. misbehaviour, .. state, .. session, .. typed, .. further];
         _replicas[id.Index] = ReplicaProcess.Start(
             HolderOf(id),
             _replicas.Length,
-            [.. Directory.NodeArguments(HolderOf(id), spec.Signers), .. record, .. misbehaviour, .. state, .. session, .. further],
+            [.. Directory.NodeArguments(HolderOf(id), spec.Signers), .. options],
             Launcher?.Invoke(id));
     }
 

@@ -16,8 +16,11 @@ internal record BenchReport
     /// <summary>Maximum commands per block.</summary>
     public required int Batch { get; init; }
 
-    /// <summary>Bytes per command; 0 for empty commands and for the key-value workload.</summary>
+    /// <summary>Bytes per command; 0 for empty commands and for the key-value and typed workloads.</summary>
     public int Payload { get; init; }
+
+    /// <summary>Whether the replicas ran the typed counter.</summary>
+    public bool Typed { get; init; }
 
     public string Durability { get; init; } = "unknown";
 

@@ -167,6 +167,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         return BenchReport.Of(genesis, statuses, result.Submitted, result.Committed, hasOthers) with
         {
             Payload = spec.Check ? 0 : load.Payload,
+            Typed = load.Typed,
             Durability = spec.GenesisFile is null ? spec.Cluster.Durability : "unknown",
             OfferedRps = load.Rate,
             Outstanding = load.Outstanding,

@@ -14,7 +14,7 @@ internal static class ReportTable
         figures.AddRow(
             "cluster",
             $"{report.Replicas} replicas, {report.Protocol}, {report.Signatures}, {report.Durability}, "
-            + $"batch {report.Batch}, payload {report.Payload}");
+            + $"batch {report.Batch}, {(report.Typed ? "typed counter" : $"payload {report.Payload}")}");
         if (report.InProcess)
             figures.AddRow("", "[yellow]replicas and clients share one process: for a quick check, not for measurements[/]");
         if (report.OfferedRps is { } offered)

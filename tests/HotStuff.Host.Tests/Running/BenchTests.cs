@@ -29,6 +29,20 @@ public sealed class BenchTests : IDisposable
         Assert.Equal(4, json.GetProperty("nodes").GetArrayLength());
     }
 
+    [Fact]
+    public async Task A_typed_bench_runs_the_counter_on_every_replica_and_accounts_for_every_command()
+    {
+        var result = await HotStuffProcess.RunAsync(
+            RunningCluster.Bound, "bench", "--typed", "--replicas", "2", "--duration", "1", "--warmup", "0", "--outstanding", "20",
+            "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
+
+        Assert.Contains("typed counter", result.Succeeded(), StringComparison.Ordinal);
+        var json = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("bench.json"))).RootElement;
+        Assert.True(json.GetProperty("committed").GetInt64() > 0);
+        Assert.Equal(json.GetProperty("submitted").GetInt64(), json.GetProperty("committed").GetInt64());
+        Assert.True(json.GetProperty("typed").GetBoolean());
+    }
+
     [Theory]
     [InlineData("--hostile-client", "sign-again")]
     [InlineData("--hostile-client", "conflict")]

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using HotStuff.Client;
 using HotStuff.Crypto;
 using HotStuff.Simulation;
+using HotStuff.Typed;
 
 namespace HotStuff.Laboratory;
 
@@ -56,6 +57,13 @@ internal sealed class LoadRun(Sessions sessions, LoadSpec load, CommandHistory? 
 
     private Task LoopAsync(HotStuffClient client, int index, LoadTally tally, CancellationToken cancellationToken)
     {
+        if (load.Typed)
+        {
+            var typed = new TypedClient(client);
+            return Task.WhenAll(Enumerable.Range(0, load.MostOf(index))
+                .Select(worker => AddAsync(typed, $"counter-{index}-{worker}", tally, cancellationToken)));
+        }
+
         if (load.Rate is null)
             return new ClosedLoopClient(client, load.MostOf(index), load.Command, tally).RunAsync(cancellationToken);
         var loop = new OpenLoopClient(
@@ -66,6 +74,15 @@ internal sealed class LoadRun(Sessions sessions, LoadSpec load, CommandHistory? 
             tally,
             TimeProvider.System);
         return Task.Run(() => loop.RunAsync(cancellationToken), cancellationToken);
+    }
+
+    /// <summary>Adds to one counter, with one <c>SendAsync</c> per command, as an application does.</summary>
+    private static async Task AddAsync(TypedClient client, string counter, LoadTally tally, CancellationToken cancellationToken)
+    {
+        var add = new Add(counter, 1);
+        await LoadWindow.WaitForAsync(tally.Window.Start, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        while (Stopwatch.GetTimestamp() < tally.Window.To)
+            await CountAsync(token => client.SendAsync(add, cancellationToken: token), tally, cancellationToken);
     }
 
     /// <summary>Runs one sequential key-value worker. Such workers produce a checkable history.</summary>

@@ -23,6 +23,9 @@ internal sealed record LoadSpec
     /// <summary>Bytes of a command; 0: empty commands.</summary>
     public int Payload { get; init; }
 
+    /// <summary>Whether clients send the commands of <see cref="Counter"/> instead of no-ops.</summary>
+    public bool Typed { get; init; }
+
     /// <summary>Total commands in flight; null in open loop.</summary>
     public int? Outstanding { get; init; }
 
