@@ -37,8 +37,13 @@ internal static class CommonOptions
     /// <summary>Checks that an output file is writable before there is a result to lose. Preserves the file's content.</summary>
     public static void RequireWritable(ParseResult arguments, Option<string?> option)
     {
-        if (arguments.GetValue(option) is not { } path)
-            return;
+        if (arguments.GetValue(option) is { } path)
+            RequireWritable(option, path);
+    }
+
+    /// <inheritdoc cref="RequireWritable(ParseResult, Option{string})"/>
+    public static void RequireWritable(Option option, string path)
+    {
         try
         {
             if (Path.GetDirectoryName(Path.GetFullPath(path)) is { } directory)

@@ -99,6 +99,10 @@ internal static class NewOption
     public static Option<string?> OptionalText(string name, string description, string helpName) =>
         Checked(new Option<string?>(name) { Description = description, HelpName = helpName });
 
+    /// <summary>An option that may be repeated, with one value each time.</summary>
+    public static Option<string[]> RepeatableText(string name, string description, string helpName) =>
+        Checked(new Option<string[]>(name) { Description = description, HelpName = helpName });
+
     public static Option<bool> Flag(string name, string description) => new(name) { Description = description };
 
     public static bool IsGiven(this ParseResult arguments, Option option) => arguments.GetResult(option) is { Implicit: false };
@@ -110,8 +114,11 @@ internal static class NewOption
         {
             option.Validators.Add(result =>
             {
-                if (result.Tokens is [var path] && PathNames.Problem(path.Value) is { } problem)
-                    result.AddError($"{option.Name} is '{path.Value}', {problem}; allowed is a literal path");
+                foreach (var path in result.Tokens)
+                {
+                    if (PathNames.Problem(path.Value) is { } problem)
+                        result.AddError($"{option.Name} is '{path.Value}', {problem}; allowed is a literal path");
+                }
             });
         }
 

@@ -20,8 +20,10 @@ internal sealed class ExperimentCommand : HostCommand
     private readonly Option<bool> _dryRun = NewOption.Flag("--dry-run", "Lists the runs without starting them");
     private readonly Option<int?> _basePort = NewOption.OptionalInteger(
         "--base-port", "Uses a range of 500 ports that starts here for all runs, instead of the default ports", 1024, PortPlan.MaxBasePort);
-    private readonly Option<string?> _markdown = NewOption.OptionalText(
-        "--markdown", "Writes the command line, hardware and median results to the experiment's section of a Markdown file", "FILE");
+    private readonly Option<string[]> _markdown = NewOption.RepeatableText(
+        "--markdown",
+        "Writes the command line, version, hardware and results to the experiment's section of a Markdown file; may be repeated",
+        "FILE");
     private readonly BenchCommand _bench = new();
 
     public ExperimentCommand()
@@ -71,14 +73,16 @@ internal sealed class ExperimentCommand : HostCommand
 
         var directory = arguments.GetValue(_out) ?? Path.Combine("results", definition.Name);
         CommonOptions.MakeDirectory(_out.Name, directory);
-        CommonOptions.RequireWritable(arguments, _markdown);
+        var pages = arguments.GetValue(_markdown) ?? [];
+        foreach (var page in pages)
+            CommonOptions.RequireWritable(_markdown, page);
         var experiment = new ExperimentRun(definition, directory, combination =>
             new BenchRun(specs[combination.Name], log: _ => { }, show: (work, _, _) => work).RunAsync(cancellationToken));
         if (await experiment.RunAsync(plan, cancellationToken) is > 0 and var failed)
             throw new ProblemException(
                 $"{failed} of {plan.Count} runs failed; "
                 + $"results.csv in {directory} has the reasons, and removing a run's file from raw/ repeats that run");
-        if (arguments.GetValue(_markdown) is { } page)
+        foreach (var page in pages)
             experiment.WriteSection(plan, page, $"hotstuff {string.Join(' ', arguments.Tokens.Select(token => token.Value))}");
         return ExitCode.Ok;
     }

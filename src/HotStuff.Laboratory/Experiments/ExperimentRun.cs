@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using HotStuff.Cluster;
 
 namespace HotStuff.Laboratory;
 
@@ -38,10 +39,13 @@ internal sealed class ExperimentRun(ExperimentDefinition definition, string dire
     public void WriteSection(IReadOnlyList<PlannedRun> plan, string file, string command)
     {
         var runs = plan.Select(run => RawRun.Load(Path.Combine(RawDirectory, run.FileName))).ToArray();
-        var machines = string.Join("; ", runs.Select(run => run.Machine).Distinct(StringComparer.Ordinal));
+        // A resumed experiment may have run with several versions, or on several machines.
+        var setups = runs.Select(run => $"version {run.Version ?? "unknown"} on {run.Machine}").Distinct(StringComparer.Ordinal);
+        var repeats = plan.Max(run => run.Repeat);
+        var caption = $"{definition.Description}. Each row is {(repeats == 1 ? "one run" : $"the median of {repeats} runs")}, "
+            + $"measured on {runs.Max(run => run.MeasuredAt):yyyy-MM-dd} with {string.Join("; ", setups)}.";
         var (begin, end) = ($"<!-- experiment {definition.Name} -->", $"<!-- end of {definition.Name} -->");
-        var section = $"{begin}\n`{command}`\n\n{definition.Description}. Medians of up to {plan.Max(run => run.Repeat)} runs, "
-            + $"{runs.Max(run => run.MeasuredAt):yyyy-MM-dd}, on {machines}.\n\n{Tables.Markdown(definition, runs)}\n{end}";
+        var section = $"{begin}\n`{command}`\n\n{caption}\n\n{Tables.Markdown(definition, runs)}\n{end}";
         var text = File.Exists(file) ? File.ReadAllText(file) : "";
         File.WriteAllText(file, text.Split(begin, 2) is not [var before, var rest] ? $"{text}\n{section}\n".TrimStart()
             : rest.Split(end, 2) is [_, var after] ? before + section + after
@@ -71,6 +75,7 @@ internal sealed class ExperimentRun(ExperimentDefinition definition, string dire
             Repeat = planned.Repeat,
             Arguments = planned.Combination.Arguments,
             MeasuredAt = TimeProvider.System.GetUtcNow(),
+            Version = ProgramVersion.Text,
             Machine = $"{Environment.ProcessorCount} processors ({ProcessorModel()}), {RuntimeInformation.OSDescription}, "
                 + $"{RuntimeInformation.FrameworkDescription}",
         };
@@ -136,9 +141,12 @@ internal static class Tables
                    let repeats = combination.RunsIn(runs)
                    where repeats.Length > 0
                    select combination.Labels.Select(label => label.Value)
-                       .Concat(definition.Figures.Select(metric => $"{Spread.Of(repeats.Select(metric.Of))?.Median:#,0.#}"));
+                       .Concat(definition.Figures.Select(metric => Rounded(Spread.Of(repeats.Select(metric.Of))?.Median)));
         return string.Concat(rows.Prepend(header.Select(_ => "---")).Prepend(header).Select(row => $"| {string.Join(" | ", row)} |\n"));
     }
+
+    /// <summary>Three significant digits, because runs vary too much for more to mean anything.</summary>
+    private static string Rounded(double? number) => number is { } known ? $"{double.Parse($"{known:G3}"):#,0.###}" : "";
 
     private static IEnumerable<string> Row(Combination combination, RawRun[] runs)
     {

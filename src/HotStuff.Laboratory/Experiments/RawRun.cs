@@ -21,6 +21,9 @@ internal sealed record RawRun
 
     public required string Machine { get; init; }
 
+    /// <summary>The version of the program that made the run; null if the file does not record it.</summary>
+    public string? Version { get; init; }
+
     /// <summary>Null if the run succeeded.</summary>
     public string? Failure { get; init; }
 

@@ -84,6 +84,41 @@ public sealed class ExperimentRunTests : IDisposable
         Assert.Throws<ProblemException>(() => Run().WriteSection(plan, page, "third command"));
     }
 
+    [Theory]
+    [InlineData(1, 123_456.7, "Each row is one run, ", "| 123,000 |")]
+    [InlineData(2, 4.567, "Each row is the median of 2 runs, ", "| 4.57 |")]
+    public async Task A_section_names_the_version_and_the_repeats_and_has_three_significant_digits(
+        int repeats, double throughput, string caption, string cell)
+    {
+        var page = _directory.File("page.md");
+        await RunAsync(repeats, _ => TestExperiments.Outcome(throughput));
+
+        Run().WriteSection(_definition.Plan(repeats, seed: 1, only: null), page, "command");
+
+        var text = await File.ReadAllTextAsync(page);
+        Assert.Contains(caption, text, StringComparison.Ordinal);
+        Assert.Matches(@"with version \d+\.\d+\.\d+\S* on ", text);
+        Assert.Contains(cell, text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_command_writes_the_same_section_to_every_page_that_it_is_given()
+    {
+        var file = _directory.File("plain.json");
+        await File.WriteAllTextAsync(file, """{ "name": "plain", "description": "One run" }""");
+        _definition = ExperimentFile.Load(file);
+        // The command resumes the experiment, finds its run complete, and so starts no cluster.
+        await RunAsync(repeats: 1);
+        string[] pages = [_directory.File("a.md"), _directory.File("b.md")];
+
+        var result = await InProcess.RunAsync("experiment", file, "--out", _directory.Path, "--markdown", pages[0], "--markdown", pages[1]);
+
+        result.Succeeded();
+        var first = await File.ReadAllTextAsync(pages[0]);
+        Assert.Contains("| 100 | 50 | 99 |", first, StringComparison.Ordinal);
+        Assert.Equal(first, await File.ReadAllTextAsync(pages[1]));
+    }
+
     [Fact]
     public async Task Charts_of_all_kinds_are_drawn_from_the_files_of_the_runs()
     {
