@@ -8,7 +8,7 @@ using Serilog;
 namespace HotStuff.Laboratory;
 
 /// <summary>Node options that make a replica Byzantine, crash it at a write, or replace its state machine.</summary>
-internal sealed class NodeFaults : INodeExtension
+internal sealed class TestNodeOptions : INodeExtension
 {
     private readonly Option<string?> _misbehave = NewOption.OptionalChoice(
         "--misbehave", "Makes this replica Byzantine, for demonstrations", "BEHAVIOUR", [.. Behaviours.WithoutDelays]);
