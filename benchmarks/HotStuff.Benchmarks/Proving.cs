@@ -13,7 +13,7 @@ namespace HotStuff.Benchmarks;
 internal static class Proving
 {
     private const int Proofs = 1000;
-    private const int EntriesInTurn = 4096;
+    private const int EntriesPerRun = 4096;
 
     public static int Run(string[] arguments)
     {
@@ -47,7 +47,7 @@ internal static class Proving
         using var builder = new EntryTreeBuilder(new KeyValueStore(), Open(path, 0), 0);
         EntryTree? tree;
         do
-            tree = builder.Read(EntriesInTurn);
+            tree = builder.Read(EntriesPerRun);
         while (tree is null);
         return tree;
     }

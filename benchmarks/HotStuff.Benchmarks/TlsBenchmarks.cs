@@ -52,8 +52,8 @@ public class TlsBenchmarks
         var (genesis, keys) = KeyGenerator.Generate("tls", 2);
         var identities = new IdentityKeys(genesis);
         var (caller, replica) = (CertificateOf(0), CertificateOf(1));
-        var accepting = ReplicaTls.AcceptAsync(far, replica.Present, Check(), default);
-        return (await ReplicaTls.ConnectAsync(near, Check(), caller.Present, default), await accepting);
+        var accepting = ReplicaTls.AcceptAsync(far, replica.Current, Check(), default);
+        return (await ReplicaTls.ConnectAsync(near, Check(), caller.Current, default), await accepting);
 
         OwnCertificate CertificateOf(int index)
         {

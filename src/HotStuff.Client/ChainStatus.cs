@@ -89,10 +89,10 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
 public sealed record Follower(Validator Replica, NodeStatus? Status)
 {
     /// <summary>Whether it is at most 1,000 blocks below <paramref name="height"/>, the validators' executed height.</summary>
-    public bool HasCaughtUpWith(Height height) => Status is { } status && status.Executed.Number + MostUnderWay >= height.Number;
+    public bool HasCaughtUpWith(Height height) => Status is { } status && status.Executed.Number + MaxBlocksInFlight >= height.Number;
 
     // Blocks that a busy chain executes during a status request.
-    private const int MostUnderWay = 1_000;
+    private const int MaxBlocksInFlight = 1_000;
 }
 
 /// <summary>One replica's answer to a proposed epoch.</summary>

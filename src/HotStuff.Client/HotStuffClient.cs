@@ -123,10 +123,10 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
             var left = await session.WaitForReplicasAsync(timeout, cancellation);
             var replicas = session.Links.Latest;
             var next = session.Links.Next;
-            var asked = session.Questions.StatusAsync(replicas, includeDigest, left, includeEvidence, cancellation);
+            var asked = session.Queries.StatusAsync(replicas, includeDigest, left, includeEvidence, cancellation);
             var followers = next is null
                 ? []
-                : await session.Questions.StatusAsync(next, includeDigest: false, left, includeEvidence: false, cancellation);
+                : await session.Queries.StatusAsync(next, includeDigest: false, left, includeEvidence: false, cancellation);
             return new ChainStatus(replicas.Configuration, await asked)
             {
                 Epochs = session.Epochs,
@@ -157,7 +157,7 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
         return AskAllAsync<IReadOnlyList<ProposalAnswer>>(options, timeout, async (session, left) =>
         {
             var replicas = session.Links.Latest;
-            var answers = await session.Questions.ProposeAsync(replicas, next.ToChange(options.Genesis.Limits), left, cancellation);
+            var answers = await session.Queries.ProposeAsync(replicas, next.ToChange(options.Genesis.Limits), left, cancellation);
             return [.. replicas.All.Select((link, i) => AnswerOf(link, answers[i]))];
         }, cancellation);
 
@@ -172,7 +172,7 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
         AskAllAsync<(IReadOnlyList<AddressNotice>, EpochChain)>(options, timeout, async (session, left) =>
         {
             var encoded = notices.Select(notice => UnsafeByteOperations.UnsafeWrap(notice.Encode())).ToList();
-            var answers = await session.Questions.ExchangeAsync(session.Links.Latest, encoded, left, cancellation);
+            var answers = await session.Queries.ExchangeAsync(session.Links.Latest, encoded, left, cancellation);
             return ([.. answers.OfType<AddressNotices>().SelectMany(answer => answer.Encoded.Take(Committee.MaxSize))
                 .Select(bytes => AddressNotice.TryDecode(bytes.Memory)).OfType<AddressNotice>()], session.Epochs);
         }, cancellation);
@@ -253,7 +253,7 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
     /// </remarks>
     /// <exception cref="HotStuffClientException">No f+1 replicas agreed in time, or their state machines failed.</exception>
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellation = default) =>
-        AskAsync(least => _session.Questions.QueryAsync(query, least, cancellation), _session.Commands.Executed, cancellation);
+        AskAsync(min => _session.Queries.QueryAsync(query, min, cancellation), _session.Commands.Executed, cancellation);
 
     /// <summary>Performs a stale read from a state of at least the given height.</summary>
     /// <remarks>
@@ -263,7 +263,7 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
     /// <exception cref="HotStuffClientException">No f+1 replicas agreed in time, or their state machines failed.</exception>
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellation = default) =>
         AskAsync(
-            least => _session.Questions.QueryAsync(query, least, cancellation),
+            min => _session.Queries.QueryAsync(query, min, cancellation),
             _session.Format.HasQueryHeights ? atLeast : Height.Genesis,
             cancellation);
 
@@ -272,13 +272,13 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
     {
         var asked = key.ToArray();
         var proof = await AskAsync(
-            least => _session.Questions.ProveAsync(asked, least, cancellationToken), _session.Commands.Executed, cancellationToken);
+            min => _session.Queries.ProveAsync(asked, min, cancellationToken), _session.Commands.Executed, cancellationToken);
         return new ProvenValue(new StateProof(proof with { Handovers = [.. _session.EpochsUpTo(proof.Epoch).Since(Epoch.Genesis)] }));
     }
 
     /// <summary>Returns each replica's self-reported status, in order; null if it is disconnected or does not answer in time.</summary>
     public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellation = default) =>
-        _session.Questions.StatusAsync(_session.Links.Latest, includeDigest, timeout, includeEvidence: false, cancellation);
+        _session.Queries.StatusAsync(_session.Links.Latest, includeDigest, timeout, includeEvidence: false, cancellation);
 
     /// <summary>Retries once if the replicas have forgotten the client's grant.</summary>
     private async Task<T> AskAsync<T>(Func<Height, Task<T>> ask, Height atLeast, CancellationToken cancellation)

@@ -7,11 +7,11 @@ namespace HotStuff.Client;
 internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Height after)
 {
     // Retry limit. Restarted replicas, and those of data format 1 or 2, may respond first although f+1 others have the changes.
-    private const int MostRefusals = 20;
+    private const int MaxRefusals = 20;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    private readonly BlockFollower _follower = new(client);
+    private readonly ChainPoller _poller = new(client);
     private bool _hasMore;
     private bool _hasBegun;
 
@@ -32,10 +32,10 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Heigh
     {
         for (var (refusals, isGone) = (1, false); ; refusals++)
         {
-            var answer = await _follower.NextAsync(upTo => new ChangesQuery(prefix, Place, upTo.Number).Write(), _hasMore, cancellation);
+            var answer = await _poller.NextAsync(upTo => new ChangesQuery(prefix, Place, upTo.Number).Write(), _hasMore, cancellation);
             if (KeyValueChanges.TryReadPage(answer.Span) is { } page)
             {
-                var reached = page.Reached ?? ChangePlace.EndOf(_follower.UpTo);
+                var reached = page.Reached ?? ChangePlace.EndOf(_poller.UpTo);
                 (Place, _hasMore) = (reached.IsAfter(Place) ? reached : Place, page.Reached is not null);
                 _hasBegun = true;
                 return page.Changes;
@@ -43,7 +43,7 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Heigh
 
             isGone |= answer.Span is [KeyValueChanges.Gone];
             // During an upgrade, the replicas that have the change feed may be unavailable for a while.
-            if (refusals >= MostRefusals && (isGone || !_hasBegun))
+            if (refusals >= MaxRefusals && (isGone || !_hasBegun))
             {
                 return isGone ? null : throw new HotStuffClientException(
                     ClientFailure.WrongVersion,

@@ -15,16 +15,16 @@ internal static class NewKeysCheck
 
     /// <summary>Lists, in one line, the validators that lack their new keys; null if none reports missing keys.</summary>
     public static async Task<string?> AskAsync(
-        ClientOptions options, EpochConfiguration present, NextEpoch next, TimeSpan timeout, CancellationToken cancellation)
+        ClientOptions options, EpochConfiguration current, NextEpoch next, TimeSpan timeout, CancellationToken cancellation)
     {
-        var renewed = present.Validators
+        var renewed = current.Validators
             .Where(old => next.Configuration.Find(old.Replica) is { } now && ReplicaPublicKeys.Of(now) != ReplicaPublicKeys.Of(old))
             .Select(old => old.Replica)
             .ToList();
         // With a single validator, an invitation could already begin the epoch. That validator checks the proposal itself.
-        if (renewed.Count == 0 || present.Committee.Quorum == 1)
+        if (renewed.Count == 0 || current.Committee.Quorum == 1)
             return null;
-        var answers = await HotStuffClient.ProposeEpochAsync(options, next.ToInvitation(present), timeout, cancellation);
+        var answers = await HotStuffClient.ProposeEpochAsync(options, next.ToInvitation(current), timeout, cancellation);
         var lacking = answers
             .Where(answer => renewed.Contains(answer.Replica) && answer.Problem?.Contains(Marker, StringComparison.Ordinal) == true)
             .Select(answer => answer.Replica)

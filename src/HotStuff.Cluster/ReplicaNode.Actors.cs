@@ -14,10 +14,10 @@ public sealed partial class ReplicaNode
 {
     private void StartActors(NodeSettings settings, Genesis genesis, IStateMachine stateMachine, Func<Replica, EffectFilter>? misbehave)
     {
-        var (present, replica) = _epochs.Begin();
-        var (committee, verifier) = (present.Configuration.Committee, present.Verifier);
+        var (current, replica) = _epochs.Begin();
+        var (committee, verifier) = (current.Configuration.Committee, current.Verifier);
         _clientSignatures = _epochs.ClientKeys is { } clientKeys
-            ? new ClientSignatures(present.Signer, verifier, clientKeys, () => _executed.Value)
+            ? new ClientSignatures(current.Signer, verifier, clientKeys, () => _executed.Value)
             : null;
         var state = new ReplicatedState(
             stateMachine, genesis.Limits, genesis.ChainId, _epochs.ClientKeys is { } keys ? keys.Verify : null)
@@ -34,18 +34,18 @@ public sealed partial class ReplicaNode
         _system.EventStream.Subscribe(watch, typeof(Error));
         _ = _system.WhenTerminated.ContinueWith(_ => End("the consensus actor system terminated"), TaskScheduler.Default);
         var gateway = Start("gateway", GatewayActor.Props(new GatewayActor.Setup(
-            genesis.ChainId, present.Signer, settings.Gateway.MaxPendingCommands, settings.Gateway.MaxPendingBytes, DescribeNode, traces)
+            genesis.ChainId, current.Signer, settings.Gateway.MaxPendingCommands, settings.Gateway.MaxPendingBytes, DescribeNode, traces)
         {
             SignedCommands = genesis.Limits.SignedCommands,
             Replicas = committee.Size,
-            Limits = present.Configuration.Limits,
+            Limits = current.Configuration.Limits,
             Height = _executed,
             RecordsMetrics = settings.RecordsMetrics,
             Epoch = committee.Epoch,
         }).WithDispatcher(ConsensusSystem.ConsensusDispatcher));
         var peers = Start("peers", PeersActor.Props(new PeersActor.Setup(
             committee,
-            present.Signer,
+            current.Signer,
             VerifyHandshake,
             _epochs.Peers,
             address => ConsensusSystem.Resolve(_system, address),
@@ -58,7 +58,7 @@ public sealed partial class ReplicaNode
         }).WithDispatcher(ConsensusSystem.ConsensusDispatcher).WithMailbox(ConsensusSystem.Mailbox));
         ConsensusSystem.WhenConnectionEnds(_system, peer => peers.Tell(new PeersActor.ConnectionEnded(peer)));
         var snapshots = Start("snapshots", SnapshotActor.Props(new SnapshotActor.Setup(
-            committee, present.Signer, verifier, _store, genesis.Limits, peers)
+            committee, current.Signer, verifier, _store, genesis.Limits, peers)
         {
             LimitsIn = _epochs.Known.LimitsIn,
             Stored = _stored,
@@ -74,7 +74,7 @@ public sealed partial class ReplicaNode
             Stored = _stored,
         }).WithDispatcher(settings.State.IsOnDisk ? ConsensusSystem.DiskExecutorDispatcher : ConsensusSystem.ExecutorDispatcher));
         var proofs = Start("proofs", ProofActor.Props(new ProofActor.Setup(
-            stateMachine as IProvableState, genesis.ChainId, committee.Epoch, present.Signer, _store.Snapshots, _epochs.Known.LimitsIn)
+            stateMachine as IProvableState, genesis.ChainId, committee.Epoch, current.Signer, _store.Snapshots, _epochs.Known.LimitsIn)
         {
             Checkpoints = _stored?.Checkpoints,
         }).WithDispatcher(ConsensusSystem.WriterDispatcher));
@@ -115,7 +115,7 @@ public sealed partial class ReplicaNode
                 _epochs.Factory,
                 _store,
                 _self,
-                present,
+                current,
                 [crypto, snapshots, gateway, proofs],
                 now => OnEpoch(now, peers),
                 next => OnInvited(next, peers)),
@@ -152,17 +152,17 @@ public sealed partial class ReplicaNode
         });
     }
 
-    private void OnEpoch(PresentEpoch present, IActorRef peers)
+    private void OnEpoch(CurrentEpoch current, IActorRef peers)
     {
-        var renewed = _epochs.Enter(present);
+        var renewed = _epochs.Enter(current);
         _system.Log.Info(
-            present.Configuration.Find(_self) is null
+            current.Configuration.Find(_self) is null
                 ? "epoch {0} begins with {1}, and this replica only follows it"
                 : "epoch {0} begins with {1}",
-            present.Configuration.Epoch.Number,
-            string.Join(", ", present.Configuration.Committee.Members));
-        Link(peers, renewed, present.Signer);
-        _clientSignatures?.Renew(present.Signer, present.Verifier);
+            current.Configuration.Epoch.Number,
+            string.Join(", ", current.Configuration.Committee.Members));
+        Link(peers, renewed, current.Signer);
+        _clientSignatures?.Renew(current.Signer, current.Verifier);
     }
 
     private void OnInvited(EpochConfiguration? next, IActorRef peers)

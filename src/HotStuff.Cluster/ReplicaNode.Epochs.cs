@@ -21,11 +21,11 @@ public sealed partial class ReplicaNode : IEpochNode
     {
         get
         {
-            var present = Configuration;
-            var chain = _epochs.Known.Chain.UpTo(present.Epoch);
-            var before = chain.Find(new Epoch(present.Epoch.Number - 1));
+            var current = Configuration;
+            var chain = _epochs.Known.Chain.UpTo(current.Epoch);
+            var before = chain.Find(new Epoch(current.Epoch.Number - 1));
             return new EpochNeighbours(
-                [.. before?.Committee.Members.Except(present.Committee.Members) ?? []],
+                [.. before?.Committee.Members.Except(current.Committee.Members) ?? []],
                 chain.End?.Statement.Height ?? Height.Genesis,
                 _epochs.Known.Next);
         }
@@ -34,20 +34,20 @@ public sealed partial class ReplicaNode : IEpochNode
     /// <inheritdoc/>
     (NextEpoch Approved, string? NewKeyFile) IEpochNode.Approve(NextEpoch next, string file)
     {
-        var present = Configuration;
-        if ((EpochRules.WhyNot(present, next.Configuration) ?? WhyNotKnown(next)) is { } problem)
+        var current = Configuration;
+        if ((EpochRules.WhyNot(current, next.Configuration) ?? WhyNotKnown(next)) is { } problem)
             throw new ConfigurationProblemException($"{file}: {problem}");
         if (next.Configuration.Salvage is { From: var from }
-            && _epochs.Known.VerifierOf(present.Epoch)!.Verify(new Unverified<QuorumCertificate>(from)).Value is null)
+            && _epochs.Known.VerifierOf(current.Epoch)!.Verify(new Unverified<QuorumCertificate>(from)).Value is null)
         {
             throw new ConfigurationProblemException($"{file}: {InventedSalvage}");
         }
 
         var described = next.Configuration.Find(Self);
-        if (described is null && present.Find(Self) is null)
+        if (described is null && current.Find(Self) is null)
         {
             throw new ConfigurationProblemException(
-                $"{file}: {Self} is not a validator of epoch {present.Epoch.Number} or of the next one, so its approval does not count");
+                $"{file}: {Self} is not a validator of epoch {current.Epoch.Number} or of the next one, so its approval does not count");
         }
 
         if (_signer is not null)

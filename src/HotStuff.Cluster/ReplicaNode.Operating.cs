@@ -27,7 +27,7 @@ public sealed partial class ReplicaNode : IOperatedNode
     public Genesis Genesis { get; }
 
     /// <inheritdoc/>
-    public EpochConfiguration Configuration => _epochs.Present;
+    public EpochConfiguration Configuration => _epochs.Current;
 
     /// <inheritdoc/>
     public Validator Description => _epochs.Self;
@@ -135,18 +135,18 @@ public sealed partial class ReplicaNode : IOperatedNode
     public string? Propose(NextEpoch next)
     {
         ArgumentNullException.ThrowIfNull(next);
-        var present = Configuration;
+        var current = Configuration;
         if (WhyNotKnown(next) is { } unknown)
             return unknown;
 
-        if (next.Problem(present) is not { } problem)
+        if (next.Problem(current) is not { } problem)
         {
             if (MissingKeys(next) is { } missing)
                 return missing;
 
             // Without its new validators connected, the epoch might have no quorum.
             var absent = next.Configuration.Validators
-                .Where(validator => present.Find(validator.Replica) is null && !IsHere(validator))
+                .Where(validator => current.Find(validator.Replica) is null && !IsHere(validator))
                 .ToList();
             if (absent.Count > 0)
             {
@@ -155,9 +155,9 @@ public sealed partial class ReplicaNode : IOperatedNode
                     + "start with this file, and wait until it is connected";
             }
 
-            var change = next.ToChange(present.Limits);
+            var change = next.ToChange(current.Limits);
             if (next.Configuration.Salvage is not null
-                && _epochs.Known.VerifierOf(present.Epoch)!.Verify(new Unverified<CommandSegment>(change)).Value is null)
+                && _epochs.Known.VerifierOf(current.Epoch)!.Verify(new Unverified<CommandSegment>(change)).Value is null)
             {
                 return InventedSalvage;
             }
@@ -166,7 +166,7 @@ public sealed partial class ReplicaNode : IOperatedNode
             return null;
         }
 
-        if (!next.MayFollow(present) || next.ApprovedBy(present).Count == 0)
+        if (!next.MayFollow(current) || next.ApprovedBy(current).Count == 0)
             return problem;
         _consensus.Tell(new Invite(next.Configuration));
         return MissingKeys(next) is { } keys ? $"{problem}; {keys}" : problem;

@@ -28,7 +28,7 @@ public sealed partial class ReplicaNode
             Tls = new ClientTls(_epochs.Certificate, IsRequired: settings.Tls == TlsMode.Required),
             Addresses = addresses,
             Warn = text => _system.Log.Warning("{0}", text),
-            Epochs = new ClientEpochs(() => _epochs.Present, () => _epochs.Known.Chain, Propose) { Largest = () => _epochs.Known.Largest },
+            Epochs = new ClientEpochs(() => _epochs.Current, () => _epochs.Known.Chain, Propose) { Largest = () => _epochs.Known.Largest },
         };
         try
         {
@@ -51,7 +51,7 @@ public sealed partial class ReplicaNode
             _epochs.Notice,
             addresses)
         {
-            EpochProven = OnEpochProven,
+            EpochCertified = OnEpochCertified,
         };
         var readiness = new ReadinessLog(new NodeObserver(this, TimeProvider.System), _system.Log, TimeProvider.System);
         _background = Task.WhenAll(announcer.RunAsync(_ending.Token), readiness.RunAsync(_ending.Token));
@@ -63,7 +63,7 @@ public sealed partial class ReplicaNode
     {
         try
         {
-            return (await PeersAsync(_ending.Token)).Links.All(link => link.Proven && !link.IsLost);
+            return (await PeersAsync(_ending.Token)).Links.All(link => link.Proven && !link.IsDisconnected);
         }
         catch (Exception exception) when (exception is AskTimeoutException or OperationCanceledException)
         {
@@ -71,7 +71,7 @@ public sealed partial class ReplicaNode
         }
     }
 
-    private void OnEpochProven(EpochChain proven)
+    private void OnEpochCertified(EpochChain proven)
     {
         if (_epochs.AdmitKeysOf(proven))
             _consensus.Tell(new Invite(null));

@@ -6,7 +6,7 @@ namespace HotStuff.CommandLine;
 internal static class OpenFileLimit
 {
     private const string Limits = "/proc/self/limits";
-    private const int Least = 1024;
+    private const int MinOpenFiles = 1024;
 
     public static string? Warning() => File.Exists(Limits) ? WarningOf(File.ReadLines(Limits)) : null;
 
@@ -15,9 +15,10 @@ internal static class OpenFileLimit
         foreach (var line in limits)
         {
             if (line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is ["Max", "open", "files", var soft, ..]
-                && int.TryParse(soft, CultureInfo.InvariantCulture, out var limit) && limit < Least)
+                && int.TryParse(soft, CultureInfo.InvariantCulture, out var limit) && limit < MinOpenFiles)
             {
-                return $"the node may open only {limit} files, and can fail with misleading errors: raise ulimit -n to {Least} or more";
+                return $"the node may open only {limit} files, and can fail with misleading errors: "
+                    + $"raise ulimit -n to {MinOpenFiles} or more";
             }
         }
 

@@ -31,7 +31,7 @@ public abstract record Effect
     }
 
     /// <summary>Send a dissemination message to one peer.</summary>
-    internal sealed record Spread(ReplicaId To, SpreadMessage Message) : Effect;
+    internal sealed record Disseminate(ReplicaId To, DisseminationMessage Message) : Effect;
 
     /// <summary>Decode and verify the reassembled proposal like one that arrived in full.</summary>
     internal sealed record Verify(AssembledProposal Proposal) : Effect;

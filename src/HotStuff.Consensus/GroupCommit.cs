@@ -33,7 +33,7 @@ internal sealed class GroupCommit
     /// </summary>
     private static bool PromisesNothing(Effect effect) =>
         effect is Effect.CombineVotes or Effect.CombineComplaints or Effect.Broadcast { Message: NextView }
-            or Effect.Spread { Message: not ShortProposal } or Effect.Verify or Effect.StartTimer { Timer.Kind: TimerKind.Lanes };
+            or Effect.Disseminate { Message: not CompactProposal } or Effect.Verify or Effect.StartTimer { Timer.Kind: TimerKind.Lanes };
 
     /// <summary>Starts a write of all queued Persists; null if there are none or a write is in progress.</summary>
     public (SafetyRecord Record, ImmutableArray<Block> Blocks)? NextWrite()

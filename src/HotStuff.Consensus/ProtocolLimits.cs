@@ -3,8 +3,8 @@ namespace HotStuff.Consensus;
 /// <summary>Per-epoch limits. All replicas must agree on them, because they determine block validity and execution.</summary>
 public sealed record ProtocolLimits
 {
-    private const int MostBlockCommands = 1_000_000;
-    private const int MostBlockBytes = 16 * 1024 * 1024;
+    private const int BlockCommandsCeiling = 1_000_000;
+    private const int BlockBytesCeiling = 16 * 1024 * 1024;
     private const int WidestClientWindow = 1_000_000;
 
     /// <summary>Commands per block, 1 to 1,000,000.</summary>
@@ -66,18 +66,18 @@ public sealed record ProtocolLimits
     /// <summary>Widest limits of any epoch, for data already verified or of an unknown epoch.</summary>
     internal ProtocolLimits Largest => this with
     {
-        MaxBlockCommands = MostBlockCommands,
-        MaxBlockBytes = MostBlockBytes,
-        MaxCommandBytes = MostBlockBytes,
+        MaxBlockCommands = BlockCommandsCeiling,
+        MaxBlockBytes = BlockBytesCeiling,
+        MaxCommandBytes = BlockBytesCeiling,
         ClientWindow = WidestClientWindow,
     };
 
-    internal static IReadOnlyDictionary<string, (int Least, int Most)> Ranges { get; } =
-        new Dictionary<string, (int Least, int Most)>(StringComparer.Ordinal)
+    internal static IReadOnlyDictionary<string, (int Min, int Max)> Ranges { get; } =
+        new Dictionary<string, (int Min, int Max)>(StringComparer.Ordinal)
         {
-            ["maxBlockCommands"] = (1, MostBlockCommands),
-            ["maxBlockBytes"] = (1024, MostBlockBytes),
-            ["maxCommandBytes"] = (0, MostBlockBytes),
+            ["maxBlockCommands"] = (1, BlockCommandsCeiling),
+            ["maxBlockBytes"] = (1024, BlockBytesCeiling),
+            ["maxCommandBytes"] = (0, BlockBytesCeiling),
             ["clientWindow"] = (1, WidestClientWindow),
             ["maxSessions"] = (1, 1_000_000),
             ["snapshotBlocks"] = (16, 1_000_000_000),
@@ -92,13 +92,13 @@ public sealed record ProtocolLimits
         [
             ("maxBlockCommands", MaxBlockCommands), ("maxBlockBytes", MaxBlockBytes), ("maxCommandBytes", MaxCommandBytes),
             ("clientWindow", ClientWindow), ("maxSessions", MaxSessions),
-            ("snapshotBlocks", SnapshotBlocks), ("snapshotBytes", SnapshotBytes), ("maxResultBytes", MaxResultBytes ?? MostBlockBytes),
+            ("snapshotBlocks", SnapshotBlocks), ("snapshotBytes", SnapshotBytes), ("maxResultBytes", MaxResultBytes ?? BlockBytesCeiling),
         ];
         foreach (var (name, value) in all)
         {
-            var (least, most) = Ranges[name];
-            if (value < least || value > most)
-                return $"{name} is {value}; allowed are {least} to {most}";
+            var (min, max) = Ranges[name];
+            if (value < min || value > max)
+                return $"{name} is {value}; allowed are {min} to {max}";
         }
 
         if (BatchDigests && !SignedCommands)

@@ -23,7 +23,7 @@ internal sealed class ReplicaDriver
     private readonly LaneContext _context;
     private readonly ViewLengths _views;
     private readonly EarlyBatches _earlyBatches = new();
-    private readonly SortedSet<ReplicaId> _lost = [];
+    private readonly SortedSet<ReplicaId> _disconnected = [];
     private Disseminator? _lanes;
 
     // The last certified view. Connections read it on their own threads.
@@ -90,23 +90,23 @@ internal sealed class ReplicaDriver
                 _context.Links = changed.Links;
                 _lanes?.OnLinksChanged();
                 return [];
-            case ReplicaEvent.SpreadReceived received:
+            case ReplicaEvent.DisseminationReceived received:
                 return Receive(received.From, received.Message, timeOfDay);
             case ReplicaEvent.TimerFired { Timer.Kind: TimerKind.Lanes }:
                 _lanes?.OnTimer();
                 return [];
             case ReplicaEvent.PeerLost lost:
-                _lost.Add(lost.Peer);
+                _disconnected.Add(lost.Peer);
                 break;
             case ReplicaEvent.PeerProven proven:
-                _lost.Remove(proven.Peer);
+                _disconnected.Remove(proven.Peer);
                 break;
         }
 
         return Replica.Advance(input, timeOfDay);
     }
 
-    private ImmutableArray<Effect> Receive(ReplicaId from, SpreadMessage message, DateTimeOffset timeOfDay)
+    private ImmutableArray<Effect> Receive(ReplicaId from, DisseminationMessage message, DateTimeOffset timeOfDay)
     {
         _lanes?.Receive(from, message);
         if (message is not LaneBatch batch || _settings.SpreadAbove == 0)
@@ -121,7 +121,8 @@ internal sealed class ReplicaDriver
     {
         switch (effect)
         {
-            case Effect.Send { Message: Vote } send when send.To == Replica.NextProposer && _lanes?.Marks.BeforeVote(send.To) is { } marks:
+            case Effect.Send { Message: Vote } send
+                when send.To == Replica.NextProposer && _lanes?.Watermarks.BeforeVote(send.To) is { } marks:
                 _context.Send(send.To, marks);
                 _context.Add(send);
                 break;
@@ -130,7 +131,7 @@ internal sealed class ReplicaDriver
                 when _lanes?.IsBulk(send.To, block.Segments) == true:
                 _context.Add(send with { IsObsolete = () => _certified.Value >= block.View });
                 break;
-            case Effect.Broadcast { Message: Proposal proposal } broadcast when _lanes?.Shortener.Shorten(proposal) is { } shortened:
+            case Effect.Broadcast { Message: Proposal proposal } broadcast when _lanes?.Compactor.Compact(proposal) is { } shortened:
                 var readers = Replica.Committee.Members.Where(_context.Reads).ToImmutableArray();
                 _context.Add(broadcast with { Except = readers });
                 foreach (var reader in readers)
@@ -158,7 +159,7 @@ internal sealed class ReplicaDriver
         [
             new ReplicaEvent.Started(),
             new ReplicaEvent.LinksChanged(_context.Links),
-            .. _lost.Select(peer => new ReplicaEvent.PeerLost(peer)),
+            .. _disconnected.Select(peer => new ReplicaEvent.PeerLost(peer)),
         ];
     }
 

@@ -156,7 +156,7 @@ public abstract record ReplicaEvent
     }
 
     /// <summary>For <see cref="ReplicaDriver"/>: a dissemination message arrived. A lane's batch is already verified.</summary>
-    internal sealed record SpreadReceived(ReplicaId From, SpreadMessage Message) : ReplicaEvent
+    internal sealed record DisseminationReceived(ReplicaId From, DisseminationMessage Message) : ReplicaEvent
     {
         internal override Epoch? InEpoch => null;
     }

@@ -92,7 +92,7 @@ public readonly record struct Holdings(int Blocks, int Commands, long Bytes, int
     public static int StepsPerSigner(Committee committee) => 8 + committee.MaxFaulty;
 
     /// <summary>Maximum orphan count.</summary>
-    public static int MaxOrphans(Committee committee) => Consensus.Orphans.MostOfProposer * committee.Size;
+    public static int MaxOrphans(Committee committee) => Consensus.Orphans.MaxPerProposer * committee.Size;
 
     /// <summary>Maximum number of vote, complaint and end shares.</summary>
     public static int MaxShares(Committee committee) => committee.Size * ((2 * StepsPerSigner(committee)) + 1);

@@ -40,7 +40,7 @@ public sealed class CommandSecurity : IDisposable
 
     /// <summary>A one-line problem with this side's certificate or the longest-lived trusted one, or null.</summary>
     internal string? Problem() => _own?.Problem()
-        ?? (_trusted?.Select(CertificateDays.Of).MaxBy(days => days.Until).ProblemAt(TimeProvider.System.GetUtcNow()) is { } problem
+        ?? (_trusted?.Select(CertificateValidity.Of).MaxBy(days => days.Until).ProblemAt(TimeProvider.System.GetUtcNow()) is { } problem
             ? $"{_trustedFile}: the trusted certificate {problem}"
             : null);
 
@@ -58,7 +58,7 @@ public sealed class CommandSecurity : IDisposable
         await secured.AuthenticateAsServerAsync(
             new SslServerAuthenticationOptions
             {
-                ServerCertificateContext = _own?.Present,
+                ServerCertificateContext = _own?.Current,
                 ClientCertificateRequired = AsksForCertificate,
                 CertificateChainPolicy = Policy(),
                 EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
@@ -74,7 +74,7 @@ public sealed class CommandSecurity : IDisposable
             new SslClientAuthenticationOptions
             {
                 TargetHost = host,
-                ClientCertificateContext = _own?.Present,
+                ClientCertificateContext = _own?.Current,
                 CertificateChainPolicy = Policy(),
                 EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
             },

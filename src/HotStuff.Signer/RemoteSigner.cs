@@ -38,7 +38,7 @@ internal sealed class RemoteSigner(SignerLink link, ReplicaId replica, ReplicaPu
                     $"the signer at {access.Address} signs for chain {greeting.Chain}; "
                     + $"allowed: {access.Chain}, the chain of the genesis file");
             }
-            catch (SignerAwayException away)
+            catch (SignerUnavailableException away)
             {
                 if (!isWaiting)
                     waiting($"waiting: {away.Message}");

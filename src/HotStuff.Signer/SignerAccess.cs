@@ -14,7 +14,7 @@ internal sealed record SignerAccess(SignerAddress Address, ChainId Chain, string
     /// <summary>Timeout for connecting and for writes.</summary>
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(10);
 
-    /// <exception cref="SignerAwayException">The signer is unreachable or busy, or authentication failed.</exception>
+    /// <exception cref="SignerUnavailableException">The signer is unreachable or busy, or authentication failed.</exception>
     public async Task<SignerSession> ConnectAsync(CancellationToken cancellation)
     {
         using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -32,16 +32,16 @@ internal sealed record SignerAccess(SignerAddress Address, ChainId Chain, string
                 // Read after connecting: the signer may only just have created the token.
                 var token = Token.Length == 0 && port.IsOfThisMachine ? SignerToken.Find(Files, port) : Token;
                 (stream, isSignedBy) = await SignerHandshake.ConnectAsync(stream, Chain, token, bound.Token).ConfigureAwait(false)
-                    ?? throw new SignerAwayException(token.Length == 0
+                    ?? throw new SignerUnavailableException(token.Length == 0
                         ? $"the signer at {Address} requires a token, but this node has none (hotstuff.signer.token-file)"
                         : $"the signer at {Address} has a different token than this node");
             }
 
             var session = SignerSession.Begin(connection.Socket, stream)
-                ?? throw new SignerAwayException($"the process at {Address} is not a signer, or its version is incompatible");
+                ?? throw new SignerUnavailableException($"the process at {Address} is not a signer, or its version is incompatible");
             return isSignedBy(session.Greeting.Replica, session.Greeting.Keys.Identity)
                 ? session
-                : throw new SignerAwayException($"the signer at {Address} does not have the identity key that it claims");
+                : throw new SignerUnavailableException($"the signer at {Address} does not have the identity key that it claims");
         }
         catch (Exception e)
         {
@@ -49,9 +49,9 @@ internal sealed record SignerAccess(SignerAddress Address, ChainId Chain, string
                 await stream.DisposeAsync().ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
             if (e is IOException or SocketException or AuthenticationException or OperationCanceledException)
-                throw new SignerAwayException($"the signer at {Address} is unavailable: {WhyNot(e)}", e);
+                throw new SignerUnavailableException($"the signer at {Address} is unavailable: {WhyNot(e)}", e);
             if (e is ConfigurationProblemException)
-                throw new SignerAwayException(e.Message, e);
+                throw new SignerUnavailableException(e.Message, e);
             throw;
         }
     }
@@ -146,4 +146,4 @@ internal sealed record SignerSession(Socket Socket, Stream Stream, SignerFrameRe
 }
 
 /// <summary>The signer process is unavailable. The one-line message says why.</summary>
-internal sealed class SignerAwayException(string message, Exception? cause = null) : HotStuffException(message, cause);
+internal sealed class SignerUnavailableException(string message, Exception? cause = null) : HotStuffException(message, cause);

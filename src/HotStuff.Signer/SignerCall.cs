@@ -19,7 +19,7 @@ internal sealed class SignerCall(SignerFrameKind kind, byte[] content)
 {
     private readonly object _lock = new();
     private readonly long _begun = Environment.TickCount64;
-    private bool _isItsTurn;
+    private bool _isReader;
 
     public SignerFrameKind Kind => kind;
 
@@ -42,11 +42,11 @@ internal sealed class SignerCall(SignerFrameKind kind, byte[] content)
     }
 
     /// <summary>Makes the waiting thread the connection's reader.</summary>
-    public void GiveTurn()
+    public void MakeReader()
     {
         lock (_lock)
         {
-            _isItsTurn = true;
+            _isReader = true;
             Monitor.Pulse(_lock);
         }
     }
@@ -56,9 +56,9 @@ internal sealed class SignerCall(SignerFrameKind kind, byte[] content)
     {
         lock (_lock)
         {
-            while (!HasEnded && !_isItsTurn)
+            while (!HasEnded && !_isReader)
                 Monitor.Wait(_lock);
-            _isItsTurn = false;
+            _isReader = false;
             return !HasEnded;
         }
     }

@@ -6,7 +6,7 @@ namespace HotStuff.Signer;
 /// The signer's side of a connection to a node. Two threads serve it: while one waits for the disk, the other reads requests. This avoids
 /// needless thread hand-offs.
 /// </summary>
-internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningDesk desk) : ISigningClient
+internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningQueue queue) : ISigningClient
 {
     private readonly SignerFrameReader _reader = new(stream);
     private readonly SignerFrameWriter _writer = new(stream);
@@ -24,7 +24,7 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningDe
         second.Join();
     }
 
-    public void TurnAway()
+    public void Reject()
     {
         _writer.Add(SignerFrameKind.Busy, 0, []);
         _writer.Flush();
@@ -45,11 +45,11 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningDe
     private void Serve()
     {
         while (ReadUntilRecorded() is { } waiting)
-            desk.Record(waiting);
+            queue.Record(waiting);
     }
 
     /// <summary>Responds to requests until one needs the signing record, and returns that request; null after a disconnect.</summary>
-    private SigningDesk.Waiting? ReadUntilRecorded()
+    private SigningQueue.Waiting? ReadUntilRecorded()
     {
         lock (_reading)
         {
@@ -89,7 +89,7 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningDe
     }
 
     /// <summary>Responds to a request, or returns the request if it needs the signing record.</summary>
-    private SigningDesk.Waiting? Take(SignerFrame frame)
+    private SigningQueue.Waiting? Take(SignerFrame frame)
     {
         var rest = frame.Content[ReplicaPublicKeys.NameSize..];
         var last = frame.Kind == SignerFrameKind.Find ? SignerFrame.DecodeEpoch(rest.Span) : null;
@@ -103,6 +103,6 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningDe
         }
 
         var key = frame.Kind == SignerFrameKind.Sign ? SigningKey.Identity : SigningKey.Share;
-        return desk.Take(new SigningRequest(frame.Id, found, key, rest.ToArray()), this);
+        return queue.Take(new SigningRequest(frame.Id, found, key, rest.ToArray()), this);
     }
 }

@@ -4,13 +4,13 @@ using HotStuff.Crypto;
 namespace HotStuff.Signer;
 
 /// <summary>A signer's keys by fingerprint. Keys of a new epoch are loaded on request. Not thread-safe.</summary>
-internal sealed class SignerKeys(KeyFileSigner present, ChainId chain, string signatures, CountedLog log) : IDisposable
+internal sealed class SignerKeys(KeyFileSigner current, ChainId chain, string signatures, CountedLog log) : IDisposable
 {
     // Old keys stay, because the node may still use them during an epoch change.
-    private readonly List<(ReplicaPublicKeys Public, KeyFileSigner Signer)> _known = [(ReplicaPublicKeys.Of(present.Keys), present)];
+    private readonly List<(ReplicaPublicKeys Public, KeyFileSigner Signer)> _known = [(ReplicaPublicKeys.Of(current.Keys), current)];
 
     /// <summary>The keys in the key file, or their successors once the node has entered the successors' epoch.</summary>
-    public ReplicaSigner Present { get; private set; } = present.Keys;
+    public ReplicaSigner Current { get; private set; } = current.Keys;
 
     /// <summary>
     /// Finds keys by fingerprint; null if unknown. If they replace other keys, <paramref name="last"/> is the final epoch of the replaced
@@ -24,9 +24,9 @@ internal sealed class SignerKeys(KeyFileSigner present, ChainId chain, string si
         var wanted = name.ToArray();
         try
         {
-            var read = present.Find(found => ReplicaPublicKeys.Of(found).Name.Span.SequenceEqual(wanted), chain, signatures, last);
+            var read = current.Find(found => ReplicaPublicKeys.Of(found).Name.Span.SequenceEqual(wanted), chain, signatures, last);
             if (read is not null && last is not null)
-                Present = known ?? read.Keys;
+                Current = known ?? read.Keys;
             if (known is not null || read is null)
             {
                 read?.Dispose();
@@ -47,11 +47,11 @@ internal sealed class SignerKeys(KeyFileSigner present, ChainId chain, string si
     /// <summary>Whether the keys would survive a restart. Their file may have been removed since they were loaded.</summary>
     public bool AreStored(ReplicaSigner keys)
     {
-        if (keys == Present)
+        if (keys == Current)
             return true;
         try
         {
-            using var read = present.Find(
+            using var read = current.Find(
                 found => ReplicaPublicKeys.Of(found) == ReplicaPublicKeys.Of(keys), chain, signatures, last: null);
             return read is not null;
         }

@@ -10,13 +10,13 @@ namespace HotStuff.Signer;
 /// </remarks>
 internal sealed class SignerLink : IDisposable
 {
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromMilliseconds(500);
 
     // Far above the number of threads that a node signs on while the signer is responsive.
-    private const int MostWaiting = 64;
+    private const int MaxWaiting = 64;
 
     private readonly SignerAccess _access;
     private readonly SignerGreeting _expected;
@@ -60,7 +60,8 @@ internal sealed class SignerLink : IDisposable
         {
             lock (_lock)
             {
-                return _problem ?? (_calls.Values.Any(call => call.Age > Patience) ? $"the signer at {Address} does not answer" : null);
+                return _problem
+                    ?? (_calls.Values.Any(call => call.Age > ResponseTimeout) ? $"the signer at {Address} does not answer" : null);
             }
         }
     }
@@ -76,14 +77,14 @@ internal sealed class SignerLink : IDisposable
         lock (_lock)
         {
             session = _session;
-            if ((session is null && !(_waits && isUrgent)) || (_calls.Count >= MostWaiting && !isUrgent))
+            if ((session is null && !(_waits && isUrgent)) || (_calls.Count >= MaxWaiting && !isUrgent))
                 return null;
             id = ++_lastId;
             _calls.Add(id, call);
             if (session is not null && !_isRead)
             {
                 _isRead = true;
-                call.GiveTurn();
+                call.MakeReader();
             }
         }
 
@@ -152,7 +153,7 @@ internal sealed class SignerLink : IDisposable
         }
 
         lock (_lock)
-            GiveTurnToNext();
+            PickNextReader();
     }
 
     private static (uint Id, SignerAnswer Answer)? TryRead(SignerSession session)
@@ -167,11 +168,11 @@ internal sealed class SignerLink : IDisposable
         }
     }
 
-    private void GiveTurnToNext()
+    private void PickNextReader()
     {
         _isRead = _calls.Count > 0;
         if (_isRead)
-            _calls.First().Value.GiveTurn();
+            _calls.First().Value.MakeReader();
     }
 
     /// <summary>Drops the session and wakes the thread that reconnects.</summary>
@@ -235,7 +236,7 @@ internal sealed class SignerLink : IDisposable
 
     private void Reconnect()
     {
-        for (var pause = ShortestPause; !_ending.IsCancellationRequested; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        for (var pause = MinPause; !_ending.IsCancellationRequested; pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
         {
             try
             {
@@ -249,7 +250,7 @@ internal sealed class SignerLink : IDisposable
                 session.Stream.Dispose();
                 Report($"the signer at {Address} now signs for {session.Greeting.Replica} on chain {session.Greeting.Chain}");
             }
-            catch (SignerAwayException away)
+            catch (SignerUnavailableException away)
             {
                 Report(away.Message);
             }
@@ -271,7 +272,7 @@ internal sealed class SignerLink : IDisposable
             foreach (var (id, call) in _calls)
                 session.Writer.Add(call.Kind, id, call.Content);
             session.Writer.Flush();
-            GiveTurnToNext();
+            PickNextReader();
         }
 
         Report(session.Greeting.Keys == Keys

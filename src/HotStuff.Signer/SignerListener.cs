@@ -74,7 +74,7 @@ internal sealed class SignerListener : IDisposable
             return connection;
         SignerAddress.Remote.Prepare(connection.Socket);
         using var bound = new CancellationTokenSource(Bound);
-        return await SignerHandshake.AcceptAsync(connection, _certificate.Present, _token, bound.Token).ConfigureAwait(false);
+        return await SignerHandshake.AcceptAsync(connection, _certificate.Current, _token, bound.Token).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>

@@ -15,7 +15,7 @@ internal sealed class SignerServer : IDisposable
     private readonly SignerListener _listener;
     private readonly KeyLock _keyLock;
     private readonly SignerKeys _keys;
-    private readonly SigningDesk _desk;
+    private readonly SigningQueue _queue;
     private readonly CountedLog _log;
     private readonly ChainId _chain;
     private readonly string? _tokenFile;
@@ -40,8 +40,8 @@ internal sealed class SignerServer : IDisposable
         try
         {
             _keyLock = KeyLock.Acquire(keyFile);
-            _desk = new SigningDesk(_chain, SigningRecordFile.Open(options.RecordDirectory, new RecordOwner(_chain, Replica)), _log);
-            _listener = SignerListener.Start(options.Address, new OwnCertificate(_chain, () => _keys.Present, TimeProvider.System), token);
+            _queue = new SigningQueue(_chain, SigningRecordFile.Open(options.RecordDirectory, new RecordOwner(_chain, Replica)), _log);
+            _listener = SignerListener.Start(options.Address, new OwnCertificate(_chain, () => _keys.Current, TimeProvider.System), token);
         }
         catch
         {
@@ -53,12 +53,12 @@ internal sealed class SignerServer : IDisposable
         _thread.Start();
     }
 
-    public ReplicaId Replica => _keys.Present.Replica;
+    public ReplicaId Replica => _keys.Current.Replica;
 
     /// <summary>
     /// Faults when the signing record cannot be written. Statements that need the record are no longer signed after that.
     /// </summary>
-    public Task WhenFailed => _desk.WhenFailed;
+    public Task WhenFailed => _queue.WhenFailed;
 
     /// <summary>Starts the server; nodes can connect once this method returns. Several threads call <paramref name="log"/>.</summary>
     /// <exception cref="ConfigurationProblemException">
@@ -82,7 +82,7 @@ internal sealed class SignerServer : IDisposable
     // After a failed start, some of these files are not open.
     private void CloseFiles()
     {
-        _desk?.Dispose();
+        _queue?.Dispose();
         _keys.Dispose();
         _keyLock?.Dispose();
     }
@@ -107,7 +107,7 @@ internal sealed class SignerServer : IDisposable
             if (secured is null)
                 _log.Note($"turned a caller away that does not have the token in {_tokenFile}");
             else
-                await ServeOnThreadAsync(new SignerConnection(secured, _keys, _desk)).ConfigureAwait(false);
+                await ServeOnThreadAsync(new SignerConnection(secured, _keys, _queue)).ConfigureAwait(false);
         }
         catch (Exception e) when (
             e is IOException or SocketException or ObjectDisposedException or AuthenticationException or OperationCanceledException)
@@ -131,13 +131,13 @@ internal sealed class SignerServer : IDisposable
         if (isSecond)
         {
             _log.Note("rejected a second node: one is already connected");
-            node.TurnAway();
+            node.Reject();
             return;
         }
 
         try
         {
-            node.Serve(new SignerGreeting(_chain, Replica, ReplicaPublicKeys.Of(_keys.Present)));
+            node.Serve(new SignerGreeting(_chain, Replica, ReplicaPublicKeys.Of(_keys.Current)));
         }
         finally
         {

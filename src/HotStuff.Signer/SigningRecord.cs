@@ -75,12 +75,12 @@ internal sealed record SigningRecord
             return null;
         if (vote.Epoch < Epoch)
             return SigningRefusal.EpochIsOver;
-        var present = In(vote.Epoch);
-        if (vote.Step <= present.LastStep)
+        var current = In(vote.Epoch);
+        if (vote.Step <= current.LastStep)
             return SigningRefusal.AlreadyVoted;
-        if (vote.View <= present.HighestComplaint)
+        if (vote.View <= current.HighestComplaint)
             return SigningRefusal.AlreadyComplained;
-        next = present with { LastVote = vote };
+        next = current with { LastVote = vote };
         return null;
     }
 
@@ -90,9 +90,9 @@ internal sealed record SigningRecord
         // Votes of earlier epochs are rejected anyway, so the complaint's promise holds.
         if (complaint.Epoch < Epoch)
             return null;
-        var present = In(complaint.Epoch);
-        if (complaint.View > present.HighestComplaint)
-            next = present with { HighestComplaint = complaint.View };
+        var current = In(complaint.Epoch);
+        if (complaint.View > current.HighestComplaint)
+            next = current with { HighestComplaint = complaint.View };
         return null;
     }
 
@@ -102,14 +102,14 @@ internal sealed record SigningRecord
             return null;
         if (proposal.Epoch < Epoch)
             return SigningRefusal.EpochIsOver;
-        var present = In(proposal.Epoch);
-        if (proposal.View <= present.LastProposal?.View)
+        var current = In(proposal.Epoch);
+        if (proposal.View <= current.LastProposal?.View)
             return SigningRefusal.AlreadyProposed;
-        if (proposal.View <= present.LastVote?.View)
+        if (proposal.View <= current.LastVote?.View)
             return SigningRefusal.AlreadyVoted;
-        if (proposal.View <= present.HighestComplaint)
+        if (proposal.View <= current.HighestComplaint)
             return SigningRefusal.AlreadyComplained;
-        next = present with { LastProposal = proposal };
+        next = current with { LastProposal = proposal };
         return null;
     }
 

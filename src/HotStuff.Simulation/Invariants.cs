@@ -171,11 +171,11 @@ public sealed class Invariants
             throw new InvariantBrokenException("OneEpochAtATime", $"{replica.Id} keeps {timeout} in {replica.Replica.Epoch}");
         var @lock = replica.Replica.Record.Lock.View;
         // A crash may lose only an unpersisted lock.
-        var least = started ? replica.Disk.Record?.Lock.View ?? View.Genesis : witness.Lock;
-        if (@lock < least || @lock < witness.WrittenLock)
+        var min = started ? replica.Disk.Record?.Lock.View ?? View.Genesis : witness.Lock;
+        if (@lock < min || @lock < witness.WrittenLock)
             throw new InvariantBrokenException(
                 "LockMonotone",
-                $"the lock of {replica.Id} fell from {(least > witness.WrittenLock ? least : witness.WrittenLock)} to {@lock}");
+                $"the lock of {replica.Id} fell from {(min > witness.WrittenLock ? min : witness.WrittenLock)} to {@lock}");
         witness.Lock = @lock;
     }
 
@@ -390,7 +390,7 @@ public sealed class Invariants
         // In the one-round protocol, each consecutive Byzantine leader may add one clock tolerance (BlockClock.IsFromTheFuture).
         var committee = _cluster.Keys.Committee;
         var tolerances = committee.Resilience == Resilience.OneFifth ? committee.MaxFaulty + 1 : 1;
-        var latest = SimulatedReplica.FirstDay + _cluster.Now + SimulatedReplica.MostAhead + (tolerances * _cluster.Options.ClockTolerance);
+        var latest = SimulatedReplica.FirstDay + _cluster.Now + SimulatedReplica.MaxAhead + (tolerances * _cluster.Options.ClockTolerance);
         if (block.Time < _time || block.Time > latest || (block.Time is null) == _cluster.Options.Limits.TimedBlocks)
         {
             throw new InvariantBrokenException(

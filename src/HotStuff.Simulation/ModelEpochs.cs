@@ -37,8 +37,8 @@ public sealed class ModelEpochs(Committee committee) : IEpochChanges
         writer.Byte((byte)members.Length);
         foreach (var member in members)
             writer.Int32(member.Index);
-        if (blockCommands is { } most)
-            writer.Int32(most);
+        if (blockCommands is { } max)
+            writer.Int32(max);
         return EpochChange.Create(
             next.Epoch, (byte[])[.. buffer, .. Approve(committee, buffer), .. Approve(next, buffer)], salvage: salvage);
     }

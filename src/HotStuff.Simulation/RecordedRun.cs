@@ -47,7 +47,7 @@ internal sealed record RecordedRun(int Replicas, long Steps, long Unknown, strin
             {
                 var refusals = new List<(View View, string Reason)>();
                 // The rejection in the earliest view blocks the other replicas.
-                if (!replicas.Aggregate(false, (moved, replica) => GoOn(replica, refusals) || moved))
+                if (!replicas.Aggregate(false, (moved, replica) => ReplaySteps(replica, refusals) || moved))
                     return new RecordedRun(replicas.Count, _steps, _unknown, refusals.MinBy(refusal => refusal.View).Reason);
             }
 
@@ -55,7 +55,7 @@ internal sealed record RecordedRun(int Replicas, long Steps, long Unknown, strin
         }
 
         /// <summary>Replays steps until one is rejected. Returns whether it made progress.</summary>
-        private bool GoOn(RecordedSteps replica, List<(View View, string Reason)> refusals)
+        private bool ReplaySteps(RecordedSteps replica, List<(View View, string Reason)> refusals)
         {
             var moved = false;
             for (; replica.Step is { } step; replica.Next())
@@ -100,11 +100,11 @@ internal sealed record RecordedRun(int Replicas, long Steps, long Unknown, strin
             if (!ModelEpoch.Has(started.Protocol))
                 throw new InvalidDataException($"the proofs do not cover {started.Protocol}");
             var missing = started.Members.Where(member => !replicas.Exists(replica => replica.Replica == member)).ToHashSet();
-            var most = (started.Members.Length - 1) / 3;
-            if (missing.Count > most)
+            var max = (started.Members.Length - 1) / 3;
+            if (missing.Count > max)
             {
                 throw new InvalidDataException(
-                    $"no steps of {string.Join(", ", missing)}; of {started.Members.Length} replicas {most} may be missing");
+                    $"no steps of {string.Join(", ", missing)}; of {started.Members.Length} replicas {max} may be missing");
             }
 
             model = new ModelEpoch(started.Protocol, started.Members, missing);

@@ -28,7 +28,7 @@ public readonly record struct Envelope(ReplicaId From, ReplicaId To, object Mess
 public sealed class SimulatedCluster
 {
     // Far above any healthy cluster's load.
-    private const int MostUnderWay = 100_000;
+    private const int MaxInFlight = 100_000;
 
     private readonly PriorityQueue<Action, Moment> _agenda = new();
     private readonly List<SimulatedReplica> _replicas;
@@ -221,10 +221,10 @@ public sealed class SimulatedCluster
 
     private void Put(Envelope envelope, SimulatedReplica receiver, Posted posted)
     {
-        if (_agenda.Count > MostUnderWay)
+        if (_agenda.Count > MaxInFlight)
             throw new InvariantBrokenException(
                 "BoundedState",
-                $"{MostUnderWay} messages are in flight: replicas keep responding to each other, most recently with {envelope.Message}");
+                $"{MaxInFlight} messages are in flight: replicas keep responding to each other, most recently with {envelope.Message}");
         var sent = Now;
         Schedule(Latency(envelope), () =>
         {

@@ -45,7 +45,7 @@ internal sealed class SimulatedEpochs(
         var verifiers = keys.Verifiers ?? throw new InvalidOperationException("real keys are for one epoch");
         _all.Add(new SimulatedEpoch(committee, rules(protocol), leaders(committee), verifiers(committee, end.Opening))
         {
-            Limits = ModelEpochs.BlockCommandsOf(change) is { } most ? ending.Limits with { MaxBlockCommands = most } : ending.Limits,
+            Limits = ModelEpochs.BlockCommandsOf(change) is { } max ? ending.Limits with { MaxBlockCommands = max } : ending.Limits,
         });
         return Latest;
     }

@@ -21,8 +21,8 @@ public sealed partial class SimulatedReplica
             case Effect.Broadcast broadcast:
                 Broadcast(broadcast);
                 break;
-            case Effect.Spread spread:
-                _cluster.Send(Node, spread.To, new Posted(spread.Message));
+            case Effect.Disseminate dissemination:
+                _cluster.Send(Node, dissemination.To, new Posted(dissemination.Message));
                 break;
             case Effect.Verify { Proposal: var assembled }:
                 Schedule(TimeSpan.Zero, () => Verify(assembled));
@@ -93,7 +93,7 @@ public sealed partial class SimulatedReplica
     private void Verify(AssembledProposal assembled)
     {
         if (assembled.TryDecode(Epoch.Committee.Chain, Epoch.Limits) is { } block)
-            Receive(new Posted(new Proposal(block, assembled.Short.EntryCertificate, assembled.Short.Signature)), assembled.From);
+            Receive(new Posted(new Proposal(block, assembled.Compact.EntryCertificate, assembled.Compact.Signature)), assembled.From);
         else
             Count(Refusal.BadPayload);
     }

@@ -14,7 +14,7 @@ public sealed partial class SimulatedReplica
     public const int RightClock = 1000;
 
     /// <summary>A clock's maximum lead over virtual time.</summary>
-    internal static readonly TimeSpan MostAhead = TimeSpan.FromSeconds(7);
+    internal static readonly TimeSpan MaxAhead = TimeSpan.FromSeconds(7);
 
     internal static readonly DateTimeOffset FirstDay = DateTimeOffset.UnixEpoch.AddDays(2);
 
@@ -63,7 +63,7 @@ public sealed partial class SimulatedReplica
     internal TimeSpan Lasting(TimeSpan duration) => new(duration.Ticks * RightClock / Clock);
 
     /// <summary>
-    /// Its wall clock, which leads by up to <see cref="MostAhead"/> and jumps forward or back every twenty seconds. Skew beyond
+    /// Its wall clock, which leads by up to <see cref="MaxAhead"/> and jumps forward or back every twenty seconds. Skew beyond
     /// <see cref="ReplicaOptions.ClockTolerance"/> counts as faulty.
     /// </summary>
     public DateTimeOffset TimeOfDay
@@ -71,7 +71,7 @@ public sealed partial class SimulatedReplica
         get
         {
             var settings = (int)_cluster.Now.TotalSeconds / 20;
-            var ahead = ((3 * Node) + (5 * settings)) % (MostAhead.TotalSeconds + 1);
+            var ahead = ((3 * Node) + (5 * settings)) % (MaxAhead.TotalSeconds + 1);
             return FirstDay + _cluster.Now + TimeSpan.FromSeconds(ahead) + ClockSet;
         }
     }
@@ -250,10 +250,11 @@ public sealed partial class SimulatedReplica
     {
         if (_driver is null)
             return;
-        if (posted.Message is SpreadMessage spread)
+        if (posted.Message is DisseminationMessage dissemination)
         {
-            if (spread is not LaneBatch batch || Epoch.Verifier.Verify(new Unverified<CommandSegment>(batch.Segment)).Value is not null)
-                Advance(new ReplicaEvent.SpreadReceived(sender, spread));
+            if (dissemination is not LaneBatch batch
+                || Epoch.Verifier.Verify(new Unverified<CommandSegment>(batch.Segment)).Value is not null)
+                Advance(new ReplicaEvent.DisseminationReceived(sender, dissemination));
             return;
         }
 

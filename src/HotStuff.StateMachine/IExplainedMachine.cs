@@ -16,7 +16,7 @@ internal interface IExplainedMachine
 /// <summary>Formats commands, results and entries as one line of text, for any state machine.</summary>
 internal static class Explanations
 {
-    private const int MostLetters = 400;
+    private const int MaxLength = 400;
 
     public static string OfCommand(IStateMachine machine, ReadOnlySpan<byte> command) =>
         machine is IExplainedMachine explained ? Line(explained.Describe(command)) : Of(command);
@@ -27,10 +27,10 @@ internal static class Explanations
     /// <summary>Shows printable ASCII unchanged, and other bytes as \xNN.</summary>
     public static string Of(ReadOnlySpan<byte> bytes) => bytes.IsEmpty
         ? "nothing"
-        : Line(string.Concat(bytes[..Math.Min(bytes.Length, MostLetters + 1)].ToArray()
+        : Line(string.Concat(bytes[..Math.Min(bytes.Length, MaxLength + 1)].ToArray()
             .Select(one => one is >= (byte)' ' and <= (byte)'~' ? $"{(char)one}" : $"\\x{one:x2}")));
 
     private static string Line(string text) =>
-        string.Concat(text.EnumerateRunes().Take(MostLetters).Select(letter => Rune.IsControl(letter) ? new Rune(' ') : letter))
-        + (text.Length > MostLetters ? "..." : "");
+        string.Concat(text.EnumerateRunes().Take(MaxLength).Select(letter => Rune.IsControl(letter) ? new Rune(' ') : letter))
+        + (text.Length > MaxLength ? "..." : "");
 }

@@ -17,13 +17,13 @@ public interface IStateSnapshot : IDisposable
 /// <summary>The concatenation of several snapshots.</summary>
 internal sealed class JoinedSnapshot(params IStateSnapshot[] parts) : IStateSnapshot
 {
-    private int _present;
+    private int _current;
 
     public bool WriteNext(IBufferWriter<byte> destination, int bytes)
     {
-        if (_present < parts.Length && !parts[_present].WriteNext(destination, bytes))
-            _present++;
-        return _present < parts.Length;
+        if (_current < parts.Length && !parts[_current].WriteNext(destination, bytes))
+            _current++;
+        return _current < parts.Length;
     }
 
     public void Dispose() => Array.ForEach(parts, part => part.Dispose());

@@ -7,12 +7,12 @@ namespace HotStuff.StateStore;
 internal sealed class CheckpointPace(TimeProvider time, Action<TimeSpan> rest)
 {
     // The thread sleeps three times as long as it has worked.
-    private const int Rest = 3;
+    private const int SleepFactor = 3;
 
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(2);
 
     // Caps the pause: a longer step was blocked on something else.
-    private static readonly TimeSpan LongestSlice = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxSlice = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(1);
 
     private long _lastCommand;
@@ -28,7 +28,7 @@ internal sealed class CheckpointPace(TimeProvider time, Action<TimeSpan> rest)
         if (worked < Slice)
             return;
         if (Volatile.Read(ref _lastCommand) is not 0 and var last && time.GetElapsedTime(last) < Idle)
-            rest(Rest * (worked < LongestSlice ? worked : LongestSlice));
+            rest(SleepFactor * (worked < MaxSlice ? worked : MaxSlice));
         _began = time.GetTimestamp();
     }
 }

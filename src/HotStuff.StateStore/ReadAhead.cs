@@ -10,7 +10,7 @@ internal sealed class ReadAhead(IStoredMachine machine, IReplicaStore store) : I
     private const int CommandsPerThread = 64;
 
     // Blocks queued per thread. Further blocks are skipped, because the executor is then ahead of these threads.
-    private const int MostBlocks = 4;
+    private const int MaxBlocks = 4;
 
     // The number of prefetched blocks whose heights are remembered.
     private const int Remembered = 4096;
@@ -32,7 +32,7 @@ internal sealed class ReadAhead(IStoredMachine machine, IReplicaStore store) : I
     /// <summary>Prefetches for a block that is being voted on. Its commands are divided among the threads.</summary>
     public void Add(Block block)
     {
-        if (_database is null || Array.Exists(_workers, worker => worker.Count >= MostBlocks))
+        if (_database is null || Array.Exists(_workers, worker => worker.Count >= MaxBlocks))
             return;
         _read[block.Height.Number % Remembered] = block.Height.Number;
         var threads = Math.Min(Threads, (block.CommandCount + CommandsPerThread - 1) / CommandsPerThread);
@@ -44,11 +44,11 @@ internal sealed class ReadAhead(IStoredMachine machine, IReplicaStore store) : I
     public void Follow(Height executed)
     {
         // Skips the next block, whose keys the executor is about to read itself.
-        var last = Math.Min(store.CommittedHeight.Number, executed.Number + (Threads * MostBlocks));
+        var last = Math.Min(store.CommittedHeight.Number, executed.Number + (Threads * MaxBlocks));
         for (var number = executed.Number + 2; number <= last && _database is not null; number++)
         {
             var (height, worker) = (new Height(number), _workers[number % Threads]);
-            if (_read[number % Remembered] == number || worker.Count >= MostBlocks)
+            if (_read[number % Remembered] == number || worker.Count >= MaxBlocks)
                 continue;
             _read[number % Remembered] = number;
             worker.Run(() =>

@@ -17,17 +17,17 @@ internal enum StatePoint
 internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKeys, Action<Exception> failed) : IDisposable
 {
     // Maximum overlays queued for the writer. This bounds the memory use and the number of blocks that startup re-executes.
-    private const int MostOverlays = 3;
+    private const int MaxOverlays = 3;
 
     // Write after at least 4,000 reads, at most once per second, to keep restarts short: with a cold cache, that many reads take up to a
     // second.
-    private const int MostReads = 4_000;
+    private const int MaxReads = 4_000;
     private static readonly TimeSpan ReadingTime = TimeSpan.FromSeconds(1);
 
     // Each write batch includes the whole client table, which can take many megabytes. This many bytes of it cost as much as one read.
     private const int ProgressBytesOfRead = 4096;
 
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(50);
 
     private readonly Worker _thread = new(setup.HasThreads ? "state writer" : null, failed);
     private readonly ArrayBufferWriter<byte> _progress = new();
@@ -45,7 +45,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         entries.DropWritten();
         // Loading a block from the store takes about as long as 20 commands, plus the same again for each 5 KB.
         _work += 20 + block.CommandCount + (block.Size / 256);
-        var hasRead = entries.Reads >= MostReads + (_progressBytes / ProgressBytesOfRead) && _thread.Count == 0
+        var hasRead = entries.Reads >= MaxReads + (_progressBytes / ProgressBytesOfRead) && _thread.Count == 0
             && TimeProvider.System.GetElapsedTime(_written) >= ReadingTime;
         if ((entries.ChangedBytes >= setup.BatchBytes || _work >= setup.BatchCommands || hasRead) && setup.State.CanResume)
             _ = Write(entries);
@@ -55,7 +55,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
     /// <summary>Hands the changes to the writer. The task completes when they are written and <paramref name="link"/> has run.</summary>
     public Task Write(OverlayEntries entries, Action<IEntryDatabase>? link = null)
     {
-        _thread.WaitFor(MostOverlays - 1);
+        _thread.WaitFor(MaxOverlays - 1);
         entries.DropWritten();
         var progress = setup.State.BeginProgress();
         var (overlay, height, isPaged) = (entries.Freeze(), setup.State.Height, setup.State.Limits.PagedCheckpoints);
@@ -104,7 +104,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
             continue;
         _progressBytes = _progress.WrittenCount;
         while (database.Backlog >= 1 && !_isEnding)
-            Thread.Sleep(LongestPause);
+            Thread.Sleep(MaxPause);
         // Commits are not fsynced. After a power loss the stored blocks could end below the state's height, which would make the state
         // useless.
         setup.Store.Flush();
@@ -118,13 +118,13 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
     /// </summary>
     private void Pace(IEntryDatabase database)
     {
-        if (!setup.HasThreads || TimeProvider.System.GetElapsedTime(_paused) < LongestPause / 5)
+        if (!setup.HasThreads || TimeProvider.System.GetElapsedTime(_paused) < MaxPause / 5)
             return;
         if (_backlog > 0 || _thread.Count > 0)
             _backlog = database.Backlog;
-        var behind = Math.Min(1, Math.Max(_backlog, (_thread.Count - 1.0) / MostOverlays));
+        var behind = Math.Min(1, Math.Max(_backlog, (_thread.Count - 1.0) / MaxOverlays));
         if (behind > 0)
-            Thread.Sleep(LongestPause * behind * behind);
+            Thread.Sleep(MaxPause * behind * behind);
         _paused = TimeProvider.System.GetTimestamp();
     }
 }

@@ -15,7 +15,7 @@ internal sealed class StoredState : IDisposable
     private const string Next = "next";
 
     // A digest takes a scan of all entries, during which commands wait.
-    private const long MostDigestBytes = 32 * 1024 * 1024;
+    private const long MaxDigestBytes = 32 * 1024 * 1024;
 
     private readonly Setup _setup;
     private readonly EntryStore _entries;
@@ -72,7 +72,7 @@ internal sealed class StoredState : IDisposable
     public Action? Failed { get; set; }
 
     /// <summary>Whether computing a digest of the state would block commands only briefly. Always true for a state in memory.</summary>
-    public bool HasDigest => !_setup.IsOnDisk || _overlay?.Bytes <= MostDigestBytes;
+    public bool HasDigest => !_setup.IsOnDisk || _overlay?.Bytes <= MaxDigestBytes;
 
     /// <summary>Whether snapshots come from <see cref="BeginSnapshot"/>.</summary>
     public bool TakesSnapshots => _overlay is not null || IsPaged;
@@ -351,7 +351,7 @@ internal sealed class StoredState : IDisposable
     {
         if (_setup.Store.Snapshots.All.LastOrDefault(snapshot => snapshot.Height < height)?.Manifest is not { } earlier)
             return null;
-        var changed = _changedKeys.Between(earlier.Height, height, most: earlier.Size / Page.IndexBytes);
+        var changed = _changedKeys.Between(earlier.Height, height, max: earlier.Size / Page.IndexBytes);
         _changedKeys.Forget(earlier.Height);
         return changed is not null && Checkpoints.IsPaged(earlier) ? (Checkpoints.PagesOf(earlier), changed) : null;
     }

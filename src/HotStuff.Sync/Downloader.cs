@@ -8,7 +8,7 @@ namespace HotStuff.Sync;
 /// </remarks>
 internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<SyncEffect> emit)
 {
-    private const int MaxLossesOfPatient = 5;
+    private const int MaxLossesWhileWaiting = 5;
     private const int MaxLostRequests = 256;
 
     // An invalid response may be quick, but it wastes the link and CPU time.
@@ -38,13 +38,13 @@ internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<Sy
         {
             Release(request);
             request.Download = null;
-            if (Current is { IsPatient: true })
+            if (Current is { WaitsForSlowPeers: true })
                 request.Part = null;
         }
 
         Current?.Dispose();
         Current = next;
-        _failures = new PeerFailures(next is { IsPatient: true } ? MaxLossesOfPatient : 1);
+        _failures = new PeerFailures(next is { WaitsForSlowPeers: true } ? MaxLossesWhileWaiting : 1);
     }
 
     /// <summary>Charges the time since the last call to the peers that the download waited for, and handles timeouts.</summary>
@@ -78,7 +78,7 @@ internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<Sy
         Fill(download, failedBy: Now - peers.Timeout);
         if (!_inFlight.Exists(request => request.IsTimely))
             Fill(download, failedBy: Now);
-        return _inFlight.Exists(request => request.IsTimely || download.IsPatient);
+        return _inFlight.Exists(request => request.IsTimely || download.WaitsForSlowPeers);
     }
 
     /// <summary>Sends a request to all peers, and ignores the responses.</summary>

@@ -51,9 +51,9 @@ internal sealed class PeerShares(ReplicaId self, TimeSpan minTimeout)
     {
         if (candidates.Count == 0)
             return [];
-        var least = candidates.Min(peer => Of(peer).Debt);
+        var min = candidates.Min(peer => Of(peer).Debt);
         foreach (var share in _shares.Values)
-            share.Debt = Max(share.Debt - least, TimeSpan.Zero);
+            share.Debt = Max(share.Debt - min, TimeSpan.Zero);
         return candidates.OrderBy(peer => Of(peer).Debt + (Of(peer).ResponseTime * inFlight(peer) / window)).ThenBy(inFlight);
     }
 

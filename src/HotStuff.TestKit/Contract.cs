@@ -27,11 +27,11 @@ public static class Contract
     {
         ArgumentNullException.ThrowIfNull(machine);
         var path = Path.Combine(Path.GetDirectoryName(source) ?? "", file ?? $"{machine.GetType().Name}.contract.txt");
-        var present = Of(machine);
+        var current = Of(machine);
         string[] kept = File.Exists(path) ? [.. File.ReadLines(path).Select(line => line.Trim()).Where(line => line.Length > 0)] : [];
         var versions = kept.Select(VersionOf).ToHashSet(StringComparer.Ordinal);
-        var gone = kept.Except(present).ToList();
-        var added = present.Except(kept).Where(line => versions.Contains(VersionOf(line))).ToList();
+        var gone = kept.Except(current).ToList();
+        var added = current.Except(kept).Where(line => versions.Contains(VersionOf(line))).ToList();
         if (gone.Count + added.Count > 0)
         {
             throw new TestKitException(string.Join(
@@ -45,11 +45,11 @@ public static class Contract
                 ]));
         }
 
-        if (present.All(kept.Contains))
+        if (current.All(kept.Contains))
             return;
         if (Environment.GetEnvironmentVariable("CI") is { Length: > 0 })
             throw new TestKitException($"{path} lacks a version: run this test outside of CI, and commit the file");
-        File.WriteAllText(path, string.Concat(present.Select(line => line + "\n")));
+        File.WriteAllText(path, string.Concat(current.Select(line => line + "\n")));
     }
 
     /// <summary>The lines of the contract. Each starts with its version.</summary>

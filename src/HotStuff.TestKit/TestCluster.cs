@@ -71,7 +71,7 @@ public sealed class TestCluster : IAsyncDisposable
     {
         options ??= new TestClusterOptions();
         ArgumentOutOfRangeException.ThrowIfLessThan(options.Replicas, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Replicas, TestPorts.MostReplicas);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Replicas, TestPorts.MaxReplicas);
         var cluster = new TestCluster(options, typeof(TStateMachine));
         try
         {

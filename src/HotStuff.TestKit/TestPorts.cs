@@ -10,10 +10,10 @@ namespace HotStuff.TestKit;
 /// </summary>
 internal sealed class TestPorts(Socket reservation, int first) : IDisposable
 {
-    public const int MostReplicas = 12;
+    public const int MaxReplicas = 12;
 
     private const int PerReplica = 5;
-    private const int Block = (MostReplicas * PerReplica) + 1;
+    private const int Block = (MaxReplicas * PerReplica) + 1;
 
     // Above Linux's ephemeral port range, because an outgoing connection could otherwise take the port of a stopped replica.
     private const int Lowest = 61_000;

@@ -14,7 +14,7 @@ namespace HotStuff.Typed;
 public sealed class TypedClient
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
 
     // Extra wait after the deadline: the response to a command that runs just before its deadline arrives a little later.
     private static readonly TimeSpan LastAnswer = TimeSpan.FromSeconds(2);
@@ -175,7 +175,7 @@ public sealed class TypedClient
 
     private async IAsyncEnumerable<Change> FollowAsync(PageRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var follower = new BlockFollower(_client);
+        var follower = new ChainPoller(_client);
         for (var hasMore = false; ;)
         {
             var answer = await follower.NextAsync(upTo => (request with { UpTo = upTo.Number }).Write(), hasMore, cancellation);
@@ -195,7 +195,7 @@ public sealed class TypedClient
         using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         bound.CancelAfter(Patience + LastAnswer);
         var mayHaveRun = false;
-        for (var pause = FirstPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        for (var pause = FirstPause; ; pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
         {
             HotStuffClientException failure;
             var isPassing = true;

@@ -112,8 +112,8 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
         ArgumentNullException.ThrowIfNull(command);
         RequireCommand();
         var call = Envelope.Call(command, RulesVersion);
-        if (call.Length > MostAnswerBytes)
-            throw new InvalidOperationException($"The timer's command has {call.Length} bytes, and may have {MostAnswerBytes}.");
+        if (call.Length > MaxResponseBytes)
+            throw new InvalidOperationException($"The timer's command has {call.Length} bytes, and may have {MaxResponseBytes}.");
         if (TryRead(call, isQuery: false) is null)
             throw new InvalidOperationException($"Version {RulesVersion} has no method Apply({command.GetType().Name}) that reads it.");
         // The timer is due at least 1 ms from now. Otherwise a timer that reschedules itself would never let the block finish.

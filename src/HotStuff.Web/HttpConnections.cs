@@ -11,12 +11,12 @@ namespace HotStuff.Web;
 internal sealed class HttpConnections(TimeProvider time)
 {
     /// <summary>Maximum concurrent requests, excluding health checks.</summary>
-    public const int Most = 256;
+    public const int MaxRequests = 256;
 
     /// <summary>Maximum connections, excluding closing ones.</summary>
-    public const int MostWithHealth = Most + 64;
+    public const int MaxConnections = MaxRequests + 64;
 
-    private readonly ConnectionLimit<Connection> _open = new(MostWithHealth, one => !one.IsBusy, one => one.Abort())
+    private readonly ConnectionLimit<Connection> _open = new(MaxConnections, one => !one.IsBusy, one => one.Abort())
     {
         Rank = one => one.IdleSince,
     };
@@ -46,10 +46,10 @@ internal sealed class HttpConnections(TimeProvider time)
         var counts = context.GetEndpoint()?.Metadata.GetMetadata<Access>() != Access.Health;
         try
         {
-            if (counts && Interlocked.Increment(ref _busy) > Most)
+            if (counts && Interlocked.Increment(ref _busy) > MaxRequests)
             {
                 context.Response.Headers.RetryAfter = "1";
-                var problem = Problems.Of(StatusCodes.Status503ServiceUnavailable, $"too many concurrent requests (limit {Most})");
+                var problem = Problems.Of(StatusCodes.Status503ServiceUnavailable, $"too many concurrent requests (limit {MaxRequests})");
                 await problem.ExecuteAsync(context);
                 return;
             }

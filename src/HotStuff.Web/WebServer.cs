@@ -147,7 +147,7 @@ public sealed class WebServer : IAsyncDisposable
             // An absolute request target overrides the Host header (RFC 9112, 3.2.2).
             kestrel.AllowHostHeaderOverride = true;
             // Kestrel also counts closing connections.
-            kestrel.Limits.MaxConcurrentConnections = 2 * HttpConnections.MostWithHealth;
+            kestrel.Limits.MaxConcurrentConnections = 2 * HttpConnections.MaxConnections;
             kestrel.Limits.KeepAliveTimeout = KeepAlive;
             kestrel.Limits.MaxConcurrentUpgradedConnections = 0;
             kestrel.Limits.MaxRequestBodySize = node.Genesis.Limits.MaxCommandBytes + RoomForHeaders;
@@ -183,7 +183,7 @@ public sealed class WebServer : IAsyncDisposable
 
     private static SslServerAuthenticationOptions SecuredBy(CertificateFile certificate) => new()
     {
-        ServerCertificateContext = certificate.Present,
+        ServerCertificateContext = certificate.Current,
         ApplicationProtocols = [SslApplicationProtocol.Http11],
     };
 

@@ -104,12 +104,12 @@ public abstract class ConnectTests(bool isSigned)
         await using var cluster = await StartAsync();
         cluster.Replicas.ForEach(replica => replica.Replies = false);
         var client = await cluster.ConnectAsync(options => options with { MaxOutstanding = 1 });
-        var underWay = client.SubmitAsync(new byte[1]).AsTask();
+        var inFlight = client.SubmitAsync(new byte[1]).AsTask();
         var waiting = client.SubmitAsync(new byte[1]).AsTask();
 
         await client.DisposeAsync();
 
-        foreach (var task in new[] { underWay, waiting, client.SubmitAsync(new byte[1]).AsTask() })
+        foreach (var task in new[] { inFlight, waiting, client.SubmitAsync(new byte[1]).AsTask() })
             Assert.Equal(ClientFailure.Closed, (await Assert.ThrowsAsync<HotStuffClientException>(() => task.Soon())).Reason);
     }
 

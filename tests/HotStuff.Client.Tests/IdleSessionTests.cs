@@ -61,7 +61,7 @@ public sealed class IdleSessionTests
         await using var cluster = await StartAsync();
         cluster.Replicas.ForEach(replica => replica.Replies = false);
         await using var client = await ConnectAsync(cluster);
-        var underWay = client.SubmitAsync(Command).AsTask();
+        var inFlight = client.SubmitAsync(Command).AsTask();
         Pass(cluster);
         cluster.Replicas.ForEach(replica => replica.Replies = true);
 
@@ -69,7 +69,7 @@ public sealed class IdleSessionTests
 
         // The first one is sent again.
         _time.Advance(10 * Minute);
-        Assert.Equal(1, (await underWay.Soon()).Sequence);
+        Assert.Equal(1, (await inFlight.Soon()).Sequence);
         Assert.Single(Sessions(cluster));
     }
 

@@ -73,12 +73,12 @@ public sealed class SignedSessionTests
         var first = client.ClientId;
         var submitted = client.SubmitAsync(Command).AsTask();
         var segment = await ReceivedAsync(cluster);
-        var underWay = client.SubmitAsync(Command).AsTask();
+        var inFlight = client.SubmitAsync(Command).AsTask();
 
         cluster.Replicas.ForEach(replica => replica.Height = new Height(20));
         cluster.Replicas.ForEach(replica => replica.Reply(first, Results.Of(segment, CommandStatus.SessionExpired)));
         Assert.Equal(ClientFailure.SessionExpired, (await FailureOf(submitted)).Reason);
-        Assert.Equal(ClientFailure.SessionExpired, (await FailureOf(underWay)).Reason);
+        Assert.Equal(ClientFailure.SessionExpired, (await FailureOf(inFlight)).Reason);
 
         cluster.Replicas.ForEach(replica => replica.Replies = true);
         Assert.Equal(new CommandResult(1, CommandStatus.Executed, default), (await client.SubmitAsync(Command).Soon()) with { Result = default });

@@ -7,11 +7,11 @@ namespace HotStuff.Configuration.Tests;
 public sealed class AdoptedKeyFileTests : IDisposable
 {
     private static readonly TestChain Chain = TestChain.Of(4);
-    private static readonly EpochConfiguration Present = EpochConfiguration.Of(Chain.Genesis);
+    private static readonly EpochConfiguration Current = EpochConfiguration.Of(Chain.Genesis);
 
     private readonly ITestOutputHelper _output;
     private readonly TestDirectory _directory = new();
-    private readonly ReplicaKeys _renewed = ReplicaKeys.Create(Present, new ReplicaId(2));
+    private readonly ReplicaKeys _renewed = ReplicaKeys.Create(Current, new ReplicaId(2));
     private readonly List<(string Line, bool IsProblem)> _log = [];
 
     public AdoptedKeyFileTests(ITestOutputHelper output)
@@ -167,7 +167,7 @@ public sealed class AdoptedKeyFileTests : IDisposable
 
     private static string IdentityOf(ReplicaKeys keys) => Ed25519Keys.PublicKeyOf(keys.IdentitySecret);
 
-    private static string IdentityIn(string file) => IdentityOf(ReplicaKeyFile.Read(file, Present));
+    private static string IdentityIn(string file) => IdentityOf(ReplicaKeyFile.Read(file, Current));
 
     private void AssertLeft(string why)
     {

@@ -3,13 +3,13 @@ namespace HotStuff.Configuration.Tests;
 /// <summary>Which replicas operators write into the draft of a next epoch.</summary>
 public sealed class MemberChangesTests
 {
-    private static readonly EpochConfiguration Present = EpochConfiguration.Of(
+    private static readonly EpochConfiguration Current = EpochConfiguration.Of(
         KeyGenerator.Generate("test", 4, i => new ReplicaAddress($"h{i}", PortPlan.Default.Of(0))).Genesis);
 
     [Fact]
     public void New_replicas_have_unused_numbers_and_ports_of_their_own_on_a_shared_host()
     {
-        var drafted = new MemberChanges { Replaced = "3", Added = 1, Removed = "0", Hosts = "h1,h1" }.Make(Present);
+        var drafted = new MemberChanges { Replaced = "3", Added = 1, Removed = "0", Hosts = "h1,h1" }.Make(Current);
 
         var members = drafted.Keys!.Validators.OrderBy(validator => validator.Replica).ToList();
         Assert.Equal([1, 2, 4, 5], members.Select(validator => validator.Replica.Index));
@@ -38,10 +38,10 @@ public sealed class MemberChangesTests
         var directory = Directory.CreateTempSubdirectory("hotstuff-drafts-").FullName;
         try
         {
-            var drafted = new MemberChanges { Rotated = "2" }.Make(Present);
+            var drafted = new MemberChanges { Rotated = "2" }.Make(Current);
             var file = Path.Combine(directory, "next.json");
 
-            var written = drafted.Save(file, NextEpoch.Draft(Present, drafted.Keys!.Validators));
+            var written = drafted.Save(file, NextEpoch.Draft(Current, drafted.Keys!.Validators));
 
             Assert.Equal($"{directory}/replica-2.key.next: private, for r2 only", written[1]);
             ReplicaKeyFile.Load(Path.Combine(directory, "replica-2.key.next"), NextEpoch.Load(file).Configuration).Dispose();
@@ -62,8 +62,8 @@ public sealed class MemberChangesTests
         {
             var key = Path.Combine(directory.FullName, keyFile);
             File.WriteAllText(key, "");
-            var drafted = new MemberChanges { Added = 1, Rotated = rotated }.Make(Present);
-            var next = NextEpoch.Draft(Present, drafted.Keys!.Validators);
+            var drafted = new MemberChanges { Added = 1, Rotated = rotated }.Make(Current);
+            var next = NextEpoch.Draft(Current, drafted.Keys!.Validators);
             var file = Path.Combine(directory.FullName, "epoch-1.json");
 
             var refused = Assert.Throws<ConfigurationProblemException>(() => drafted.Save(file, next));
@@ -81,7 +81,7 @@ public sealed class MemberChangesTests
     [Fact]
     public void Without_a_change_of_members_no_key_is_made()
     {
-        Assert.Null(new MemberChanges().Make(Present).Keys);
-        Assert.NotNull(new MemberChanges().Make(Present, renewsShares: true).Keys);
+        Assert.Null(new MemberChanges().Make(Current).Keys);
+        Assert.NotNull(new MemberChanges().Make(Current, renewsShares: true).Keys);
     }
 }

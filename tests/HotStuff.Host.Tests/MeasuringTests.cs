@@ -70,7 +70,7 @@ public sealed class MeasuringTests
         var to = Used(uptime: 12, executed: 3000, user: 2, cpu: 3, view: 300, bytes: 4000, flushes: 50);
         var after = Used(uptime: 20, executed: 9000, user: 9, cpu: 19, view: 900, bytes: 90_000, flushes: 900);
 
-        var node = Assert.Single(NodeFigures.Of(new RunStatuses([Status(0)], [from], [to], [after])));
+        var node = Assert.Single(ReplicaStatistics.Of(new RunStatuses([Status(0)], [from], [to], [after])));
 
         Assert.Equal((1, 0.5), (node.CpuUserS, node.CpuSystemS));
         Assert.Equal((100, 25), (node.ViewsPerS, node.FlushesPerS));
@@ -84,7 +84,7 @@ public sealed class MeasuringTests
     {
         var statuses = new RunStatuses([Status(0)], [Status(0)], [], [Status(0), Status(4)]);
 
-        Assert.Equal(2, NodeFigures.Of(statuses).Count);
+        Assert.Equal(2, ReplicaStatistics.Of(statuses).Count);
     }
 
     [Fact]
@@ -92,9 +92,9 @@ public sealed class MeasuringTests
     {
         var (before, after) = (Used(10, 0, 0, 0, 0, 0, 0), Used(20, 1000, 1, 1, 500, 0, 0));
 
-        Assert.Equal(50, NodeFigures.Of(new RunStatuses([before], [null], [null], [after]))[0].ViewsPerS);
+        Assert.Equal(50, ReplicaStatistics.Of(new RunStatuses([before], [null], [null], [after]))[0].ViewsPerS);
         // If a replica was restarted meanwhile, its earlier usage is unknown.
-        Assert.Null(NodeFigures.Of(new RunStatuses([after], [null], [null], [before]))[0].ViewsPerS);
+        Assert.Null(ReplicaStatistics.Of(new RunStatuses([after], [null], [null], [before]))[0].ViewsPerS);
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class MeasuringTests
         var (before, late) = (Used(10, 0, 0, 0, 0, 0, 0), Used(13, 300, 1, 1, 400, 0, 0));
         var (to, after) = (Used(14, 400, 1, 1, 450, 0, 0), Used(15, 500, 1, 1, 500, 0, 0));
 
-        var node = NodeFigures.Of(new RunStatuses([before], [late], [to], [after]) { Measured = TimeSpan.FromSeconds(2) })[0];
+        var node = ReplicaStatistics.Of(new RunStatuses([before], [late], [to], [after]) { Measured = TimeSpan.FromSeconds(2) })[0];
 
         Assert.Equal(100, node.ViewsPerS);
     }
@@ -114,7 +114,7 @@ public sealed class MeasuringTests
         var (before, after) = (Used(10, 0, 0, 0, 0, 0, 0), Used(15, 500, 1, 1, 500, 1000, 0));
         var (from, to) = (Used(11, 20, 1, 1, 4, 90, 0), Used(13, 20, 1, 1, 4, 95, 0));
 
-        var node = NodeFigures.Of(new RunStatuses([before], [from], [to], [after]) { Measured = TimeSpan.FromSeconds(2) })[0];
+        var node = ReplicaStatistics.Of(new RunStatuses([before], [from], [to], [after]) { Measured = TimeSpan.FromSeconds(2) })[0];
 
         Assert.Equal((2, 0), (node.WireBytesPerCommand!.PeersSent, node.ViewsPerS));
     }
@@ -124,7 +124,7 @@ public sealed class MeasuringTests
     {
         var (before, after) = (Used(10, 0, 9, 9, 0, 0, 0), Used(20, 1000, 1, 1, 500, 0, 0));
 
-        var node = NodeFigures.Of(new RunStatuses(new DemoInterruptions(null, null, new ReplicaId(0)).Surviving([before]), [], [], [after]))[0];
+        var node = ReplicaStatistics.Of(new RunStatuses(new DemoInterruptions(null, null, new ReplicaId(0)).Surviving([before]), [], [], [after]))[0];
 
         Assert.Equal((1, null), (node.CpuS, node.CpuUserS));
         Assert.Same(before, new DemoInterruptions(null, null, null).Surviving([before])[0]);
@@ -136,7 +136,7 @@ public sealed class MeasuringTests
         // The second process has a longer uptime at the end than the first had at the start.
         var (from, to) = (Used(10, 9000, 9, 9, 100, 9000, 900), Used(40, 1000, 1, 1, 500, 1000, 100));
 
-        var node = NodeFigures.Of(new RunStatuses([from], [from], [to], [to]) { Measured = TimeSpan.FromSeconds(60) })[0];
+        var node = ReplicaStatistics.Of(new RunStatuses([from], [from], [to], [to]) { Measured = TimeSpan.FromSeconds(60) })[0];
 
         Assert.Equal((1, null, null), (node.CpuS, node.ViewsPerS, node.FlushesPerS));
     }
@@ -146,7 +146,7 @@ public sealed class MeasuringTests
     {
         var (before, after) = (Used(10, 0, 0, 0, 0, 0, 0), Used(20, 1000, 1, 1, 500, 1000, 0));
 
-        var node = NodeFigures.Of(new RunStatuses([before], [before], [after], [after]), sharesProcess: true)[0];
+        var node = ReplicaStatistics.Of(new RunStatuses([before], [before], [after], [after]), sharesProcess: true)[0];
 
         Assert.Equal((null, null), (node.CpuUserS, node.AllocatedBytesPerCommand));
         Assert.Equal(1, node.WireBytesPerCommand!.PeersSent);

@@ -15,7 +15,7 @@ public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(o
         new(
             "the mempool is unbounded",
             Mempool,
-            "if (!queue.HasRoomFor(segment) || (queue == _own && !queue.IsWithinShare(segment)))",
+            "if (!queue.HasCapacityFor(segment) || (queue == _own && !queue.IsWithinShare(segment)))",
             "if (false)",
             ["flood"],
             ["BoundedState"]),

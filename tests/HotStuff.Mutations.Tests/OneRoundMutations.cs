@@ -23,8 +23,8 @@ public sealed class OneRoundMutations(ITestOutputHelper output) : MutationTests(
         new(
             "a block that some statuses name is enough, not the one that most name",
             Certificate,
-            "choices.Where(choice => choice.Count() == most)",
-            "choices.Where(choice => choice.Count() <= most)",
+            "choices.Where(choice => choice.Count() == max)",
+            "choices.Where(choice => choice.Count() <= max)",
             Hunts,
             ["CommitsLinear", "EventualCommit"]),
         new(

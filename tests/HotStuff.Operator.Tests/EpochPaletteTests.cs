@@ -12,7 +12,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
 
     public EpochPaletteTests() => Node.KeyFile = Path.Combine(_directory, "replica-1.key");
 
-    private EpochConfiguration Present => EpochConfiguration.Of(Node.Genesis);
+    private EpochConfiguration Current => EpochConfiguration.Of(Node.Genesis);
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
@@ -75,7 +75,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
                 "1 of 3 required approvals with keys of epoch 0; missing: r0, r2, r3",
             ],
             await LinesAsync("epoch approve epoch-1.json"));
-        Assert.Equal([new ReplicaId(1)], NextEpoch.Load(file).ApprovedBy(Present));
+        Assert.Equal([new ReplicaId(1)], NextEpoch.Load(file).ApprovedBy(Current));
 
         Node.NewKeyFile = "replica-1.key.next";
         Assert.Equal(
@@ -121,7 +121,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     {
         var next = Draft("hotstuff2");
         Save(next);
-        Node.ProposalProblem = next.Problem(Present);
+        Node.ProposalProblem = next.Problem(Current);
         Assert.Equal(
             "0 of 3 required approvals with keys of epoch 0; missing: r0, r1, r2, r3", await ProblemAsync("epoch submit epoch-1.json"));
 
@@ -145,7 +145,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     public async Task No_epoch_is_proposed_while_a_replica_runs_a_binary_without_epochs()
     {
         Save(Approve(Draft("hotstuff2"), 0, 1, 2));
-        Node.Others = new ChainStatus(Present, [Node.Status]) { WithoutEpochs = [new(2), new(3)] };
+        Node.Others = new ChainStatus(Current, [Node.Status]) { WithoutEpochs = [new(2), new(3)] };
 
         Assert.Equal("the binary of r2, r3 does not support epochs: upgrade it first", await ProblemAsync("epoch submit epoch-1.json"));
         Assert.Empty(Node.Done);
@@ -154,9 +154,9 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     [Fact]
     public async Task No_epoch_with_paged_checkpoints_is_proposed_while_a_replica_runs_a_binary_without_them()
     {
-        Save(Approve(NextEpoch.Draft(Present, limits: Present.Limits with { PagedCheckpoints = true }), 0, 1, 2));
+        Save(Approve(NextEpoch.Draft(Current, limits: Current.Limits with { PagedCheckpoints = true }), 0, 1, 2));
         var upgraded = Node.Status with { Version = "0.2.0" };
-        Node.Others = new ChainStatus(Present, [upgraded, upgraded, upgraded, upgraded with { Version = "0.1.0-alpha.0" }]);
+        Node.Others = new ChainStatus(Current, [upgraded, upgraded, upgraded, upgraded with { Version = "0.1.0-alpha.0" }]);
 
         Assert.Equal("the binary of r3 does not support incremental snapshots: upgrade it first", await ProblemAsync("epoch submit epoch-1.json"));
         Assert.Empty(Node.Done);
@@ -167,7 +167,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     {
         var next = Replace(new ReplicaId(3));
         Save(next);
-        Node.ProposalProblem = next.Problem(Present);
+        Node.ProposalProblem = next.Problem(Current);
         await ProblemAsync("epoch submit epoch-1.json");
         Assert.Equal(["propose 1"], Node.Done);
 
@@ -184,7 +184,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
         var next = Approve(Replace(new ReplicaId(3)), 0, 1, 2);
         Save(next);
         var joining = next.Configuration.Find(new ReplicaId(4))!;
-        Node.Others = new ChainStatus(Present, [Node.Status with { Executed = new Height(5000) }, null, null, null])
+        Node.Others = new ChainStatus(Current, [Node.Status with { Executed = new Height(5000) }, null, null, null])
         {
             Followers = [new Follower(joining, Node.Status)],
         };
@@ -205,10 +205,10 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
         Save(next);
         Follower[] followers = [new(next.Configuration.Find(new ReplicaId(4))!, At(13))];
 
-        Node.Others = new ChainStatus(Present, [At(5000), At(5000), At(5000), At(0)]) { Followers = followers };
+        Node.Others = new ChainStatus(Current, [At(5000), At(5000), At(5000), At(0)]) { Followers = followers };
         Assert.Equal("r4 has executed height 13 of 5000: submit again when it has caught up", await ProblemAsync("epoch submit epoch-1.json"));
 
-        Node.Others = new ChainStatus(Present, [At(13), At(13), At(13), At(1_000_000)]) { Followers = followers };
+        Node.Others = new ChainStatus(Current, [At(13), At(13), At(13), At(1_000_000)]) { Followers = followers };
         await LinesAsync("epoch submit epoch-1.json");
         Assert.Equal(["announce 1", "propose 1"], Node.Done);
 
@@ -251,12 +251,12 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     public async Task Invalid_draft_options_are_reported_as_usage_errors(string options, string problem) =>
         Assert.StartsWith(problem, await UsageProblemAsync($"epoch draft {options}"), StringComparison.Ordinal);
 
-    private NextEpoch Draft(string protocol) => NextEpoch.Draft(Present, protocol: protocol);
+    private NextEpoch Draft(string protocol) => NextEpoch.Draft(Current, protocol: protocol);
 
     private NextEpoch Replace(ReplicaId gone)
     {
-        var joining = ReplicaKeys.Create(Present, new ReplicaId(4)).Describe(PortPlan.Default.Local(4));
-        return NextEpoch.Draft(Present, Present.Validators.Where(old => old.Replica != gone).Append(joining));
+        var joining = ReplicaKeys.Create(Current, new ReplicaId(4)).Describe(PortPlan.Default.Local(4));
+        return NextEpoch.Draft(Current, Current.Validators.Where(old => old.Replica != gone).Append(joining));
     }
 
     private NextEpoch Approve(NextEpoch next, params int[] replicas) =>

@@ -175,7 +175,7 @@ public sealed class SignerServerTests : IDisposable
     {
         await ConnectAsync();
 
-        var refused = await Assert.ThrowsAsync<SignerAwayException>(() => AccessTo(Local).ConnectAsync(default));
+        var refused = await Assert.ThrowsAsync<SignerUnavailableException>(() => AccessTo(Local).ConnectAsync(default));
         Assert.Equal($"the signer at {Local} is unavailable: it serves another node", refused.Message);
 
         _signer!.Dispose();
@@ -268,7 +268,7 @@ public sealed class SignerServerTests : IDisposable
         _server = Serve(address, token);
 
         var mistaken = AccessTo(address, "another token, as long");
-        var refused = await Assert.ThrowsAsync<SignerAwayException>(() => mistaken.ConnectAsync(default));
+        var refused = await Assert.ThrowsAsync<SignerUnavailableException>(() => mistaken.ConnectAsync(default));
         Assert.Equal($"the signer at {address} has a different token than this node", refused.Message);
 
         _signer = await OpenAsync(AccessTo(address, await File.ReadAllTextAsync(token)));
@@ -286,7 +286,7 @@ public sealed class SignerServerTests : IDisposable
         if (!OperatingSystem.IsWindows())
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(token));
 
-        var refused = await Assert.ThrowsAsync<SignerAwayException>(() => AccessTo(address).ConnectAsync(default));
+        var refused = await Assert.ThrowsAsync<SignerUnavailableException>(() => AccessTo(address).ConnectAsync(default));
         Assert.Equal($"the signer at {address} requires a token, but this node has none (hotstuff.signer.token-file)", refused.Message);
         Assert.Contains($"turned a caller away that does not have the token in {token} (1 so far)", _log);
 
@@ -322,7 +322,7 @@ public sealed class SignerServerTests : IDisposable
         var token = _directory.File($"signer-{address.Port}.token");
         await File.WriteAllTextAsync(token, "short");
 
-        var refused = await Assert.ThrowsAsync<SignerAwayException>(
+        var refused = await Assert.ThrowsAsync<SignerUnavailableException>(
             () => (AccessTo(address) with { Files = [_directory.File("genesis.json")] }).ConnectAsync(default));
 
         Assert.StartsWith(token, refused.Message, StringComparison.Ordinal);

@@ -43,7 +43,7 @@ internal sealed class DrivenReplica
         [new ReplicaId(3)] = PeerLanes.Reads,
     }));
 
-    public void Receive(int from, SpreadMessage message) => Handle(new ReplicaEvent.SpreadReceived(new ReplicaId(from), message));
+    public void Receive(int from, DisseminationMessage message) => Handle(new ReplicaEvent.DisseminationReceived(new ReplicaId(from), message));
 
     public void Submit(CommandSegment batch, bool isRetry = false) =>
         Handle(new ReplicaEvent.CommandsArrived([batch], PassedOn: false) { IsRetry = isRetry });
@@ -68,8 +68,8 @@ internal sealed class DrivenReplica
     }
 
     public List<T> SentTo<T>(int peer)
-        where T : SpreadMessage =>
-        [.. Effects.OfType<Effect.Spread>().Where(sent => sent.To.Index == peer).Select(sent => sent.Message).OfType<T>()];
+        where T : DisseminationMessage =>
+        [.. Effects.OfType<Effect.Disseminate>().Where(sent => sent.To.Index == peer).Select(sent => sent.Message).OfType<T>()];
 
     public List<Effect.PassOn> ForwardsTo(int peer) => [.. Effects.OfType<Effect.PassOn>().Where(sent => sent.To.Index == peer)];
 }

@@ -54,14 +54,14 @@ public class LaneTests
         });
 
         Assert.Equal(5, cluster.Latest.Committee.Size);
-        Assert.Contains(_sent, sent => sent is { Message: ShortProposal, ToNode: 4 });
+        Assert.Contains(_sent, sent => sent is { Message: CompactProposal, ToNode: 4 });
         Assert.DoesNotContain(_sent, sent => sent.Message is PartsRequest);
     }
 
     [Fact]
     public void A_replica_that_is_behind_stores_a_block_that_only_statuses_show_once_its_child_is_certified()
     {
-        var committed = Run("fast", started => started.Deliver = sent => sent is not { Message: Proposal or ShortProposal, FromNode: 3 })
+        var committed = Run("fast", started => started.Deliver = sent => sent is not { Message: Proposal or CompactProposal, FromNode: 3 })
             .Replicas[0].Committed;
         var chain = committed.Skip(committed.ToList().FindIndex(block => block.Justify.Statement.Phase == Phase.Status) - 1).ToList();
         var orphans = new Orphans();
@@ -90,8 +90,8 @@ public class LaneTests
     {
         var cluster = Run("chained", started => started.Replicas[1].Settings = default);
 
-        Assert.DoesNotContain(_sent, sent => sent.Message is SpreadMessage && sent.ToNode == 1);
-        Assert.Contains(_sent, sent => sent.Message is ShortProposal);
+        Assert.DoesNotContain(_sent, sent => sent.Message is DisseminationMessage && sent.ToNode == 1);
+        Assert.Contains(_sent, sent => sent.Message is CompactProposal);
         Assert.Contains(cluster.Replicas[0].Committed, block => block.Proposer.Index == 1 && !block.IsEmpty);
     }
 
@@ -153,9 +153,9 @@ public class LaneTests
     [InlineData(long.MaxValue)]
     public void False_watermarks_of_one_replica_do_not_stop_commits(long mark) => Run("chained", cluster => cluster.Deliver = sent =>
     {
-        if (sent is not { Message: LaneMarks marks, FromNode: 3 } || marks.Numbers[0] == mark)
+        if (sent is not { Message: LaneWatermarks marks, FromNode: 3 } || marks.Numbers[0] == mark)
             return true;
-        cluster.Send(sent.From, sent.To, new LaneMarks([mark, mark, mark, mark]));
+        cluster.Send(sent.From, sent.To, new LaneWatermarks([mark, mark, mark, mark]));
         return false;
     });
 
@@ -182,20 +182,20 @@ public class LaneTests
     public void Each_message_is_read_as_it_was_written_and_damaged_ones_throw_nothing()
     {
         var cluster = Run("chained", started => started.Deliver = sent => sent is not { Message: LaneBatch, FromNode: 0, ToNode: 2 });
-        var messages = _sent.Select(sent => sent.Message).OfType<SpreadMessage>().DistinctBy(message => message.GetType()).ToList();
+        var messages = _sent.Select(sent => sent.Message).OfType<DisseminationMessage>().DistinctBy(message => message.GetType()).ToList();
         var (limits, dice, replica) = (cluster.Options.Limits, new Dice(1), new DrivenReplica());
 
         Assert.Equal(5, messages.Count);
         foreach (var bytes in messages.Select(message => message.Encode()))
         {
-            Assert.Equal(bytes, SpreadMessage.TryDecode(bytes, limits)!.Encode());
-            Assert.Null(SpreadMessage.TryDecode((byte[])[.. bytes, 0], limits));
+            Assert.Equal(bytes, DisseminationMessage.TryDecode(bytes, limits)!.Encode());
+            Assert.Null(DisseminationMessage.TryDecode((byte[])[.. bytes, 0], limits));
             for (var i = 0; i < 2_000; i++)
             {
                 var damaged = bytes[..(dice.Chance(200) ? dice.Between(1, bytes.Length) : bytes.Length)];
                 damaged[dice.Below(damaged.Length)] = (byte)dice.Next();
                 replica.Now += Second;
-                if (SpreadMessage.TryDecode(damaged, limits) is { } message)
+                if (DisseminationMessage.TryDecode(damaged, limits) is { } message)
                     replica.Receive(0, message);
             }
         }
@@ -216,7 +216,7 @@ public class LaneTests
     private static IEnumerable<CommandSegment> BatchesIn(object message) => message switch
     {
         LaneBatch batch => [batch.Segment],
-        ShortProposal proposal => proposal.Whole,
+        CompactProposal proposal => proposal.Whole,
         Parts parts => parts.Segments,
         Proposal proposal => proposal.Block.Segments,
         Effect.PassOn passOn => passOn.Segments,

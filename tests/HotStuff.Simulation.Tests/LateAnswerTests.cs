@@ -32,7 +32,7 @@ public sealed class LateAnswerTests
     public void No_two_chains_commit_when_the_answer_comes_within_the_recovery_timeout(string protocol, double late)
     {
         var roles = Roles.Of(protocol);
-        var cluster = new SimulatedCluster(4, protocol: protocol, twins: [new ReplicaId(roles.Traitor)]) { Inquires = true };
+        var cluster = new SimulatedCluster(4, protocol: protocol, twins: [new ReplicaId(roles.Byzantine)]) { Inquires = true };
         var invariants = new Invariants(cluster);
         var (forgetful, witness) = (cluster.Replicas[Forgetful], cluster.Replicas[roles.Witness]);
         var twin = cluster.Replicas[4];
@@ -58,9 +58,9 @@ public sealed class LateAnswerTests
         invariants.Forgets(forgetful);
         var heard = cluster.Now + (late * Second);
         cluster.Deliver = envelope =>
-            envelope.FromNode != roles.Traitor && envelope.ToNode != roles.Traitor
+            envelope.FromNode != roles.Byzantine && envelope.ToNode != roles.Byzantine
             && (cluster.Now >= heard || (envelope.FromNode != witness.Node && envelope.ToNode != witness.Node));
-        if (roles.Traitor == roles.Gateway)
+        if (roles.Byzantine == roles.Gateway)
             twin.Crash();
         if (!twin.IsUp)
             twin.Start();
@@ -74,15 +74,15 @@ public sealed class LateAnswerTests
     }
 
     /// <summary>The replicas' roles, which differ by variant because the variants collect votes at different replicas.</summary>
-    /// <param name="Traitor">The Byzantine replica, which runs as two instances.</param>
+    /// <param name="Byzantine">The Byzantine replica, which runs as two instances.</param>
     /// <param name="Witness">The honest replica that holds the lost votes.</param>
     /// <param name="Deaf">The honest replica that receives nothing about the first block.</param>
     /// <param name="Gateway">The replica that receives the first command.</param>
     /// <param name="LostSince">The view whose proposal the replica forgets.</param>
-    private sealed record Roles(int Traitor, int Witness, int Deaf, int Gateway, View LostSince)
+    private sealed record Roles(int Byzantine, int Witness, int Deaf, int Gateway, View LostSince)
     {
         public static Roles Of(string protocol) => protocol is "basic" or "fast"
-            ? new Roles(Traitor: 1, Witness: 2, Deaf: 3, Gateway: 1, new View(1))
-            : new Roles(Traitor: 2, Witness: 3, Deaf: 1, Gateway: 1, new View(2));
+            ? new Roles(Byzantine: 1, Witness: 2, Deaf: 3, Gateway: 1, new View(1))
+            : new Roles(Byzantine: 2, Witness: 3, Deaf: 1, Gateway: 1, new View(2));
     }
 }

@@ -74,7 +74,7 @@ public class ReplicaDriverTests
 
         replica.Tick(3);
         replica.Receive(0, new LaneBatch(1, brought));
-        Assert.DoesNotContain(replica.Effects, effect => effect is Effect.PassOn or Effect.Spread);
+        Assert.DoesNotContain(replica.Effects, effect => effect is Effect.PassOn or Effect.Disseminate);
 
         replica.Tick(1);
         Assert.Equal([lost], replica.SentTo<LaneBatch>(1).Select(batch => batch.Segment));
@@ -116,7 +116,7 @@ public class ReplicaDriverTests
     public void A_proposer_has_four_compact_blocks_assembled_and_one_more_for_each_view_timeout()
     {
         var replica = new DrivenReplica();
-        var empty = new ShortProposal(BlockOf(view: 1).Head, [], [], []);
+        var empty = new CompactProposal(BlockOf(view: 1).Head, [], [], []);
 
         for (var i = 0; i < 9; i++)
             replica.Receive(1, empty);
@@ -131,7 +131,7 @@ public class ReplicaDriverTests
     public void A_replica_that_is_behind_assembles_further_proposals_of_a_leader_whose_blocks_are_certified()
     {
         var lanes = LanesOf(new Mempool(100, 100_000), out var context);
-        var empty = new ShortProposal(BlockOf(view: 1).Head, [], [], []);
+        var empty = new CompactProposal(BlockOf(view: 1).Head, [], [], []);
 
         for (var i = 0; i < 9; i++)
             lanes.Receive(new ReplicaId(1), empty);
@@ -152,14 +152,14 @@ public class ReplicaDriverTests
         lanes.Receive(new ReplicaId(0), new LaneBatch(2, committed));
 
         Assert.Equal([waiting], lanes.OfPeers().SelectMany(arrived => arrived.Segments));
-        Assert.Equal(2, lanes.Marks.BeforeVote(new ReplicaId(1))!.Numbers[0]);
+        Assert.Equal(2, lanes.Watermarks.BeforeVote(new ReplicaId(1))!.Numbers[0]);
     }
 
     [Fact]
     public void In_a_long_view_a_voter_renews_its_watermarks_a_few_times()
     {
         var lanes = LanesOf(new Mempool(100, 100_000), out var context);
-        lanes.Marks.BeforeVote(new ReplicaId(1));
+        lanes.Watermarks.BeforeVote(new ReplicaId(1));
 
         for (var number = 1; number <= 100; number++)
         {
@@ -167,7 +167,7 @@ public class ReplicaDriverTests
             lanes.Receive(new ReplicaId(0), new LaneBatch(number, Commands(client: number, first: 1)));
         }
 
-        Assert.Equal([2, 4, 6, 8, 10, 12, 14, 16], context.Drain().Select(sent => ((LaneMarks)((Effect.Spread)sent).Message).Numbers[0]));
+        Assert.Equal([2, 4, 6, 8, 10, 12, 14, 16], context.Drain().Select(sent => ((LaneWatermarks)((Effect.Disseminate)sent).Message).Numbers[0]));
     }
 
     [Theory]

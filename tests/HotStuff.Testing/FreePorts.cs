@@ -19,11 +19,11 @@ public static class FreePorts
     private const int Plans = (32_000 - First) / (Uses * Room);
 
     // Enough for a reservation to last until its plan's own ports are in use.
-    private const int MostReservations = 32;
+    private const int MaxReservations = 32;
 
     private static readonly Queue<Socket> Reservations = new();
 
-    private static int _next = Environment.ProcessId * MostReservations;
+    private static int _next = Environment.ProcessId * MaxReservations;
 
     /// <summary>A base port whose plan has room for <paramref name="replicas"/> replicas, nine at most.</summary>
     public static int BasePort(int replicas = 4)
@@ -38,7 +38,7 @@ public static class FreePorts
                 if (basePort == StoredChainsBasePort || TryReserve(basePort) is not { } reservation)
                     continue;
                 Reservations.Enqueue(reservation);
-                if (Reservations.Count > MostReservations)
+                if (Reservations.Count > MaxReservations)
                     Reservations.Dequeue().Dispose();
                 if (Enumerable.Range(0, Uses).All(use => Enumerable.Range(basePort + (use * Stride), replicas).All(IsFree)))
                     return basePort;

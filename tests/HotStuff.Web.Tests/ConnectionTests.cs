@@ -14,7 +14,7 @@ public sealed class ConnectionTests
         var silent = new List<Socket>();
         try
         {
-            for (var i = 0; i < HttpConnections.MostWithHealth + 50; i++)
+            for (var i = 0; i < HttpConnections.MaxConnections + 50; i++)
             {
                 silent.Add(new Socket(SocketType.Stream, ProtocolType.Tcp));
                 await silent[^1].ConnectAsync(IPAddress.Loopback, server.Client.BaseAddress!.Port);
@@ -38,7 +38,7 @@ public sealed class ConnectionTests
     {
         await using var gateway = new StuckGateway();
         await using var server = await ServerUnderTest.StartAsync(gateway);
-        var waiting = Enumerable.Range(0, HttpConnections.Most).Select(_ => server.SendAsync(HttpMethod.Get, "/kv/a")).ToList();
+        var waiting = Enumerable.Range(0, HttpConnections.MaxRequests).Select(_ => server.SendAsync(HttpMethod.Get, "/kv/a")).ToList();
         await gateway.Full.WaitAsync(TimeSpan.FromSeconds(60));
 
         using var refused = await server.SendAsync(HttpMethod.Get, "/api/v1/node");
@@ -85,7 +85,7 @@ public sealed class ConnectionTests
 
         public override ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
         {
-            if (Interlocked.Increment(ref _waiting) == HttpConnections.Most)
+            if (Interlocked.Increment(ref _waiting) == HttpConnections.MaxRequests)
                 _full.SetResult();
             return new(_answer.Task);
         }

@@ -9,13 +9,13 @@ namespace HotStuff.Web.Tests;
 /// <summary>The event stream of the live page.</summary>
 public sealed class LiveFeedTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
 
     [Fact]
     public async Task A_watcher_sees_the_node_its_blocks_and_the_frames_of_all_replicas()
     {
         await using var server = await ServerUnderTest.StartAsync();
-        using var bound = new CancellationTokenSource(Patience);
+        using var bound = new CancellationTokenSource(MaxWait);
         await using var watch = await Watch.StartAsync(server, bound.Token);
 
         var node = await watch.NextAsync("node");
@@ -34,7 +34,7 @@ public sealed class LiveFeedTests
     public async Task Blocks_are_sent_only_when_they_have_changed()
     {
         await using var server = await ServerUnderTest.StartAsync();
-        using var bound = new CancellationTokenSource(Patience);
+        using var bound = new CancellationTokenSource(MaxWait);
         await using var watch = await Watch.StartAsync(server, bound.Token);
         await watch.NextAsync("blocks");
 
@@ -52,7 +52,7 @@ public sealed class LiveFeedTests
     public async Task Watchers_are_limited_and_one_that_leaves_frees_its_slot()
     {
         await using var server = await ServerUnderTest.StartAsync();
-        using var bound = new CancellationTokenSource(Patience);
+        using var bound = new CancellationTokenSource(MaxWait);
         var watchers = new List<Watch>();
         for (var i = 0; i < LiveFeed.MaxWatchers; i++)
             watchers.Add(await Watch.StartAsync(server, bound.Token));
@@ -75,11 +75,11 @@ public sealed class LiveFeedTests
     public async Task A_watcher_does_not_keep_the_server_from_stopping()
     {
         var server = await ServerUnderTest.StartAsync();
-        using var bound = new CancellationTokenSource(Patience);
+        using var bound = new CancellationTokenSource(MaxWait);
         await using var watch = await Watch.StartAsync(server, bound.Token);
         await watch.NextAsync("node");
 
-        await server.DisposeAsync().AsTask().WaitAsync(Patience);
+        await server.DisposeAsync().AsTask().WaitAsync(MaxWait);
 
         Assert.False(server.Node.Feed.IsWatched);
     }

@@ -22,7 +22,7 @@ internal sealed partial class CommandSession
         var deliveries = new Deliveries();
         lock (_lock)
         {
-            if (next.Epoch <= _links.Present.Epoch)
+            if (next.Epoch <= _links.Current.Epoch)
                 return;
             _links.Enter(next);
             _window.Enter(next.Committee.OneHonest);
@@ -54,7 +54,7 @@ internal sealed partial class CommandSession
     {
         lock (_lock)
         {
-            if (link.ClaimedEpoch == _links.Present.Epoch && _links.Present.PositionOf(link) >= 0)
+            if (link.ClaimedEpoch == _links.Current.Epoch && _links.Current.PositionOf(link) >= 0)
                 _segments.ResendTo(link);
         }
     }
@@ -73,11 +73,11 @@ internal sealed partial class CommandSession
     private bool BufferIfEarly(ReplicaLink link, Replies replies)
     {
         var epoch = WireValues.Epoch(replies.Epoch);
-        if (epoch <= _links.Present.Epoch)
+        if (epoch <= _links.Current.Epoch)
             return false;
         lock (_lock)
         {
-            if (epoch <= _links.Present.Epoch)
+            if (epoch <= _links.Current.Epoch)
                 return false;
             var bytes = _earlyBytes.GetValueOrDefault(link) + replies.CalculateSize();
             if (bytes > MaxEarlyBytes / Committee.OneHonest)

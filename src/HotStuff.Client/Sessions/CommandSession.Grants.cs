@@ -6,7 +6,7 @@ namespace HotStuff.Client.Sessions;
 internal sealed partial class CommandSession
 {
     // Replicas limit the grants per block.
-    private const int MostAttempts = 10;
+    private const int MaxAttempts = 10;
 
     /// <summary>Presents the grant again after a denied query: the session may have expired, which only a command detects.</summary>
     /// <returns>Whether to retry the query.</returns>
@@ -83,7 +83,7 @@ internal sealed partial class CommandSession
                 return;
             }
             catch (HotStuffClientException problem) when (
-                attempt < MostAttempts && (problem.Reason != ClientFailure.Denied || IsDenied(problem, RightsCommand.TooManyGrants)))
+                attempt < MaxAttempts && (problem.Reason != ClientFailure.Denied || IsDenied(problem, RightsCommand.TooManyGrants)))
             {
                 // The answer was lost, or the block had too many grants.
             }

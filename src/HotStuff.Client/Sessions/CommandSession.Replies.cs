@@ -27,7 +27,7 @@ internal sealed partial class CommandSession
                 return;
             }
 
-            var position = _links.Present.PositionOf(link);
+            var position = _links.Current.PositionOf(link);
             if (position < 0 || (Format.HasSignedCommands && WireValues.Digest(rejected.Commands) != segment.Commands))
                 return;
             _segments.TryPostpone(segment, link, TimeSpan.Zero);
@@ -48,9 +48,9 @@ internal sealed partial class CommandSession
             return;
         // Read the time before verification, during which the command may be decided and the client become idle.
         var received = _time.GetTimestamp();
-        var present = _links.Present;
-        var position = present.PositionOf(link);
-        if (position < 0 || WireValues.Epoch(replies.Epoch) != present.Epoch)
+        var current = _links.Current;
+        var position = current.PositionOf(link);
+        if (position < 0 || WireValues.Epoch(replies.Epoch) != current.Epoch)
         {
             Interlocked.Increment(ref _repliesNotNeeded);
             return;
@@ -68,8 +68,8 @@ internal sealed partial class CommandSession
             return;
         }
 
-        var statement = Statement(present.Epoch, link.Replica, identity.Client, batch);
-        if (!present.Configuration.Identities.Verify(link.Replica, statement, new Signature(replies.Signature.Memory)))
+        var statement = Statement(current.Epoch, link.Replica, identity.Client, batch);
+        if (!current.Configuration.Identities.Verify(link.Replica, statement, new Signature(replies.Signature.Memory)))
         {
             Interlocked.Increment(ref _badSignatures);
             return;
@@ -78,7 +78,7 @@ internal sealed partial class CommandSession
         lock (_lock)
         {
             // Meanwhile a new session may have reused the sequence numbers, or a new epoch may have begun.
-            if (identity != _identity || present != _links.Present)
+            if (identity != _identity || current != _links.Current)
                 return;
 
             _repliesCounted++;
@@ -89,7 +89,7 @@ internal sealed partial class CommandSession
             for (var i = 0; i < batch.Length; i++)
             {
                 if (_window.Find(batch[i].FirstSequence, batch[i].Count) is { Receipt: { } wanted } segment)
-                    wanted.Add(segment, present.Epoch, link.Replica, new Signature(replies.Signature.Memory), batch, i);
+                    wanted.Add(segment, current.Epoch, link.Replica, new Signature(replies.Signature.Memory), batch, i);
                 _window.Vote(position, batch[i], deliveries);
             }
 

@@ -7,7 +7,7 @@ namespace HotStuff.Client.Sessions;
 internal sealed partial class CommandSession
 {
     // By default replicas keep the 10,000 most recent sessions, so 10 s is safe at 1,000 new sessions per second.
-    private static readonly TimeSpan LongestIdle = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxIdle = TimeSpan.FromSeconds(10);
 
     private long _usedAt;
     private bool _isOpen;
@@ -50,7 +50,7 @@ internal sealed partial class CommandSession
         {
             if (_identity is { } identity)
                 up.Open(identity);
-            if (_links.Present.PositionOf(up) < 0)
+            if (_links.Current.PositionOf(up) < 0)
                 return;
             TakeHeight(up);
             TakeLimits();
@@ -62,19 +62,19 @@ internal sealed partial class CommandSession
     private void TakeHeight(ReplicaLink link)
     {
         // A salvage may have rolled the chain back below an earlier epoch's height.
-        if (Format.ExpiresSessions && link.Welcome is { } welcome && WireValues.Epoch(welcome.Epoch) >= _links.Present.Epoch)
-            _heights.Report(_links.Present.PositionOf(link), WireValues.Height(welcome.Height));
+        if (Format.ExpiresSessions && link.Welcome is { } welcome && WireValues.Epoch(welcome.Epoch) >= _links.Current.Epoch)
+            _heights.Report(_links.Current.PositionOf(link), WireValues.Height(welcome.Height));
     }
 
     private void TakeLimits()
     {
-        var welcomes = _links.Present.All.Select(link => link.Welcome).OfType<Welcome>().ToArray();
-        var limits = _links.Present.Configuration.Limits;
+        var welcomes = _links.Current.All.Select(link => link.Welcome).OfType<Welcome>().ToArray();
+        var limits = _links.Current.Configuration.Limits;
         _maxCommandBytes = limits.MaxCommandBytes;
-        var mostCommands = Math.Min(_options.MaxBatchCommands, limits.MaxBlockCommands);
-        var mostBytes = Math.Min(_options.MaxBatchBytes, limits.MaxBlockBytes);
-        _maxBatchCommands = Agreed(welcomes.Select(stated => stated.MaxSegmentCommands), mostCommands);
-        _maxBatchBytes = Agreed(welcomes.Select(stated => stated.MaxSegmentBytes), mostBytes);
+        var maxCommands = Math.Min(_options.MaxBatchCommands, limits.MaxBlockCommands);
+        var maxBytes = Math.Min(_options.MaxBatchBytes, limits.MaxBlockBytes);
+        _maxBatchCommands = Agreed(welcomes.Select(stated => stated.MaxSegmentCommands), maxCommands);
+        _maxBatchBytes = Agreed(welcomes.Select(stated => stated.MaxSegmentBytes), maxBytes);
     }
 
     private int Agreed(IEnumerable<uint> stated, int wanted)
@@ -92,7 +92,7 @@ internal sealed partial class CommandSession
     /// </summary>
     private void RenewAfterIdle()
     {
-        if (!Format.ExpiresSessions || _isBeginning || !_window.IsEmpty || _time.GetElapsedTime(_usedAt) < LongestIdle)
+        if (!Format.ExpiresSessions || _isBeginning || !_window.IsEmpty || _time.GetElapsedTime(_usedAt) < MaxIdle)
             return;
         _isBeginning = true;
         Begun = RenewAfterIdleAsync();
@@ -103,7 +103,7 @@ internal sealed partial class CommandSession
     {
         try
         {
-            await _questions.AskHeightsAsync(TakeHeights);
+            await _queries.AskHeightsAsync(TakeHeights);
         }
         catch (HotStuffClientException)
         {
@@ -137,7 +137,7 @@ internal sealed partial class CommandSession
         {
             if (_ended is not null)
                 return true;
-            if (replicas != _links.Present)
+            if (replicas != _links.Current)
                 return false;
             var stated = 0;
             for (var position = 0; position < statuses.Count; position++)

@@ -12,7 +12,7 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
     private readonly ClientOptions _options;
     private readonly ChainHeights _heights;
     private readonly Links _links;
-    private readonly Questions _questions;
+    private readonly QuerySender _queries;
     private readonly TimeProvider _time;
     private readonly CommandWindow _window;
     private readonly Queue<Submission> _waiting = new();
@@ -30,28 +30,28 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
     private long _rejections;
 
     /// <summary>Submissions require <see cref="Begin"/> first.</summary>
-    public CommandSession(ClientOptions options, Links links, ChainHeights heights, Questions questions)
+    public CommandSession(ClientOptions options, Links links, ChainHeights heights, QuerySender queries)
     {
         _options = options;
         _heights = heights;
         _links = links;
-        _questions = questions;
+        _queries = queries;
         _time = options.TimeProvider;
         _segments = new SegmentSender(options, links);
         _window = new CommandWindow(options.MaxOutstanding, Committee.OneHonest)
         {
-            MaxSpan = links.Present.Configuration.Limits.ClientWindow,
+            MaxSpan = links.Current.Configuration.Limits.ClientWindow,
             Replicas = Committee.Size,
             Decided = _segments.Answered,
         };
-        _maxCommandBytes = links.Present.Configuration.Limits.MaxCommandBytes;
+        _maxCommandBytes = links.Current.Configuration.Limits.MaxCommandBytes;
         _maxBatchCommands = options.MaxBatchCommands;
         _maxBatchBytes = options.MaxBatchBytes;
     }
 
     private bool MayAppend => !_isBeginning && _waiting.Count == 0;
 
-    private Committee Committee => _links.Present.Committee;
+    private Committee Committee => _links.Current.Committee;
 
     private ChainFormat Format => _options.Genesis.Limits.Format;
 

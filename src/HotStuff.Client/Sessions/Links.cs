@@ -22,7 +22,7 @@ internal sealed class Links : IAsyncDisposable
     private readonly HashSet<ReplicaId> _suggestedBy = [];
     private readonly EpochLinks? _guides;
     private readonly AddressBook _addresses = new();
-    private volatile EpochLinks _present;
+    private volatile EpochLinks _current;
     private volatile EpochLinks _latest;
     private ImmutableArray<ReplicaLink> _kept = [];
     private long _malformed;
@@ -39,7 +39,7 @@ internal sealed class Links : IAsyncDisposable
     {
         _options = options;
         _connect = (validator, keys) => new ReplicaLink(validator, options, client, keys, handler);
-        _present = _latest = LinksTo(EpochConfiguration.Of(options.Genesis));
+        _current = _latest = LinksTo(EpochConfiguration.Of(options.Genesis));
         KeepNeeded();
         if (guide is not null)
         {
@@ -48,14 +48,14 @@ internal sealed class Links : IAsyncDisposable
         }
 
         // Spread clients that start together over the replicas.
-        var size = _present.Committee.Size;
+        var size = _current.Committee.Size;
         _last = options.Gateways == GatewayChoice.Sticky ? options.PreferredGateway
             : client is { } known ? (int)(known.Value % (UInt128)size)
             : _options.Runtime.RandomBelow(size);
     }
 
     /// <summary>Links of the client's epoch. Only their answers in that epoch count.</summary>
-    public EpochLinks Present => _present;
+    public EpochLinks Current => _current;
 
     /// <summary>Links of the latest verified epoch. The client enters that epoch once f+1 of its validators have.</summary>
     public EpochLinks Latest => _latest;
@@ -72,10 +72,10 @@ internal sealed class Links : IAsyncDisposable
         }
     }
 
-    public int Up => _present.All.Count(link => link.IsUp);
+    public int Up => _current.All.Count(link => link.IsUp);
 
     /// <summary>A slow gateway is skipped for this multiple of its latency, so f of them stall a client less than half the time.</summary>
-    public int SampleValidity => Math.Max(8, 2 * _present.Committee.MaxFaulty);
+    public int SampleValidity => Math.Max(8, 2 * _current.Committee.MaxFaulty);
 
     public long Malformed
     {
@@ -139,9 +139,9 @@ internal sealed class Links : IAsyncDisposable
     {
         lock (_lock)
         {
-            var last = _present.Committee.MemberAt(_last % _present.Committee.Size);
+            var last = _current.Committee.MemberAt(_last % _current.Committee.Size);
             _last = Math.Max(0, next.Committee.PositionOf(last));
-            _present = next;
+            _current = next;
             _suggestedBy.Clear();
             KeepNeeded();
         }
@@ -169,8 +169,8 @@ internal sealed class Links : IAsyncDisposable
     /// </remarks>
     public ReplicaLink? Send(Submit message, int copies, ReplicaLink? avoid, bool toProposer)
     {
-        var (all, committee, now) = (_present.All, _present.Committee, _options.TimeProvider.GetTimestamp());
-        var avoided = avoid is null ? -1 : _present.PositionOf(avoid);
+        var (all, committee, now) = (_current.All, _current.Committee, _options.TimeProvider.GetTimestamp());
+        var avoided = avoid is null ? -1 : _current.PositionOf(avoid);
         var proposer = toProposer && _suggestedBy.Count >= committee.OneHonest ? committee.PositionOf(WireValues.Replica(_suggested)) : -1;
         var next = proposer >= 0 ? proposer : _last + 1;
         var sticks = _options.Gateways == GatewayChoice.Sticky && avoid is null;
@@ -179,7 +179,7 @@ internal sealed class Links : IAsyncDisposable
         for (var i = 0; i < 2 * all.Length && sent < copies; i++)
         {
             var position = order?[i % all.Length] ?? (first + i) % all.Length;
-            var isLate = all[position].ClaimedEpoch < _present.Epoch || IsSlow(all[position], now);
+            var isLate = all[position].ClaimedEpoch < _current.Epoch || IsSlow(all[position], now);
             if (position == avoided || isLate != (i >= all.Length) || !all[position].TrySubmit(message))
                 continue;
             sent++;
@@ -221,8 +221,8 @@ internal sealed class Links : IAsyncDisposable
         var latency = gateway.Latency.Current(now, gateway.RepliedAt);
         var tolerated = _options.Gateways == GatewayChoice.Sticky ? _options.ResendAfter : _options.ResendAfter / JitterDivisor;
         return _options.TimeProvider.GetElapsedTime(0, latency) >= tolerated
-            && _present.All.Count(link => link.IsUp && 2 * link.Latency.Current(now, link.RepliedAt) > latency)
-                <= _present.Committee.MaxFaulty;
+            && _current.All.Count(link => link.IsUp && 2 * link.Latency.Current(now, link.RepliedAt) > latency)
+                <= _current.Committee.MaxFaulty;
     }
 
     private int[] Shuffled(int count) => [.. Enumerable.Range(0, count).OrderBy(_ => _options.Runtime.RandomBelow(int.MaxValue))];
@@ -241,7 +241,7 @@ internal sealed class Links : IAsyncDisposable
 
     private void KeepNeeded()
     {
-        var needed = _present.All.Union(_latest.All);
+        var needed = _current.All.Union(_latest.All);
         if (Next is { } next)
             needed = needed.Union(next.All);
         var before = _kept;

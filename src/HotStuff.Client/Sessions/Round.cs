@@ -128,7 +128,7 @@ internal sealed class ProofRound(EpochLinks replicas, ReadOnlyMemory<byte> key, 
 
         var answer = reply.Outcome == QueryReply.Types.Outcome.Answered
             && Frame.TryParse(Parsers.KeyProofs, new ReadOnlySequence<byte>(reply.Result.Memory), out var read) ? read : null;
-        foreach (var proof in answer?.Proofs.Take(KeyProofValues.MostCheckpoints) ?? [])
+        foreach (var proof in answer?.Proofs.Take(KeyProofValues.MaxCheckpoints) ?? [])
             AddIfValid(Replicas.Committee.MemberAt(position), proof);
         if (answer is null or { Lack: not KeyProofs.Types.Lack.Nothing } && ++_lacking >= Replicas.Committee.Quorum)
             Completion.TrySetException(Failures.NoProof(answer?.Lack, Replicas.Configuration.Limits));

@@ -96,7 +96,7 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
     /// <summary>Retries the batches of earlier epochs at a replica in the client's epoch: its earlier answers no longer count.</summary>
     public void ResendTo(ReplicaLink link)
     {
-        foreach (var segment in Unanswered.Where(segment => segment.Gateway is not null && segment.SentIn < links.Present.Epoch))
+        foreach (var segment in Unanswered.Where(segment => segment.Gateway is not null && segment.SentIn < links.Current.Epoch))
         {
             if (link.TrySubmit(segment.AsRetry()))
                 Resends++;
@@ -134,7 +134,7 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
 
         if (isFirst)
         {
-            segment.SentIn = links.Present.Epoch;
+            segment.SentIn = links.Current.Epoch;
             Sent++;
         }
         else
@@ -152,7 +152,7 @@ internal sealed class SegmentSender(ClientOptions options, Links links)
     private void Retry(PendingSegment segment)
     {
         Identity?.Refresh(segment);
-        var copies = (int)Math.Min(Math.Pow(2, segment.Timeouts + 1), links.Present.Committee.Size);
+        var copies = (int)Math.Min(Math.Pow(2, segment.Timeouts + 1), links.Current.Committee.Size);
         if (links.Send(segment.AsRetry(), copies, segment.Gateway, toProposer: false) is null)
             return;
         Resends++;

@@ -7,15 +7,15 @@ namespace HotStuff.Client.Sessions;
 /// <summary>A client's links, commands and queries.</summary>
 internal sealed class Session : IAsyncDisposable
 {
-    private static readonly TimeSpan LongestTick = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan ShortestTick = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan MaxTick = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MinTick = TimeSpan.FromMilliseconds(5);
 
     // A quorum ensures an honest estimate of the height. Without one the client proceeds, and at worst renews its session.
-    private static readonly TimeSpan LongestWaitForQuorum = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxWaitForQuorum = TimeSpan.FromMilliseconds(50);
 
     private readonly ClientOptions _options;
     private readonly ChainHeights _heights;
-    private readonly EpochFollower _follower;
+    private readonly EpochTracker _epochTracker;
     private readonly TaskCompletionSource _enough = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _quorum = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ITimer _timer;
@@ -29,13 +29,13 @@ internal sealed class Session : IAsyncDisposable
         _heights = new ChainHeights(genesis.Committee);
         var identity = Format.HasSignedCommands ? null : ClientIdentity.Unsigned(genesis.ChainId, _heights, options.ClientId);
         Links = new Links(options, ReadGuide(options), identity?.Client, this);
-        _follower = new EpochFollower(EpochChain.Of(genesis), Links, options.TimeProvider);
-        Questions = new Questions(options, Links);
-        Commands = new CommandSession(options, Links, _heights, Questions);
+        _epochTracker = new EpochTracker(EpochChain.Of(genesis), Links, options.TimeProvider);
+        Queries = new QuerySender(options, Links);
+        Commands = new CommandSession(options, Links, _heights, Queries);
         if (identity is not null)
             Commands.Begin(identity);
         var period = options.ResendAfter / 4;
-        period = period > LongestTick ? LongestTick : period < ShortestTick ? ShortestTick : period;
+        period = period > MaxTick ? MaxTick : period < MinTick ? MinTick : period;
         _timer = options.TimeProvider.CreateTimer(_ => Tick(), null, period, period);
         Links.Start();
     }
@@ -44,11 +44,11 @@ internal sealed class Session : IAsyncDisposable
 
     public CommandSession Commands { get; }
 
-    public Questions Questions { get; }
+    public QuerySender Queries { get; }
 
-    public EpochChain Epochs => _follower.Chain;
+    public EpochChain Epochs => _epochTracker.Chain;
 
-    public EpochChain EpochsUpTo(Epoch epoch) => _follower.UpTo(epoch);
+    public EpochChain EpochsUpTo(Epoch epoch) => _epochTracker.UpTo(epoch);
 
     /// <summary>The fatal error if f+1 replicas have another chain or protocol version.</summary>
     private Exception? Hopeless => _enough.Task.Exception?.InnerException;
@@ -65,12 +65,12 @@ internal sealed class Session : IAsyncDisposable
         }
         catch (TimeoutException)
         {
-            throw Failures.NoQuorum(Links.Up, Links.Present.Committee.OneHonest, Links.Problems);
+            throw Failures.NoQuorum(Links.Up, Links.Current.Committee.OneHonest, Links.Problems);
         }
 
         if (!Format.HasSignedCommands)
             return;
-        await Task.WhenAny(_options.Runtime.Relay(_quorum.Task), Task.Delay(LongestWaitForQuorum, _options.TimeProvider, cancellation));
+        await Task.WhenAny(_options.Runtime.Relay(_quorum.Task), Task.Delay(MaxWaitForQuorum, _options.TimeProvider, cancellation));
         cancellation.ThrowIfCancellationRequested();
         Commands.Begin(ClientIdentity.Signed(_options.Genesis.ChainId, _heights));
         // Replicas announce epochs only to open sessions.
@@ -127,7 +127,7 @@ internal sealed class Session : IAsyncDisposable
         {
             if (_options.TimeProvider.GetElapsedTime(start) >= timeout)
                 return false;
-            await Task.Delay(ShortestTick, _options.TimeProvider, cancellation);
+            await Task.Delay(MinTick, _options.TimeProvider, cancellation);
         }
 
         return true;
@@ -136,8 +136,8 @@ internal sealed class Session : IAsyncDisposable
     public void LinkUp(ReplicaLink link)
     {
         Commands.LinkUp(link);
-        Questions.LinkUp(link);
-        GoOn();
+        Queries.LinkUp(link);
+        TryEnterLaterEpoch();
     }
 
     public void LinkDown(ReplicaLink link)
@@ -153,28 +153,28 @@ internal sealed class Session : IAsyncDisposable
 
     public void Rejected(ReplicaLink link, Rejected rejected) => Commands.Rejected(link, rejected);
 
-    public void QueryAnswered(ReplicaLink link, QueryReply reply) => Questions.Answered(link, reply);
+    public void QueryAnswered(ReplicaLink link, QueryReply reply) => Queries.Answered(link, reply);
 
-    public void StatusAnswered(ReplicaLink link, StatusReply reply) => Questions.Answered(link, reply);
+    public void StatusAnswered(ReplicaLink link, StatusReply reply) => Queries.Answered(link, reply);
 
-    public void ProposalAnswered(ReplicaLink link, EpochProposed answer) => Questions.Answered(link, answer);
+    public void ProposalAnswered(ReplicaLink link, EpochProposed answer) => Queries.Answered(link, answer);
 
     public void AddressesCame(ReplicaLink link, AddressNotices notices)
     {
         Links.Take(notices);
-        Questions.Answered(link, notices);
+        Queries.Answered(link, notices);
     }
 
     public void EpochStated(ReplicaLink link)
     {
         Commands.Entered(link);
-        GoOn();
+        TryEnterLaterEpoch();
     }
 
     public bool HandoversCame(ReplicaLink link, Epoch since, Handovers handovers)
     {
-        var isProven = _follower.Take(since, handovers);
-        GoOn();
+        var isProven = _epochTracker.Take(since, handovers);
+        TryEnterLaterEpoch();
         return isProven;
     }
 
@@ -211,9 +211,9 @@ internal sealed class Session : IAsyncDisposable
             {
                 var kept = Links.Kept;
                 await Task.WhenAll(kept.Select(link => link.Tried)).WaitAsync(over.Token);
-                if (_follower.IsUpToDate && kept == Links.Kept)
+                if (_epochTracker.IsUpToDate && kept == Links.Kept)
                     return;
-                await Task.Delay(ShortestTick, _options.TimeProvider, over.Token);
+                await Task.Delay(MinTick, _options.TimeProvider, over.Token);
             }
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
@@ -226,30 +226,30 @@ internal sealed class Session : IAsyncDisposable
     {
         Commands.Tick();
         Links.AskAddresses();
-        GoOn();
+        TryEnterLaterEpoch();
     }
 
     /// <summary>Enters a later epoch once f+1 of its replicas have: one is honest, and fewer cannot decide a result.</summary>
-    private void GoOn()
+    private void TryEnterLaterEpoch()
     {
-        _follower.Ask();
-        if (Links.Latest is var latest && latest.Epoch > Links.Present.Epoch && latest.Entered >= latest.Committee.OneHonest)
+        _epochTracker.Ask();
+        if (Links.Latest is var latest && latest.Epoch > Links.Current.Epoch && latest.Entered >= latest.Committee.OneHonest)
             Commands.Enter(latest);
         if (_quorum.Task.IsCompleted)
             return;
-        var present = Links.Present;
-        var entered = present.Entered;
-        if (entered >= present.Committee.OneHonest)
+        var current = Links.Current;
+        var entered = current.Entered;
+        if (entered >= current.Committee.OneHonest)
             _enough.TrySetResult();
-        if (entered >= present.Committee.Quorum)
+        if (entered >= current.Committee.Quorum)
             _quorum.TrySetResult();
     }
 
     // Requires f+1 rejections for this reason, so that one is honest.
     private string? Refused(Refused.Types.Reason reason)
     {
-        var present = Links.Present;
-        var refusals = present.All.Select(link => link.Refusal).Where(refusal => refusal?.Reason == reason).ToArray();
-        return refusals.Length >= present.Committee.OneHonest ? refusals[0]!.Text : null;
+        var current = Links.Current;
+        var refusals = current.All.Select(link => link.Refusal).Where(refusal => refusal?.Reason == reason).ToArray();
+        return refusals.Length >= current.Committee.OneHonest ? refusals[0]!.Text : null;
     }
 }

@@ -9,7 +9,7 @@ namespace HotStuff.ClientProtocol;
 internal static class KeyProofValues
 {
     /// <summary>Replicas take checkpoints at slightly different times, but share one of their last two.</summary>
-    public const int MostCheckpoints = 2;
+    public const int MaxCheckpoints = 2;
 
     public static KeyProof ToWire(
         Epoch epoch, Height height, BlockId block, int count, IEnumerable<EntryProof> entries, Signature signature) => new()
@@ -27,8 +27,8 @@ internal static class KeyProofValues
     {
         var wire = ToWire(value.Epoch, value.Height, value.Block, 0, [], signer.Sign(value.FindStatement(out _)));
         wire.SignedValue = new SignedValue();
-        if (value.SignedValue is { } present)
-            wire.SignedValue.Value = UnsafeByteOperations.UnsafeWrap(present);
+        if (value.SignedValue is { } current)
+            wire.SignedValue.Value = UnsafeByteOperations.UnsafeWrap(current);
         return wire;
     }
 

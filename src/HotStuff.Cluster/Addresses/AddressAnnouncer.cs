@@ -11,11 +11,11 @@ internal sealed class AddressAnnouncer(
     ClientOptions options, Func<Task<bool>> isConnected, Func<AddressNotice> own, NodeAddresses addresses)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
 
     /// <summary>Receives the epochs that an exchange has verified starting from the genesis file.</summary>
-    public Action<EpochChain>? EpochProven { get; init; }
+    public Action<EpochChain>? EpochCertified { get; init; }
 
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -32,7 +32,7 @@ internal sealed class AddressAnnouncer(
             }
 
             await ExchangeAsync(cancellation);
-            pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+            pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
         }
     }
 
@@ -41,7 +41,7 @@ internal sealed class AddressAnnouncer(
         try
         {
             var (notices, epochs) = await HotStuffClient.ExchangeAddressesAsync(options, [own()], AnswerBound, cancellation);
-            EpochProven?.Invoke(epochs);
+            EpochCertified?.Invoke(epochs);
             foreach (var notice in notices)
                 addresses.Take(notice);
         }

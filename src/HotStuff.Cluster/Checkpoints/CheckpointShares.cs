@@ -20,7 +20,7 @@ internal sealed class CheckpointShares(int quorum)
             _bySigner.Add(share.Share.Signer, signed = []);
         if (!signed.TryAdd(share.Statement.Height, share) || signed.Count <= HeightsPerSigner)
             return;
-        signed.Remove(SnapshotRank.LeastOf(signed.Values, kept => kept.Statement.Block).Statement.Height);
+        signed.Remove(SnapshotRank.MinOf(signed.Values, kept => kept.Statement.Block).Statement.Height);
     }
 
     public (CheckpointStatement Statement, ImmutableArray<SignatureShare> Shares)? QuorumAt(Height height)

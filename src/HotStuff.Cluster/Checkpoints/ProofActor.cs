@@ -17,7 +17,7 @@ namespace HotStuff.Cluster;
 internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
 {
     // Entries read per actor run. Requests are answered between runs.
-    private const int EntriesInTurn = 4096;
+    private const int EntriesPerRun = 4096;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly List<CheckpointTree> _trees = [];
@@ -56,8 +56,8 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
             case ReadMore:
                 ReadEntries();
                 break;
-            case PresentEpoch present:
-                _setup = _setup with { Epoch = present.Configuration.Epoch, Signer = present.Signer };
+            case CurrentEpoch current:
+                _setup = _setup with { Epoch = current.Configuration.Epoch, Signer = current.Signer };
                 break;
             default:
                 Unhandled(message);
@@ -124,13 +124,13 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
     {
         if (_building is not { } building)
             return;
-        if (Try(building.Manifest, () => building.Entries.Read(EntriesInTurn)) is { } done)
+        if (Try(building.Manifest, () => building.Entries.Read(EntriesPerRun)) is { } done)
         {
             End();
             _trees.Add(new CheckpointTree(building.Manifest, done));
             _trees.Sort((a, b) => b.Manifest.Height.CompareTo(a.Manifest.Height));
-            if (_trees.Count > KeyProofValues.MostCheckpoints)
-                _trees.RemoveAt(KeyProofValues.MostCheckpoints);
+            if (_trees.Count > KeyProofValues.MaxCheckpoints)
+                _trees.RemoveAt(KeyProofValues.MaxCheckpoints);
         }
         else if (_building is not null)
         {

@@ -79,8 +79,8 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
             case Verified<CheckpointCertificate> certificate:
                 OnCertificate(certificate.Value);
                 break;
-            case PresentEpoch present:
-                _setup = _setup with { Committee = present.Configuration.Committee, Signer = present.Signer, Verifier = present.Verifier };
+            case CurrentEpoch current:
+                _setup = _setup with { Committee = current.Configuration.Committee, Signer = current.Signer, Verifier = current.Verifier };
                 _shares = new CheckpointShares(_setup.Committee.Quorum);
                 _own = null;
                 break;

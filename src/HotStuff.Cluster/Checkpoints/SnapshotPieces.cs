@@ -118,9 +118,9 @@ internal sealed class SnapshotPieces(ISnapshotStore snapshots, Func<Epoch, Proto
         var uncertified = snapshots.All.Where(snapshot => snapshot.Certificate is null).ToList();
         while (uncertified.Count > SnapshotActor.MostUncertified)
         {
-            var least = SnapshotRank.LeastOf(uncertified, snapshot => snapshot.Manifest.Block);
-            uncertified.Remove(least);
-            snapshots.Remove(least.Manifest.Digest);
+            var min = SnapshotRank.MinOf(uncertified, snapshot => snapshot.Manifest.Block);
+            uncertified.Remove(min);
+            snapshots.Remove(min.Manifest.Digest);
         }
     }
 }

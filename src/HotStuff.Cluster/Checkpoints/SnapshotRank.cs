@@ -18,6 +18,6 @@ internal static class SnapshotRank
     }
 
     /// <summary>Picks the snapshot to evict from an oldest-first list: the oldest of the lowest rank, but never the newest.</summary>
-    public static T LeastOf<T>(IEnumerable<T> snapshots, Func<T, BlockId> block) =>
+    public static T MinOf<T>(IEnumerable<T> snapshots, Func<T, BlockId> block) =>
         snapshots.SkipLast(1).MinBy(snapshot => Of(block(snapshot)))!;
 }

@@ -5,7 +5,7 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>An epoch's configuration and keys, sent to the actors when it begins.</summary>
-internal sealed record PresentEpoch(EpochConfiguration Configuration, MessageVerifier Verifier, IReplicaSigner Signer);
+internal sealed record CurrentEpoch(EpochConfiguration Configuration, MessageVerifier Verifier, IReplicaSigner Signer);
 
 /// <summary>An unverified protocol message from another epoch.</summary>
 internal sealed record OtherEpoch(ReplicaId From, ConsensusMessage Message, TrafficOwner? Owner, int Bytes) : IOwnedTraffic;
@@ -36,7 +36,7 @@ internal sealed class EpochFactory(
     /// <param name="epoch">A known epoch.</param>
     /// <param name="stoppedCleanly">Whether the stored record is certainly this replica's latest.</param>
     /// <param name="isStart">Whether this is the process's first epoch.</param>
-    public (PresentEpoch Present, Replica Replica) Create(Epoch epoch, bool stoppedCleanly, bool isStart)
+    public (CurrentEpoch Current, Replica Replica) Create(Epoch epoch, bool stoppedCleanly, bool isStart)
     {
         var chain = known.Chain.UpTo(epoch);
         var configuration = chain.Latest;
@@ -72,6 +72,6 @@ internal sealed class EpochFactory(
         if (!isStart)
             options = options with { Pacemaker = options.Pacemaker with { StartTimeout = TimeSpan.Zero } };
         var replica = new Replica(configuration.Committee, rules, leaders, new RememberingSigner(signer, shares), options, recovered);
-        return (new PresentEpoch(configuration, verifier, signer), replica);
+        return (new CurrentEpoch(configuration, verifier, signer), replica);
     }
 }

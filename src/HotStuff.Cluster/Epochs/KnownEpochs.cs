@@ -60,11 +60,11 @@ internal sealed class KnownEpochs
     /// <summary>
     /// The frame limit in an epoch. It covers later epochs, since their blocks may be fetched. Frames of earlier epochs are obsolete.
     /// </summary>
-    public int MaxFrameBytes(Epoch present)
+    public int MaxFrameBytes(Epoch current)
     {
         var chain = _chain;
         var longest = Next is { } next ? WireLimits.MaxFrameBytes(next.Limits) : 0;
-        for (var epoch = present; chain.Find(epoch) is { } known; epoch = epoch.Next)
+        for (var epoch = current; chain.Find(epoch) is { } known; epoch = epoch.Next)
             longest = Math.Max(longest, WireLimits.MaxFrameBytes(known.Limits));
         return longest;
     }

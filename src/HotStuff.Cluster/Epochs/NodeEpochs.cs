@@ -20,8 +20,8 @@ internal sealed class NodeEpochs
     private readonly ConcurrentDictionary<ReplicaId, IIdentityKeys> _replaced = new();
     private IReplicaSigner _signer;
     private string? _keyProblem;
-    private volatile EpochChain? _proven;
-    private volatile EpochConfiguration _present;
+    private volatile EpochChain? _certified;
+    private volatile EpochConfiguration _current;
     private volatile ImmutableDictionary<ReplicaId, IIdentityKeys> _identities = ImmutableDictionary<ReplicaId, IIdentityKeys>.Empty;
 
     private NodeEpochs(
@@ -60,7 +60,7 @@ internal sealed class NodeEpochs
         if (next is not null && next.Epoch > Known.Chain.Latest.Epoch)
             Known.Invite(next);
         Factory = new EpochFactory(settings, store, Known, SignerIn, ClientKeys, latestVersion);
-        _present = Known.Chain.Find(Factory.Stored())
+        _current = Known.Chain.Find(Factory.Stored())
             ?? throw new StoreException(
                 "the store has blocks of an epoch but not that epoch's start, which happens after running a binary that does not support "
                 + "the epoch: move the data directory away, and the replica fetches the state from the others");
@@ -76,7 +76,7 @@ internal sealed class NodeEpochs
     /// <summary>A replica's latest known address; null if it has no link.</summary>
     public ReplicaAddress? AddressOf(ReplicaId replica) =>
         replica == _self ? Self.Address
-        : Known.LinkedIn(_present.Epoch).FirstOrDefault(validator => validator.Replica == replica) is { } linked
+        : Known.LinkedIn(_current.Epoch).FirstOrDefault(validator => validator.Replica == replica) is { } linked
             ? Addresses.Present(linked).Address
             : null;
 
@@ -90,7 +90,7 @@ internal sealed class NodeEpochs
 
     public int VersionIn(Epoch epoch) => Known.Chain.Find(epoch)?.StateMachineVersion ?? 1;
 
-    public int MaxFrameBytes => Known.MaxFrameBytes(_present.Epoch);
+    public int MaxFrameBytes => Known.MaxFrameBytes(_current.Epoch);
 
     public IReplicaSigner Signer => _signer;
 
@@ -102,14 +102,14 @@ internal sealed class NodeEpochs
     /// <summary>Authenticates management cluster members by replica key or by the seeds' secret.</summary>
     public ReplicaSecurity MemberSecurity { get; }
 
-    public EpochConfiguration Present => _present;
+    public EpochConfiguration Current => _current;
 
     /// <summary>This replica's entry in the latest epoch it has belonged to, or else in the epoch it will join.</summary>
     public Validator Self
     {
         get
         {
-            for (var epoch = _present.Epoch.Number; epoch >= 0; epoch--)
+            for (var epoch = _current.Epoch.Number; epoch >= 0; epoch--)
             {
                 if (Known.Chain.Find(new Epoch(epoch))!.Find(_self) is { } described)
                     return Addresses.Present(described);
@@ -123,7 +123,7 @@ internal sealed class NodeEpochs
 
     public IReadOnlyList<PeerAddress> Peers =>
     [
-        .. Known.LinkedIn(_present.Epoch)
+        .. Known.LinkedIn(_current.Epoch)
             .Where(validator => validator.Replica != _self)
             .Select(Addresses.Present)
             .Select(validator => new PeerAddress(validator.Replica, validator.Address.Host, validator.Address.Ports.Consensus)),
@@ -155,8 +155,8 @@ internal sealed class NodeEpochs
     /// </summary>
     public async Task LookAheadAsync(Func<Task<EpochChain?>> askPeers)
     {
-        if (HasOtherKeys(_present) || (_next?.Epoch > _present.Epoch && HasOtherKeys(_next)))
-            _proven = await askPeers();
+        if (HasOtherKeys(_current) || (_next?.Epoch > _current.Epoch && HasOtherKeys(_next)))
+            _certified = await askPeers();
 
         bool HasOtherKeys(EpochConfiguration epoch) => epoch.Find(_self) is { } self && _signer is IEpochSigner own && !own.HasKeysOf(self);
     }
@@ -165,7 +165,7 @@ internal sealed class NodeEpochs
     public AddressNotice Notice() => Notice(Self.Address);
 
     private AddressNotice Notice(ReplicaAddress address) =>
-        AddressNotice.Create(_signer, _present.ChainId, address, TimeProvider.System.GetUtcNow());
+        AddressNotice.Create(_signer, _current.ChainId, address, TimeProvider.System.GetUtcNow());
 
     /// <summary>
     /// Verifies an identity signature. A replaced key stays valid until the new one is used, because its owner needs a link to learn that
@@ -181,10 +181,10 @@ internal sealed class NodeEpochs
 
         // The operator's epoch file may be ahead of the store, or its epoch may not have begun, so the keys of both epochs are accepted.
         return (_replaced.TryGetValue(replica, out var keys) && keys.Verify(replica, message.Span, signature))
-            || IsValidIn(_next) || IsValidIn(_proven?.Latest);
+            || IsValidIn(_next) || IsValidIn(_certified?.Latest);
 
         bool IsValidIn(EpochConfiguration? later) =>
-            later?.Epoch > _present.Epoch && later.Identities.Verify(replica, message.Span, signature);
+            later?.Epoch > _current.Epoch && later.Identities.Verify(replica, message.Span, signature);
     }
 
     /// <summary>
@@ -193,25 +193,25 @@ internal sealed class NodeEpochs
     /// </summary>
     public bool AdmitKeysOf(EpochChain proven)
     {
-        if (proven.Latest.Epoch > (_proven?.Latest ?? _present).Epoch)
-            _proven = proven;
-        return proven.Latest.Epoch > _present.Epoch;
+        if (proven.Latest.Epoch > (_certified?.Latest ?? _current).Epoch)
+            _certified = proven;
+        return proven.Latest.Epoch > _current.Epoch;
     }
 
     /// <summary>Returns this replica's signer for the latest verified epoch. Peers reject keys that were replaced two epochs ago.</summary>
     /// <exception cref="ConfigurationProblemException">The keys are missing.</exception>
-    public IReplicaSigner LatestSigner() => _proven?.Latest is { } latest && latest.Epoch > _present.Epoch ? SignerIn(latest) : _signer;
+    public IReplicaSigner LatestSigner() => _certified?.Latest is { } latest && latest.Epoch > _current.Epoch ? SignerIn(latest) : _signer;
 
     /// <summary>Whether a replica has a new key in this epoch, and has not used it yet.</summary>
     public bool HasOldKey(ReplicaId replica) => _replaced.ContainsKey(replica);
 
-    public (PresentEpoch Present, Replica Replica) Begin() => Factory.Create(_present.Epoch, _store.WasStoppedCleanly, isStart: true);
+    public (CurrentEpoch Current, Replica Replica) Begin() => Factory.Create(_current.Epoch, _store.WasStoppedCleanly, isStart: true);
 
     /// <summary>Enters an epoch and returns the replicas with new identity keys.</summary>
-    public IReadOnlyCollection<ReplicaId> Enter(PresentEpoch present)
+    public IReadOnlyCollection<ReplicaId> Enter(CurrentEpoch current)
     {
-        var before = _present;
-        _present = present.Configuration;
+        var before = _current;
+        _current = current.Configuration;
         NoteIdentities();
         NoteReplaced();
         return [.. RenewedSince(before)];
@@ -246,13 +246,13 @@ internal sealed class NodeEpochs
     }
 
     private IEnumerable<ReplicaId> RenewedSince(EpochConfiguration before) => before.Validators
-        .Where(old => _present.Find(old.Replica) is { } now && now.IdentityKey != old.IdentityKey)
+        .Where(old => _current.Find(old.Replica) is { } now && now.IdentityKey != old.IdentityKey)
         .Select(old => old.Replica);
 
     private void NoteReplaced()
     {
         _replaced.Clear();
-        if (Known.Chain.Find(new Epoch(_present.Epoch.Number - 1)) is not { } before)
+        if (Known.Chain.Find(new Epoch(_current.Epoch.Number - 1)) is not { } before)
             return;
         foreach (var replica in RenewedSince(before))
             _replaced[replica] = before.Identities;
@@ -264,11 +264,11 @@ internal sealed class NodeEpochs
         if (Known.Next is { } next)
             Note(next);
         Note(Known.Chain.Latest);
-        if (Known.Chain.Find(new Epoch(_present.Epoch.Number - 1)) is { } before)
+        if (Known.Chain.Find(new Epoch(_current.Epoch.Number - 1)) is { } before)
             Note(before);
-        Note(_present);
+        Note(_current);
         // A joining replica's peers may have changed keys since the last epoch it knows.
-        if (_next is not null && _present.Find(_self) is null)
+        if (_next is not null && _current.Find(_self) is null)
             Note(_next);
         _identities = identities.ToImmutable();
 
@@ -285,7 +285,7 @@ internal sealed class NodeEpochs
     private IReplicaSigner SignerIn(EpochConfiguration configuration)
     {
         // A finished epoch needs no more signatures, and peers accept only the latest keys.
-        if (_proven?.Latest is { } latest && latest.Epoch > configuration.Epoch && latest.Find(_self) is not null)
+        if (_certified?.Latest is { } latest && latest.Epoch > configuration.Epoch && latest.Find(_self) is not null)
             configuration = latest;
         if (configuration.Find(_self) is not { } validator || _signer is not IEpochSigner own || own.HasKeysOf(validator))
             return _signer;
@@ -310,7 +310,7 @@ internal sealed class NodeEpochs
         for (var number = before.Number - 1; number >= 0; number--)
         {
             var epoch = new Epoch(number);
-            if ((Known.Chain.Find(epoch) ?? _proven?.Find(epoch))?.Find(_self) is { } validator && keys.HasKeysOf(validator))
+            if ((Known.Chain.Find(epoch) ?? _certified?.Find(epoch))?.Find(_self) is { } validator && keys.HasKeysOf(validator))
                 return epoch;
         }
 

@@ -9,18 +9,18 @@ namespace HotStuff.Cluster;
 /// Changes epochs on the consensus actor's thread: persists the change, creates the next <see cref="Replica"/> and notifies the other
 /// actors. It also answers replicas in other epochs.
 /// </summary>
-/// <remarks><paramref name="begun"/> runs before the notified actors receive a new <see cref="PresentEpoch"/>.</remarks>
+/// <remarks><paramref name="begun"/> runs before the notified actors receive a new <see cref="CurrentEpoch"/>.</remarks>
 internal sealed class ReplicaEpochs(
     EpochFactory factory,
     IReplicaStore store,
     ReplicaId self,
-    PresentEpoch first,
+    CurrentEpoch first,
     IReadOnlyList<IActorRef> informed,
-    Action<PresentEpoch> begun,
+    Action<CurrentEpoch> begun,
     Action<EpochConfiguration?> invited)
 {
     private readonly Succession _succession = SuccessionOf(self, factory.Known.Chain);
-    private Epoch _present = first.Configuration.Epoch;
+    private Epoch _current = first.Configuration.Epoch;
 
     public MessageVerifier Verifier { get; private set; } = first.Verifier;
 
@@ -34,7 +34,7 @@ internal sealed class ReplicaEpochs(
     }
 
     /// <summary>Enters a later epoch at one of its checkpoints.</summary>
-    public (Replica Replica, Effect Executed) GoOnFrom(Block root)
+    public (Replica Replica, Effect Executed) EnterAtCheckpoint(Block root)
     {
         var end = factory.Known.Chain.UpTo(root.Epoch).End!;
         store.Restart(root);
@@ -48,7 +48,7 @@ internal sealed class ReplicaEpochs(
     {
         if (peers.Find(other.From) is not { } link)
             return;
-        var committee = factory.Known.Chain.Find(_present)!.Committee;
+        var committee = factory.Known.Chain.Find(_current)!.Committee;
         var answer = other.Message is EpochEnd end && Learn(end.Handover)
             ? new Inquiry(self, 0) { InEpoch = end.Epoch.Next }
             : _succession.AnswerTo(committee, other.From, other.Message, TimeSpan.FromMilliseconds(Environment.TickCount64));
@@ -93,13 +93,13 @@ internal sealed class ReplicaEpochs(
 
     private Replica Enter(Block last, QuorumCertificate opening, bool knowsItsPast)
     {
-        _present = last.Epoch;
+        _current = last.Epoch;
         store.Persist(SafetyRecord.Initial(opening));
-        var (present, replica) = factory.Create(last.Epoch, knowsItsPast, isStart: false);
-        Verifier = present.Verifier;
-        begun(present);
+        var (current, replica) = factory.Create(last.Epoch, knowsItsPast, isStart: false);
+        Verifier = current.Verifier;
+        begun(current);
         foreach (var actor in informed)
-            actor.Tell(present);
+            actor.Tell(current);
         return replica;
     }
 }

@@ -17,13 +17,13 @@ internal sealed class BlockQueue(ExecutorActor.Setup setup, ResultBacklog backlo
     private const long LongResults = 1024 * 1024;
 
     private const int FarBehind = 128;
-    private const int BlocksInTurn = 4;
+    private const int BlocksPerRun = 4;
 
     private readonly Queue<Block> _blocks = new();
 
     // Height of the last committed block that was not queued.
     private Height _skipped;
-    private bool _hasTurn;
+    private bool _isScheduled;
 
     private Height Queued => new(setup.State.Height.Number + _blocks.Count);
 
@@ -54,16 +54,16 @@ internal sealed class BlockQueue(ExecutorActor.Setup setup, ResultBacklog backlo
     {
         while (_blocks.Count > 0 && !backlog.IsFull)
             ExecuteBatch();
-        if (_hasTurn || _skipped <= Queued || backlog.IsFull)
+        if (_isScheduled || _skipped <= Queued || backlog.IsFull)
             return;
-        _hasTurn = true;
+        _isScheduled = true;
         takeTurn();
     }
 
     public void Continue()
     {
-        _hasTurn = false;
-        while (_blocks.Count < BlocksInTurn && _skipped > Queued)
+        _isScheduled = false;
+        while (_blocks.Count < BlocksPerRun && _skipped > Queued)
         {
             // A fetched snapshot has replaced the blocks, and the executor is about to be told so.
             if (setup.Store.FindCommitted(Queued.Next) is not { } next)
@@ -103,15 +103,15 @@ internal sealed class BlockQueue(ExecutorActor.Setup setup, ResultBacklog backlo
 /// </summary>
 internal sealed class ResultBacklog
 {
-    private const long MostBytes = 16 * 1024 * 1024;
+    private const long MaxBytes = 16 * 1024 * 1024;
 
     // Bytes between pings to the gateway. Its reply acknowledges all earlier results.
-    private const long BytesToReceipt = MostBytes / 4;
+    private const long BytesToReceipt = MaxBytes / 4;
 
     private long _bytes;
     private long _sinceReceipt;
 
-    public bool IsFull => _bytes >= MostBytes;
+    public bool IsFull => _bytes >= MaxBytes;
 
     public void Add(IActorRef gateway, long bytes)
     {

@@ -63,7 +63,7 @@ public sealed partial class ExecutorActor
     }
 
     /// <summary>Forwards a key proof request if the client is authorized, and denies it otherwise.</summary>
-    internal sealed record MayProve(ClientId Client, ProofActor.Ask Question, IActorRef Proofs) : IClientTraffic;
+    internal sealed record MayProve(ClientId Client, ProofActor.Ask Request, IActorRef Proofs) : IClientTraffic;
 
     /// <summary>The answer to a query, from the state at that height.</summary>
     public sealed record Answered(object Asker, long Id, Height Height, ReadOnlyMemory<byte> Result)

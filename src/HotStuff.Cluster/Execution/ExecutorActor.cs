@@ -126,13 +126,13 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 WatchQueries();
                 break;
             case MayProve asked when State.WhyNotProve(asked.Client) is { } denial:
-                Sender.Tell(new Answered(asked.Question.Asker, asked.Question.Id, State.Height, Encoding.UTF8.GetBytes(denial))
+                Sender.Tell(new Answered(asked.Request.Asker, asked.Request.Id, State.Height, Encoding.UTF8.GetBytes(denial))
                 {
                     Outcome = QueryOutcome.Denied,
                 });
                 break;
             case MayProve asked:
-                asked.Proofs.Tell(asked.Question, Sender);
+                asked.Proofs.Tell(asked.Request, Sender);
                 break;
             case AnswerQuery:
                 _queries.AnswerNext();
@@ -164,7 +164,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         if (_isWatchingQueries || !_queries.HasWaiting)
             return;
         _isWatchingQueries = true;
-        Timers.StartSingleTimer(nameof(ExpireQueries), new ExpireQueries(), QueryScheduler.LongestWait / 2);
+        Timers.StartSingleTimer(nameof(ExpireQueries), new ExpireQueries(), QueryScheduler.MaxWait / 2);
     }
 
     private void PublishHeight() => _setup.Height?.Value = State.Height;
@@ -172,7 +172,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private void TakeSnapshot(Block block)
     {
         State.MarkSnapshot();
-        if (_snapshot is { } underWay && SnapshotRank.Of(underWay.Block.Id) >= SnapshotRank.Of(block.Id))
+        if (_snapshot is { } inFlight && SnapshotRank.Of(inFlight.Block.Id) >= SnapshotRank.Of(block.Id))
             return;
         EndSnapshot();
         _snapshot = new SnapshotInProgress(block, _setup);

@@ -15,7 +15,7 @@ namespace HotStuff.Cluster;
 internal sealed class QueryScheduler(
     ReplicatedState state, ILoggingAdapter log, NodeCounters? counters, ResultBacklog backlog, Action takeTurn)
 {
-    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
     // Bounds for queries that wait for a later state. Beyond them the client is told that this replica is behind, and retries.
     private const int MaxWaiting = 1_024;
@@ -25,8 +25,8 @@ internal sealed class QueryScheduler(
 
     private readonly ArrayBufferWriter<byte> _answer = new();
     private readonly List<Waiting> _waiting = [];
-    private readonly FairTurns<object, Action> _ready = new();
-    private bool _hasTurn;
+    private readonly FairQueue<object, Action> _ready = new();
+    private bool _isScheduled;
     private long? _warned;
 
     /// <summary>Measures the wait for a block.</summary>
@@ -59,7 +59,7 @@ internal sealed class QueryScheduler(
 
     public void AnswerNext()
     {
-        _hasTurn = false;
+        _isScheduled = false;
         var (client, next) = _ready.Next();
         var started = TimeProvider.System.GetTimestamp();
         next();
@@ -70,9 +70,9 @@ internal sealed class QueryScheduler(
     /// <summary>Schedules the next query, unless the gateway has a backlog.</summary>
     public void ScheduleNext()
     {
-        if (_hasTurn || _ready.Count == 0 || backlog.IsFull)
+        if (_isScheduled || _ready.Count == 0 || backlog.IsFull)
             return;
-        _hasTurn = true;
+        _isScheduled = true;
         takeTurn();
     }
 
@@ -87,7 +87,7 @@ internal sealed class QueryScheduler(
     {
         if (waiting.Ask.AtLeast <= state.Height)
             MakeReady(waiting);
-        else if (Time.GetElapsedTime(waiting.Since) >= LongestWait)
+        else if (Time.GetElapsedTime(waiting.Since) >= MaxWait)
             Reply(waiting.Ask, waiting.Asker, default, QueryOutcome.Behind);
         else
             return false;

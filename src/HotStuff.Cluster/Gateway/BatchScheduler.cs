@@ -5,28 +5,28 @@ namespace HotStuff.Cluster.Clients;
 /// <summary>Decides when a gateway's batches go to consensus: first by their address's share, then by execution time.</summary>
 internal sealed class BatchScheduler
 {
-    private readonly ExecutionTurns _first;
+    private readonly ExecutionScheduler _first;
 
     // Consensus may hold retries for a view timeout. Retries have their own limit, so that they do not block first submissions meanwhile.
-    private readonly ExecutionTurns _retries;
+    private readonly ExecutionScheduler _retries;
 
     public BatchScheduler(int replicas, TimeProvider time, Action<ReplicaEvent.CommandsArrived> order)
     {
-        Addresses = new AddressTurns(time, TakeTurn);
-        _first = new ExecutionTurns(replicas, time, segment => order(new([segment], PassedOn: false)));
-        _retries = new ExecutionTurns(replicas, time, segment => order(new([segment], PassedOn: false) { IsRetry = true }));
+        Addresses = new AddressScheduler(time, Schedule);
+        _first = new ExecutionScheduler(replicas, time, segment => order(new([segment], PassedOn: false)));
+        _retries = new ExecutionScheduler(replicas, time, segment => order(new([segment], PassedOn: false) { IsRetry = true }));
     }
 
-    public AddressTurns Addresses { get; }
+    public AddressScheduler Addresses { get; }
 
     /// <summary>
     /// Schedules a batch. A batch that was already submitted to consensus is submitted again, since a full mailbox may have dropped it.
     /// </summary>
     public void Order(GatewayBatch batch)
     {
-        if (batch.Turn is { } turn)
+        if (batch.Ticket is { } ticket)
         {
-            TurnsOf(batch).Order(turn, batch.Segment);
+            SchedulerOf(batch).Order(ticket, batch.Segment);
         }
         else if (batch.Place is null)
         {
@@ -38,31 +38,31 @@ internal sealed class BatchScheduler
     public void TakeOver(GatewayBatch batch)
     {
         batch.IsRetry = false;
-        if (batch.Turn is not { } turn)
+        if (batch.Ticket is not { } ticket)
             return;
-        _retries.End(turn);
-        TakeTurn(batch);
+        _retries.End(ticket);
+        Schedule(batch);
     }
 
     public void End(GatewayBatch batch)
     {
         batch.IsOver = true;
-        if (batch.Turn is { } turn)
-            TurnsOf(batch).End(turn);
+        if (batch.Ticket is { } ticket)
+            SchedulerOf(batch).End(ticket);
         Addresses.End(batch);
     }
 
-    public void GoOn()
+    public void SubmitWaiting()
     {
-        _first.GoOn();
-        _retries.GoOn();
+        _first.SubmitWaiting();
+        _retries.SubmitWaiting();
     }
 
-    private ExecutionTurns TurnsOf(GatewayBatch batch) => batch.IsRetry ? _retries : _first;
+    private ExecutionScheduler SchedulerOf(GatewayBatch batch) => batch.IsRetry ? _retries : _first;
 
-    private void TakeTurn(GatewayBatch batch)
+    private void Schedule(GatewayBatch batch)
     {
-        batch.Turn = new ExecutionTurns.Turn(batch.Costs);
-        TurnsOf(batch).Order(batch.Turn, batch.Segment);
+        batch.Ticket = new ExecutionScheduler.Ticket(batch.Costs);
+        SchedulerOf(batch).Order(batch.Ticket, batch.Segment);
     }
 }

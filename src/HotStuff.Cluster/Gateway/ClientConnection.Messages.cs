@@ -10,7 +10,7 @@ namespace HotStuff.Cluster.Clients;
 public sealed partial class ClientConnection
 {
     // Minimum remaining validity of commands, in blocks. That is at least a few seconds, enough for a leader to order them.
-    private const long ShortestLife = 10_000;
+    private const long MinLife = 10_000;
 
     // A client rarely opens another session: mainly after a pause, when replicas may have forgotten the previous one.
     private const int MaxSessionsInARow = 100;
@@ -37,7 +37,7 @@ public sealed partial class ClientConnection
     private int MaxProposalBytes => _isWelcome && _options.Epochs is not null && _proposals < MaxProposals ? Frame.MaxProposalBytes : 0;
 
     private string TooLargeText =>
-        $"allowed are {_options.PresentLimits.MaxCommandBytes} bytes a command, " +
+        $"allowed are {_options.CurrentLimits.MaxCommandBytes} bytes a command, " +
         $"{_options.SegmentCommands} commands and {_options.SegmentBytes} bytes a segment";
 
     private ClientDisconnect? Handle(FrameType type, ReadOnlySequence<byte> message) => (type, _isWelcome) switch
@@ -85,7 +85,7 @@ public sealed partial class ClientConnection
         }
 
         _isWelcome = true;
-        var committee = _options.Epochs?.Present.Committee ?? _options.Committee;
+        var committee = _options.Epochs?.Current.Committee ?? _options.Committee;
         lock (_announcing)
             (_followsEpochs, _announced) = (hello.FollowsEpochs, committee.Epoch);
         var welcome = new Welcome
@@ -94,8 +94,8 @@ public sealed partial class ClientConnection
             Epoch = (ulong)committee.Epoch.Number,
             N = (uint)committee.Size,
             F = (uint)committee.MaxFaulty,
-            MaxCommandBytes = (uint)_options.PresentLimits.MaxCommandBytes,
-            Window = (uint)_options.PresentLimits.ClientWindow,
+            MaxCommandBytes = (uint)_options.CurrentLimits.MaxCommandBytes,
+            Window = (uint)_options.CurrentLimits.ClientWindow,
             MaxSegmentCommands = (uint)_options.SegmentCommands,
             MaxSegmentBytes = (uint)_options.SegmentBytes,
             Version = _options.Version,
@@ -182,7 +182,7 @@ public sealed partial class ClientConnection
     {
         var rest = submit.Segment.Memory;
         var isTooLarge = rest.Length > _options.SegmentBytes;
-        var segment = CommandSegment.TryRead(ref rest, _options.PresentLimits.MaxCommandBytes);
+        var segment = CommandSegment.TryRead(ref rest, _options.CurrentLimits.MaxCommandBytes);
         if (segment is null)
         {
             // Parse without the limit, so the rejection can name an oversized batch. Any other failure is a protocol violation.
@@ -209,7 +209,7 @@ public sealed partial class ClientConnection
             // Each client's signatures are verified on its connection's thread, not in a shared actor.
             if (signatures.Verifier.Verify(new Unverified<CommandSegment>(segment)).Value is null)
                 return ClientDisconnect.BadSignature;
-            if (segment.ValidUntil.Number - signatures.Height().Number <= ShortestLife)
+            if (segment.ValidUntil.Number - signatures.Height().Number <= MinLife)
             {
                 RejectAsExpired(segment);
                 return null;
@@ -229,10 +229,10 @@ public sealed partial class ClientConnection
         if (request.Query.Length > _options.MaxQueryBytes)
             return ClientDisconnect.BadMessage;
 
-        _credit.TakeQuestion();
+        _credit.TakeQuery();
         var (id, query) = ((long)request.Id, request.Query.Memory);
         if (request.Checkpoints > 0)
-            _handler.ProofAsked(this, id, query, (int)Math.Min(request.Checkpoints, KeyProofValues.MostCheckpoints));
+            _handler.ProofAsked(this, id, query, (int)Math.Min(request.Checkpoints, KeyProofValues.MaxCheckpoints));
         else
             _handler.Queried(this, id, query, Signatures is null ? Height.Genesis : WireValues.Height(request.LeastHeight));
         return null;
@@ -240,7 +240,7 @@ public sealed partial class ClientConnection
 
     private ClientDisconnect? Ask(StatusRequest request)
     {
-        _credit.TakeQuestion();
+        _credit.TakeQuery();
         _handler.StatusAsked(this, (long)request.Id, request.IncludeDigest, request.IncludeEvidence);
         return null;
     }

@@ -73,7 +73,7 @@ public sealed partial class ClientConnection
     /// </summary>
     public bool TrySendQueryReply(long id, Height height, ReadOnlyMemory<byte> result, QueryOutcome outcome)
     {
-        _credit.ReleaseQuestion();
+        _credit.ReleaseQuery();
         if (result.Length >= MaxRepliesBytes)
             (result, outcome) = (default, QueryOutcome.Failed);
         return (Signatures is not null || outcome == QueryOutcome.Answered) && TrySendSigned(FrameType.QueryReply, new QueryReply
@@ -89,21 +89,21 @@ public sealed partial class ClientConnection
     public bool TrySendStatus(long id, NodeStatus status)
     {
         ArgumentNullException.ThrowIfNull(status);
-        _credit.ReleaseQuestion();
+        _credit.ReleaseQuery();
         return TrySendSigned(FrameType.StatusReply, WireValues.ToWire(id, status));
     }
 
     /// <summary>Announces a new epoch once, if the client supports epochs.</summary>
-    internal void TellEpoch(Epoch present)
+    internal void TellEpoch(Epoch current)
     {
         lock (_announcing)
         {
-            if (!_followsEpochs || present <= _announced)
+            if (!_followsEpochs || current <= _announced)
                 return;
-            _announced = present;
+            _announced = current;
         }
 
-        TrySend(FrameType.EpochBegan, new EpochBegan { Epoch = (ulong)present.Number });
+        TrySend(FrameType.EpochBegan, new EpochBegan { Epoch = (ulong)current.Number });
     }
 
     /// <summary>Sends a message with this replica's signature where clients expect one.</summary>

@@ -51,7 +51,7 @@ public sealed partial class ClientConnection
         Remote = remote;
         Address = (remote as IPEndPoint)?.Address ?? IPAddress.None;
         _credit = new ReadingCredit(
-            () => options.PresentLimits.ClientWindow,
+            () => options.CurrentLimits.ClientWindow,
             () => options.MaxQueryBytes,
             options.MaxHeldBytes,
             () => QueuedBytes,
@@ -216,7 +216,7 @@ public sealed partial class ClientConnection
                 var buffer = read.Buffer;
                 var unread = buffer.Length;
                 ClientDisconnect? ended = null;
-                InlineTurns.Read(() => ended = HandleAll(ref buffer));
+                InlineRuns.Read(() => ended = HandleAll(ref buffer));
                 if (ended is { } reason)
                     return reason;
                 _traffic.CountReceived(unread - buffer.Length);

@@ -6,17 +6,17 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster.Clients;
 
 /// <summary>Serves epoch handovers to clients and accepts their epoch proposals. Thread-safe.</summary>
-internal sealed class ClientEpochs(Func<EpochConfiguration> present, Func<EpochChain> known, Func<NextEpoch, string?> propose)
+internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochChain> known, Func<NextEpoch, string?> propose)
 {
     // Checking a proposal's keys is slow, so checks run one at a time. Proposals without a quorum have their own lock, so they cannot delay
     // an approved one.
     private readonly Lock _checkingSome = new();
     private readonly Lock _checkingApproved = new();
 
-    public EpochConfiguration Present => present();
+    public EpochConfiguration Current => current();
 
     /// <summary>The largest limits of all epochs, because a client may not know the current epoch yet.</summary>
-    public Func<ProtocolLimits> Largest { get; init; } = () => present().Limits;
+    public Func<ProtocolLimits> Largest { get; init; } = () => current().Limits;
 
     /// <summary>The handovers from an epoch on, as many as fit in one reply.</summary>
     public Handovers Since(Epoch epoch)
@@ -41,14 +41,14 @@ internal sealed class ClientEpochs(Func<EpochConfiguration> present, Func<EpochC
     {
         if (CommandSegment.TryRead(ref encoded, int.MaxValue) is not { } change || !encoded.IsEmpty || !EpochChange.IsChange(change))
             return "it is not a valid proposal for an epoch";
-        var expected = Present.Epoch.Next;
+        var expected = Current.Epoch.Next;
         if (EpochChange.NextOf(change) != expected)
             return $"it is for epoch {change.FirstSequence}, and epoch {expected.Number} comes next";
-        if (NextEpoch.CountApprovals(change, Present) is not { } approvals)
+        if (NextEpoch.CountApprovals(change, Current) is not { } approvals)
             return "it breaks a rule for epochs";
         if (approvals == 0)
-            return $"no validator of epoch {Present.Epoch.Number} has approved it";
-        var checking = approvals < Present.Committee.Quorum ? _checkingSome : _checkingApproved;
+            return $"no validator of epoch {Current.Epoch.Number} has approved it";
+        var checking = approvals < Current.Committee.Quorum ? _checkingSome : _checkingApproved;
         if (!checking.TryEnter())
             return "another proposal is being checked: send it again";
         try

@@ -19,7 +19,7 @@ public sealed class ClientListener : IAsyncDisposable
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
 
     // A new or just answered connection is not idle.
-    private static readonly TimeSpan LeastIdle = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinIdle = TimeSpan.FromSeconds(1);
 
     // A slow reader could flood the log by reconnecting.
     private static readonly TimeSpan BetweenWarnings = TimeSpan.FromMinutes(1);
@@ -46,7 +46,7 @@ public sealed class ClientListener : IAsyncDisposable
         _options = options;
         _handler = handler;
         _socket = socket;
-        _connections = new(options.MaxConnections, one => !one.IsBusy && one.Idle >= LeastIdle, one => one.End(ClientDisconnect.MadeRoom))
+        _connections = new(options.MaxConnections, one => !one.IsBusy && one.Idle >= MinIdle, one => one.End(ClientDisconnect.MadeRoom))
         {
             IsClosing = one => one.IsEnding,
         };
@@ -143,12 +143,12 @@ public sealed class ClientListener : IAsyncDisposable
         var byAddress = open.CountBy(connection => connection.Address).ToDictionary();
         var (largest, count) = byAddress.MaxBy(address => address.Value);
         if (count <= _options.MaxConnections / 2)
-            return LongestIdle(idle);
-        return largest.Equals(newcomer) ? LongestIdle(idle.Where(IsOfLargest)) : LongestIdle(idle) ?? LongestIdle(open.Where(IsOfLargest));
+            return MaxIdle(idle);
+        return largest.Equals(newcomer) ? MaxIdle(idle.Where(IsOfLargest)) : MaxIdle(idle) ?? MaxIdle(open.Where(IsOfLargest));
 
         bool IsOfLargest(ClientConnection connection) => largest.Equals(connection.Address);
 
-        ClientConnection? LongestIdle(IEnumerable<ClientConnection> some) => some.MaxBy(one => (byAddress[one.Address], one.Idle));
+        ClientConnection? MaxIdle(IEnumerable<ClientConnection> some) => some.MaxBy(one => (byAddress[one.Address], one.Idle));
     }
 
     /// <summary>

@@ -83,17 +83,17 @@ public sealed record ClientListenerOptions
 
     internal NodeAddresses? Addresses { get; init; }
 
-    internal ProtocolLimits PresentLimits => Epochs?.Present.Limits ?? Limits;
+    internal ProtocolLimits CurrentLimits => Epochs?.Current.Limits ?? Limits;
 
     /// <summary>The maximum query size in bytes. Clients apply the same limit.</summary>
-    internal int MaxQueryBytes => Questions.MaxQueryBytes(LargestLimits);
+    internal int MaxQueryBytes => QuerySender.MaxQueryBytes(LargestLimits);
 
     /// <summary>The largest request of any epoch, in bytes. Clients still in an earlier epoch must get an answer.</summary>
     internal int MaxMessageBytes => Math.Max(SegmentBytesIn(LargestLimits), MaxQueryBytes);
 
-    internal int SegmentCommands => Math.Min(MaxSegmentCommands, PresentLimits.MaxBlockCommands);
+    internal int SegmentCommands => Math.Min(MaxSegmentCommands, CurrentLimits.MaxBlockCommands);
 
-    internal int SegmentBytes => SegmentBytesIn(PresentLimits);
+    internal int SegmentBytes => SegmentBytesIn(CurrentLimits);
 
     private ProtocolLimits LargestLimits => Epochs?.Largest() ?? Limits;
 
@@ -110,8 +110,8 @@ public sealed record ClientListenerOptions
 
     private int SegmentBytesIn(ProtocolLimits limits)
     {
-        var longestCommand = limits.MaxCommandBytes + limits.SegmentOverhead + Varint.MaxSize;
-        return Math.Min(Math.Max(MaxSegmentBytes, longestCommand), limits.MaxBlockBytes);
+        var maxCommandBytes = limits.MaxCommandBytes + limits.SegmentOverhead + Varint.MaxSize;
+        return Math.Min(Math.Max(MaxSegmentBytes, maxCommandBytes), limits.MaxBlockBytes);
     }
 }
 
@@ -123,16 +123,16 @@ public sealed record ClientListenerOptions
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientSignatures(IReplicaSigner Signer, MessageVerifier Verifier, IClientKeys Keys, Func<Height> Height)
 {
-    private volatile Tuple<IReplicaSigner, MessageVerifier> _present = Tuple.Create(Signer, Verifier);
+    private volatile Tuple<IReplicaSigner, MessageVerifier> _current = Tuple.Create(Signer, Verifier);
 
     /// <summary>Signs this replica's answers.</summary>
-    public IReplicaSigner Signer => _present.Item1;
+    public IReplicaSigner Signer => _current.Item1;
 
     /// <summary>Verifies commands.</summary>
-    public MessageVerifier Verifier => _present.Item2;
+    public MessageVerifier Verifier => _current.Item2;
 
     /// <summary>Switches to another epoch's signer and verifier.</summary>
-    internal void Renew(IReplicaSigner signer, MessageVerifier verifier) => _present = Tuple.Create(signer, verifier);
+    internal void Renew(IReplicaSigner signer, MessageVerifier verifier) => _current = Tuple.Create(signer, verifier);
 }
 
 /// <summary>TLS on the client port. Only the replica has a certificate; clients authenticate with their session key.</summary>
@@ -149,7 +149,7 @@ internal sealed record ClientTls(OwnCertificate Own, bool IsRequired)
             return (replayed, false);
         try
         {
-            return (await ReplicaTls.AcceptAsync(replayed, Own.Present, check: null, cancellation), true);
+            return (await ReplicaTls.AcceptAsync(replayed, Own.Current, check: null, cancellation), true);
         }
         catch (Exception exception) when (exception is AuthenticationException or IOException)
         {

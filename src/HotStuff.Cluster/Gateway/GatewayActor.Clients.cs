@@ -41,10 +41,10 @@ public sealed partial class GatewayActor
     }
 
     /// <summary>Notifies idle clients too, because the replicas they know may be gone by their next request.</summary>
-    private void OnEpoch(PresentEpoch present)
+    private void OnEpoch(CurrentEpoch current)
     {
-        _setup = _setup with { Signer = present.Signer, Epoch = present.Configuration.Epoch };
-        _scheduler.Addresses.Limits = present.Configuration.Limits;
+        _setup = _setup with { Signer = current.Signer, Epoch = current.Configuration.Epoch };
+        _scheduler.Addresses.Limits = current.Configuration.Limits;
         foreach (var connection in _clients.Values.SelectMany(client => client.Connections))
             connection.TellEpoch(_setup.Epoch);
     }
@@ -55,7 +55,7 @@ public sealed partial class GatewayActor
     private void RemovePending(GatewayBatch batch)
     {
         _clients[batch.Segment.Client].Pending.Remove(batch.Segment.Key);
-        _room.Release(batch.Address, batch.Segment);
+        _pendingLimit.Release(batch.Address, batch.Segment);
         _scheduler.End(batch);
         batch.Connection?.Release(batch.Segment);
     }
@@ -70,7 +70,7 @@ public sealed partial class GatewayActor
             batch.Connection = null;
             // A submitted batch stays in the mempool, so it still counts against the limits. Otherwise reconnecting would evade every
             // limit.
-            if (batch.Turn is not { HasBegun: true })
+            if (batch.Ticket is not { HasBegun: true })
                 RemovePending(batch);
         }
 
@@ -91,7 +91,7 @@ public sealed partial class GatewayActor
 
         public Dictionary<SegmentKey, GatewayBatch> Pending { get; } = [];
 
-        public ExecutionTurns.Client Costs { get; } = new();
+        public ExecutionScheduler.Client Costs { get; } = new();
 
         /// <summary>Null until the executor reports it, since commands from an earlier connection may have run.</summary>
         public long? HighestExecuted { get; set; }

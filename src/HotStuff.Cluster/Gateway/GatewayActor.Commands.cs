@@ -26,7 +26,7 @@ public sealed partial class GatewayActor
             return;
         }
 
-        if (_consensus.IsNobody() || !_room.TryTake(connection.Address, segment))
+        if (_consensus.IsNobody() || !_pendingLimit.TryTake(connection.Address, segment))
         {
             RejectAsOverloaded(connection, segment);
             connection.Release(segment);

@@ -21,7 +21,7 @@ public sealed partial class GatewayActor : UntypedActor
 
     private Setup _setup;
     private readonly KeyValuePair<string, object?> _tag;
-    private readonly PendingRoom _room;
+    private readonly PendingLimit _pendingLimit;
     private readonly BatchScheduler _scheduler;
     private readonly RecentBatches _committed = new();
     private readonly ITimer _sweeping;
@@ -35,7 +35,7 @@ public sealed partial class GatewayActor : UntypedActor
     {
         _setup = setup;
         _tag = NodeInstruments.Tag(setup.Signer.Replica);
-        _room = new PendingRoom(setup.MaxPendingCommands, setup.MaxPendingBytes);
+        _pendingLimit = new PendingLimit(setup.MaxPendingCommands, setup.MaxPendingBytes);
         _scheduler = new BatchScheduler(setup.Replicas, setup.Time, Order);
         _scheduler.Addresses.Limits = setup.Limits;
         var self = Self;
@@ -159,8 +159,8 @@ public sealed partial class GatewayActor : UntypedActor
             case Disconnected disconnected:
                 OnDisconnected(disconnected.Connection, disconnected.Client);
                 break;
-            case PresentEpoch present:
-                OnEpoch(present);
+            case CurrentEpoch current:
+                OnEpoch(current);
                 break;
             case ConsensusReady ready:
                 _consensus = ready.Consensus;
@@ -173,7 +173,7 @@ public sealed partial class GatewayActor : UntypedActor
                 break;
         }
 
-        _scheduler.GoOn();
+        _scheduler.SubmitWaiting();
     }
 
     private void OnExecuted(IReadOnlyList<SegmentResults> executed)

@@ -5,7 +5,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster.Clients;
 
 /// <summary>A batch that a gateway has accepted and not yet answered. Times are TimeProvider timestamps.</summary>
-internal sealed class GatewayBatch(CommandSegment segment, IPAddress address, ExecutionTurns.Client costs, long arrivedAt)
+internal sealed class GatewayBatch(CommandSegment segment, IPAddress address, ExecutionScheduler.Client costs, long arrivedAt)
 {
     /// <summary>The copy that is valid the longest. All copies have the same size.</summary>
     public CommandSegment Segment { get; set; } = segment;
@@ -13,7 +13,7 @@ internal sealed class GatewayBatch(CommandSegment segment, IPAddress address, Ex
     /// <summary>The address whose shares the batch uses.</summary>
     public IPAddress Address => address;
 
-    public ExecutionTurns.Client Costs => costs;
+    public ExecutionScheduler.Client Costs => costs;
 
     /// <summary>Arrival of the first copy. Later copies do not change it.</summary>
     public long ArrivedAt { get; } = arrivedAt;
@@ -27,14 +27,14 @@ internal sealed class GatewayBatch(CommandSegment segment, IPAddress address, Ex
     /// <summary>Arrival of the last copy that was not ignored.</summary>
     public long RepeatedAt { get; set; } = arrivedAt;
 
-    /// <summary>Its place in the queue of <see cref="AddressTurns"/>; null until it has entered.</summary>
+    /// <summary>Its place in the queue of <see cref="AddressScheduler"/>; null until it has entered.</summary>
     public StrongBox<GatewayBatch?>? Place { get; set; }
 
-    /// <summary>The batch's size in <see cref="AddressTurns"/>; 0 until it is admitted there.</summary>
+    /// <summary>The batch's size in <see cref="AddressScheduler"/>; 0 until it is admitted there.</summary>
     public int AdmittedParts { get; set; }
 
     /// <summary>Null until the batch is admitted.</summary>
-    public ExecutionTurns.Turn? Turn { get; set; }
+    public ExecutionScheduler.Ticket? Ticket { get; set; }
 
     public bool IsOver { get; set; }
 }

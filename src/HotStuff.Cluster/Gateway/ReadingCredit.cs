@@ -4,14 +4,14 @@ namespace HotStuff.Cluster.Clients;
 
 /// <summary>
 /// Flow control for one connection: its reader waits while too much is in flight. Replies count until the client reads them. Each query
-/// counts as <paramref name="maxQuestionBytes"/>.
+/// counts as <paramref name="maxQueryBytes"/>.
 /// </summary>
 internal sealed class ReadingCredit(
-    Func<int> maxCommands, Func<int> maxQuestionBytes, int maxBytes, Func<long> unreadBytes, SharedCredit shared, IPAddress address)
+    Func<int> maxCommands, Func<int> maxQueryBytes, int maxBytes, Func<long> unreadBytes, SharedCredit shared, IPAddress address)
 {
     private readonly Lock _lock = new();
     private long _commands;
-    private long _questions;
+    private long _queries;
     private long _bytes;
     private long _reported;
     private bool _isOver;
@@ -23,7 +23,7 @@ internal sealed class ReadingCredit(
         get
         {
             lock (_lock)
-                return HasRoom;
+                return HasCapacity;
         }
     }
 
@@ -32,22 +32,22 @@ internal sealed class ReadingCredit(
         get
         {
             lock (_lock)
-                return _commands + _questions > 0;
+                return _commands + _queries > 0;
         }
     }
 
-    private long HeldBytes => _bytes + (_questions * maxQuestionBytes()) + unreadBytes();
+    private long HeldBytes => _bytes + (_queries * maxQueryBytes()) + unreadBytes();
 
-    private bool HasRoom =>
-        HeldBytes is var held && (held == 0 || (_commands + _questions < maxCommands() && held < maxBytes && !shared.IsUsedUp(address)));
+    private bool HasCapacity =>
+        HeldBytes is var held && (held == 0 || (_commands + _queries < maxCommands() && held < maxBytes && !shared.IsUsedUp(address)));
 
     public void Take(int commands, int bytes) => Count(commands, 0, bytes);
 
     public void Release(int commands, int bytes) => Count(-commands, 0, -bytes);
 
-    public void TakeQuestion() => Count(0, 1, 0);
+    public void TakeQuery() => Count(0, 1, 0);
 
-    public void ReleaseQuestion() => Count(0, -1, 0);
+    public void ReleaseQuery() => Count(0, -1, 0);
 
     /// <summary>Returns all shared credit on disconnect, although some requests may still be answered.</summary>
     public void End()
@@ -68,7 +68,7 @@ internal sealed class ReadingCredit(
         lock (_lock)
         {
             Report();
-            if (_waiter is null || !HasRoom)
+            if (_waiter is null || !HasCapacity)
                 return;
             _waiter.TrySetResult();
             _waiter = null;
@@ -79,19 +79,19 @@ internal sealed class ReadingCredit(
     {
         lock (_lock)
         {
-            if (HasRoom)
+            if (HasCapacity)
                 return Task.CompletedTask;
             _waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             return _waiter.Task.WaitAsync(cancellation);
         }
     }
 
-    private void Count(int commands, int questions, int bytes)
+    private void Count(int commands, int queries, int bytes)
     {
         lock (_lock)
         {
             _commands += commands;
-            _questions += questions;
+            _queries += queries;
             _bytes += bytes;
             Update();
         }

@@ -22,7 +22,7 @@ internal sealed class SeedWatch(SeedWatch.Setup setup) : UntypedActor, IWithTime
         public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(5);
 
         /// <summary>Consecutive checks without a seed before probing. A restarted seed needs a few seconds to rejoin.</summary>
-        public int Patience { get; init; } = 6;
+        public int ChecksBeforeProbe { get; init; } = 6;
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -60,7 +60,7 @@ internal sealed class SeedWatch(SeedWatch.Setup setup) : UntypedActor, IWithTime
                 break;
             case Searched searched:
                 _isSearching = false;
-                if (searched.Answered && _missed >= setup.Patience)
+                if (searched.Answered && _missed >= setup.ChecksBeforeProbe)
                     setup.Found.TrySetResult();
                 break;
             default:
@@ -72,7 +72,7 @@ internal sealed class SeedWatch(SeedWatch.Setup setup) : UntypedActor, IWithTime
     private void OnTick()
     {
         _missed = setup.Reachable().Intersect(setup.Seeds).Any() ? 0 : _missed + 1;
-        if (_missed < setup.Patience || _isSearching)
+        if (_missed < setup.ChecksBeforeProbe || _isSearching)
             return;
         _isSearching = true;
         _ = SearchAsync().PipeTo(Self);

@@ -9,7 +9,7 @@ public sealed class NodeCounters
 {
     private readonly long[] _refusals = new long[Enum.GetValues<Refusal>().Length];
     private readonly long[] _entries = new long[Enum.GetValues<EntryReason>().Length];
-    private long _unproven;
+    private long _unauthenticated;
     private long _blocks;
     private long _commands;
     private long _blocksFetched;
@@ -22,7 +22,7 @@ public sealed class NodeCounters
     public void Refused(Refusal reason) => Interlocked.Increment(ref _refusals[(int)reason]);
 
     /// <summary>Counts a message with an unauthenticated sender or a wrong token.</summary>
-    public void Unproven() => Interlocked.Increment(ref _unproven);
+    public void Unproven() => Interlocked.Increment(ref _unauthenticated);
 
     /// <summary>Counts a view that was entered.</summary>
     public void Entered(EntryReason reason) => Interlocked.Increment(ref _entries[(int)reason]);
@@ -56,7 +56,7 @@ public sealed class NodeCounters
     public long EnteredBy(EntryReason reason) => Volatile.Read(ref _entries[(int)reason]);
 
     /// <summary>Unauthenticated messages.</summary>
-    public long UnprovenMessages => Volatile.Read(ref _unproven);
+    public long UnprovenMessages => Volatile.Read(ref _unauthenticated);
 
     /// <summary>Blocks committed since the start.</summary>
     public long BlocksCommitted => Volatile.Read(ref _blocks);

@@ -76,7 +76,7 @@ internal sealed class NodeObserver(IOperatedNode node, TimeProvider time)
 internal sealed class CommitWatch(TimeProvider time)
 {
     /// <summary>Longer than it takes to reboot a leader's machine, or for replicas to agree on a view after a partition.</summary>
-    public static readonly TimeSpan Least = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan MinStall = TimeSpan.FromSeconds(30);
 
     private readonly Lock _lock = new();
     private (long Commands, SegmentKey Oldest, long Since)? _waiting;
@@ -88,7 +88,7 @@ internal sealed class CommitWatch(TimeProvider time)
     {
         var view = views.StartTimeout > views.BaseTimeout ? views.StartTimeout : views.BaseTimeout;
         var changes = 2 * (committee.MaxFaulty + 1) * view;
-        return changes > Least ? changes : Least;
+        return changes > MinStall ? changes : MinStall;
     }
 
     /// <summary>Records a sample; returns the stall's duration if it exceeds the bound.</summary>

@@ -10,7 +10,7 @@ namespace HotStuff.Cluster;
 /// </summary>
 internal sealed class StepRecorder : IDisposable
 {
-    private const int MostKnown = 10_000;
+    private const int MaxKnown = 10_000;
 
     private readonly StreamWriter _file;
     private readonly HashSet<BlockId> _known = [];
@@ -85,7 +85,7 @@ internal sealed class StepRecorder : IDisposable
     /// <summary>Deduplicates blocks, which appear at proposal, vote and commit.</summary>
     private bool IsNew(BlockId block)
     {
-        if (_known.Count == MostKnown)
+        if (_known.Count == MaxKnown)
             _known.Clear();
         return _known.Add(block);
     }

@@ -18,7 +18,7 @@ public sealed partial class ConsensusActor
             return;
         }
 
-        var next = epochs.GoOnFrom(checkpoint.Root.Value);
+        var next = epochs.EnterAtCheckpoint(checkpoint.Root.Value);
         EnterEpoch(next, _driver.JoinEpoch(next.Replica, Now));
         DrainFollowUps();
     }

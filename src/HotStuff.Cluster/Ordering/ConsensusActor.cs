@@ -158,7 +158,7 @@ public sealed partial class ConsensusActor : UntypedActor
             case OperatorRequest.Resume:
                 foreach (var (held, sender) in _operated.Resume())
                     OnLocalEvent(held, sender);
-                ReportLostPeers(except: PeersSnapshot.Empty);
+                ReportDisconnectedPeers(except: PeersSnapshot.Empty);
                 DrainFollowUps();
                 break;
             case OperatorRequest.TimeOutView when !_operated.Paused:
@@ -223,7 +223,7 @@ public sealed partial class ConsensusActor : UntypedActor
         var before = _interpreter.Peers;
         _interpreter.Peers = changed.Peers;
         Step(new ReplicaEvent.LinksChanged(changed.Peers.Connected));
-        ReportLostPeers(except: before);
+        ReportDisconnectedPeers(except: before);
         foreach (var peer in changed.ToCatchUp(before))
         {
             var authenticated = new ReplicaEvent.PeerProven(peer);
@@ -235,7 +235,7 @@ public sealed partial class ConsensusActor : UntypedActor
     }
 
     /// <summary>Reports disconnected peers to the replica. This must be repeated after a pause.</summary>
-    private void ReportLostPeers(PeersSnapshot except)
+    private void ReportDisconnectedPeers(PeersSnapshot except)
     {
         if (_operated.Paused)
             return;

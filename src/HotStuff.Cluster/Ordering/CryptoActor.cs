@@ -84,8 +84,8 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
             case StepCertified certified:
                 NoteCertified(certified.Step);
                 break;
-            case PresentEpoch present:
-                _setup = _setup with { Verifier = present.Verifier, Epoch = present.Configuration.Epoch };
+            case CurrentEpoch current:
+                _setup = _setup with { Verifier = current.Verifier, Epoch = current.Configuration.Epoch };
                 _certified = default;
                 foreach (var early in _early.Values.Where(early => early.Message.Epoch == _setup.Epoch))
                     Deliver(Checked(early.Message, early));
@@ -196,8 +196,9 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
         InboundCheckpointShare share => ForSnapshots(_setup.Verifier.Verify(share.Message), share.From),
         CheckpointNotice notice => ForSnapshots(_setup.Verifier.Verify(notice.Certificate), notice.From),
         PassOn passOn => Checked(passOn, next: 0, authentic: [], frame),
-        SpreadFrame { Message: LaneBatch batch } when !IsAuthentic(batch.Segment) => default,
-        SpreadFrame spread => ForConsensus(new ReplicaEvent.SpreadReceived(spread.From, spread.Message), frame),
+        DisseminationFrame { Message: LaneBatch batch } when !IsAuthentic(batch.Segment) => default,
+        DisseminationFrame dissemination =>
+            ForConsensus(new ReplicaEvent.DisseminationReceived(dissemination.From, dissemination.Message), frame),
         _ => new Outcome(_setup.Sync, message),
     };
 

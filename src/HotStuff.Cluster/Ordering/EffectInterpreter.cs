@@ -11,7 +11,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ReplicaDrive
     private readonly KeyValuePair<string, object?> _tag = NodeInstruments.Tag(setup.Replica.Self);
 
     // Caches the last encoding, so a message that is sent to several peers in a row is encoded once.
-    private (SpreadMessage Message, Func<UInt128, OutboundFrame> Frames)? _lastSpread;
+    private (DisseminationMessage Message, Func<UInt128, OutboundFrame> Frames)? _lastDissemination;
 
     public PeersSnapshot Peers { get; set; } = PeersSnapshot.Empty;
 
@@ -62,8 +62,8 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ReplicaDrive
             case Effect.Send send:
                 Send(send);
                 break;
-            case Effect.Spread spread:
-                Send(spread);
+            case Effect.Disseminate dissemination:
+                Send(dissemination);
                 break;
             case Effect.Verify verify:
                 setup.Crypto.Tell(new VerifyAssembled(verify.Proposal));
@@ -137,7 +137,7 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ReplicaDrive
     private static void Tell(IActorRef actor, object message, bool isShort)
     {
         if (isShort)
-            InlineTurns.TellLast(actor, message);
+            InlineRuns.TellLast(actor, message);
         else
             actor.Tell(message);
     }
@@ -160,13 +160,13 @@ internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ReplicaDrive
         peer.Target.Tell(send.IsObsolete is { } isObsolete ? frame.InLane(isObsolete) : frame, ActorRefs.NoSender);
     }
 
-    private void Send(Effect.Spread spread)
+    private void Send(Effect.Disseminate dissemination)
     {
-        if (Peers.Find(spread.To) is not { } peer)
+        if (Peers.Find(dissemination.To) is not { } peer)
             return;
-        if (!ReferenceEquals(_lastSpread?.Message, spread.Message))
-            _lastSpread = (spread.Message, WireEncoder.Encode(setup.Replica.Self, spread.Message));
-        peer.Target.Tell(_lastSpread!.Value.Frames(peer.Own), ActorRefs.NoSender);
+        if (!ReferenceEquals(_lastDissemination?.Message, dissemination.Message))
+            _lastDissemination = (dissemination.Message, WireEncoder.Encode(setup.Replica.Self, dissemination.Message));
+        peer.Target.Tell(_lastDissemination!.Value.Frames(peer.Own), ActorRefs.NoSender);
     }
 
     private void Broadcast(Effect.Broadcast broadcast)

@@ -16,7 +16,7 @@ namespace HotStuff.Cluster;
 public sealed class PacemakerActor : UntypedActor, IWithTimers
 {
     // Resolution of the system's timers.
-    private static readonly TimeSpan Least = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(1);
 
     private readonly TimeProvider _time;
     private readonly Slot[] _slots;
@@ -121,7 +121,7 @@ public sealed class PacemakerActor : UntypedActor, IWithTimers
             // System timers can fire a few milliseconds early, and this one may be restarted concurrently.
             var left = tick.After - _time.GetElapsedTime(tick.Since);
             if (left > TimeSpan.Zero)
-                _timer.Change(left < Least ? Least : left, Timeout.InfiniteTimeSpan);
+                _timer.Change(left < MinDelay ? MinDelay : left, Timeout.InfiniteTimeSpan);
             else
                 _actor.Tell(tick);
         }

@@ -134,7 +134,7 @@ public sealed record BoundsSettings(int MempoolCommands, long MempoolBytes, int 
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SyncSettings(int MaxResponseBytes, TimeSpan RequestTimeout, int MaxBlocks, int ParallelRequests = 4)
 {
-    private const int LeastResponseBytes = 32 * 1024;
+    private const int MinResponseBytes = 32 * 1024;
 
     /// <summary>Shrinks responses so that they cross a saturated link in half the request timeout.</summary>
     /// <param name="spreadAbove">The bytes that the link sends in <see cref="LaneContext.ThresholdTime"/>; 0 if unknown.</param>
@@ -142,7 +142,7 @@ public sealed record SyncSettings(int MaxResponseBytes, TimeSpan RequestTimeout,
     internal SyncSettings FitTo(long spreadAbove, int replicas)
     {
         var carried = spreadAbove * (RequestTimeout / 2 / LaneContext.ThresholdTime) / Math.Max(1, replicas - 1);
-        var bytes = spreadAbove == 0 ? MaxResponseBytes : Math.Min(MaxResponseBytes, Math.Max(LeastResponseBytes, carried));
+        var bytes = spreadAbove == 0 ? MaxResponseBytes : Math.Min(MaxResponseBytes, Math.Max(MinResponseBytes, carried));
         return this with { MaxResponseBytes = (int)bytes };
     }
 }

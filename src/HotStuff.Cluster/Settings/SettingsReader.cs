@@ -50,17 +50,17 @@ internal sealed class SettingsReader(Config config)
         return Words.ReadSwitch(value) ?? throw Refused(key, value, "on, off");
     }
 
-    public int Number(string key, int least, int most, string others = "")
+    public int Number(string key, int min, int max, string others = "")
     {
         var value = Raw(key);
-        return Units.TryParseInteger(value, out var number, out var problem) && number >= least && number <= most
+        return Units.TryParseInteger(value, out var number, out var problem) && number >= min && number <= max
             ? (int)number
-            : throw Refused(key, value, $"{least} to {most}{others}", problem);
+            : throw Refused(key, value, $"{min} to {max}{others}", problem);
     }
 
     /// <summary>A number, or null when it is 0.</summary>
-    public int? OptionalNumber(string key, int least, int most) =>
-        Units.TryParseInteger(Raw(key), out var number, out _) && number == 0 ? null : Number(key, least, most, OrZero);
+    public int? OptionalNumber(string key, int min, int max) =>
+        Units.TryParseInteger(Raw(key), out var number, out _) && number == 0 ? null : Number(key, min, max, OrZero);
 
     /// <summary>A number from 0 to 1.</summary>
     public double Fraction(string key)
@@ -77,26 +77,26 @@ internal sealed class SettingsReader(Config config)
             ? address
             : throw Refused(key, value, "http://... or https://...");
 
-    public TimeSpan Duration(string key, string least, string most)
+    public TimeSpan Duration(string key, string min, string max)
     {
         var value = Raw(key);
         return Units.TryParseDuration(value, out var duration, out var problem)
-            && duration >= Units.Duration(least) && duration <= Units.Duration(most)
+            && duration >= Units.Duration(min) && duration <= Units.Duration(max)
             ? duration
-            : throw Refused(key, value, $"{least} to {most}", problem);
+            : throw Refused(key, value, $"{min} to {max}", problem);
     }
 
-    public long Bytes(string key, string least, string most, string others = "")
+    public long Bytes(string key, string min, string max, string others = "")
     {
         var value = Raw(key);
-        return Units.TryParseBytes(value, out var bytes, out var problem) && bytes >= Units.Bytes(least) && bytes <= Units.Bytes(most)
+        return Units.TryParseBytes(value, out var bytes, out var problem) && bytes >= Units.Bytes(min) && bytes <= Units.Bytes(max)
             ? bytes
-            : throw Refused(key, value, $"{least} to {most}{others}", problem);
+            : throw Refused(key, value, $"{min} to {max}{others}", problem);
     }
 
     /// <summary>Bytes, or null when they are 0.</summary>
-    public long? OptionalBytes(string key, string least, string most) =>
-        Units.TryParseBytes(Raw(key), out var bytes, out _) && bytes == 0 ? null : Bytes(key, least, most, OrZero);
+    public long? OptionalBytes(string key, string min, string max) =>
+        Units.TryParseBytes(Raw(key), out var bytes, out _) && bytes == 0 ? null : Bytes(key, min, max, OrZero);
 
     /// <summary>A list of host:port, each with an IPv6 address in brackets.</summary>
     public IReadOnlyList<string> EndPoints(string key)

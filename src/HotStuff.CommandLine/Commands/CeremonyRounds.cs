@@ -37,7 +37,7 @@ internal sealed class CeremonyRounds(ReplicaId replica, string exchangePath, str
 
     /// <summary>Advances the ceremony, polling for messages until the timeout. Returns null if unfinished.</summary>
     public async Task<CeremonyStep?> RunAsync(
-        CeremonyState state, IReadOnlyCollection<ReplicaId> leftOut, TimeSpan patience, CancellationToken cancellationToken)
+        CeremonyState state, IReadOnlyCollection<ReplicaId> leftOut, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var began = TimeProvider.System.GetTimestamp();
         state = Save(state.Without(leftOut));
@@ -55,7 +55,7 @@ internal sealed class CeremonyRounds(ReplicaId replica, string exchangePath, str
                 case CeremonyStep.Publish publish:
                     state = Save(state.With(publish.Message));
                     break;
-                case CeremonyStep.Wait when TimeProvider.System.GetElapsedTime(began) < patience:
+                case CeremonyStep.Wait when TimeProvider.System.GetElapsedTime(began) < timeout:
                     await Task.Delay(LookInterval, cancellationToken);
                     break;
                 case CeremonyStep.Wait wait:

@@ -35,9 +35,9 @@ internal sealed class DistributedKeygen(ReplicaId replica, CeremonyRounds rounds
 
     /// <summary>Advances the ceremony; true once the keys are written.</summary>
     public async Task<bool> RunAsync(
-        CeremonyState state, IReadOnlyCollection<ReplicaId> leftOut, TimeSpan patience, CancellationToken cancellationToken)
+        CeremonyState state, IReadOnlyCollection<ReplicaId> leftOut, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        if (await rounds.RunAsync(state, leftOut, patience, cancellationToken) is not CeremonyStep.Finish finish)
+        if (await rounds.RunAsync(state, leftOut, timeout, cancellationToken) is not CeremonyStep.Finish finish)
             return false;
         if (File.Exists(KeyFile))
             ReplicaKeyFile.Load(KeyFile, finish.Genesis).Dispose();

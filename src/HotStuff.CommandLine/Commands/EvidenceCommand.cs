@@ -9,7 +9,7 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff evidence</c>: collects and verifies the replicas' evidence of equivocation.</summary>
 internal sealed class EvidenceCommand : HostCommand
 {
-    private readonly PresentReplicas _replicas = new();
+    private readonly CurrentReplicas _replicas = new();
     private readonly Option<string?> _json = CommonOptions.Json();
 
     public EvidenceCommand()
@@ -25,7 +25,7 @@ internal sealed class EvidenceCommand : HostCommand
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         CommonOptions.RequireWritable(arguments, _json);
-        var chain = await PresentReplicas.AskAsync(_replicas.Read(arguments), includeEvidence: true, cancellationToken);
+        var chain = await CurrentReplicas.AskAsync(_replicas.Read(arguments), includeEvidence: true, cancellationToken);
         var answers = chain.Replicas;
         var pieces = Collect(chain.Epochs!, answers);
         await JsonReport.WriteAsync(arguments.GetValue(_json), pieces, cancellationToken);
@@ -34,7 +34,7 @@ internal sealed class EvidenceCommand : HostCommand
             Terminal.Output.Write(TableOf(pieces));
         var reachable = answers.OfType<NodeStatus>().Count();
         Terminal.Output.MarkupLineInterpolated($"{pieces.Count} pieces of evidence; {reachable} of {answers.Count} replicas answered.");
-        return reachable > 0 ? ExitCode.Ok : throw PresentReplicas.NoAnswer();
+        return reachable > 0 ? ExitCode.Ok : throw CurrentReplicas.NoAnswer();
     }
 
     /// <summary>Merges duplicates. Drops malformed or invalid evidence, since the reporting replica may lie.</summary>

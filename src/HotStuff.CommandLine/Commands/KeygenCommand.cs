@@ -141,9 +141,9 @@ internal sealed class KeygenCommand : HostCommand
 
     public static string Resilience(Committee committee)
     {
-        var (most, usual) = (committee.MaxFaulty, (committee with { Resilience = Consensus.Resilience.OneThird }).MaxFaulty);
-        return $"{most} of {committee.Size} replicas may be faulty"
-            + (most < usual ? $"; with the other protocols it would be {usual}" : "");
+        var (max, usual) = (committee.MaxFaulty, (committee with { Resilience = Consensus.Resilience.OneThird }).MaxFaulty);
+        return $"{max} of {committee.Size} replicas may be faulty"
+            + (max < usual ? $"; with the other protocols it would be {usual}" : "");
     }
 
     private async Task<int> RunDistributedAsync(ParseResult arguments, CancellationToken cancellationToken)
@@ -173,10 +173,10 @@ internal sealed class KeygenCommand : HostCommand
                 + "use different directories, so that secrets are not shared with the other operators");
 
         var leftOut = LeftOut(arguments.GetValue(_without));
-        var patience = TimeSpan.FromSeconds(arguments.GetValue(_wait) ?? 0);
+        var timeout = TimeSpan.FromSeconds(arguments.GetValue(_wait) ?? 0);
         var finished = epoch is null
-            ? await MakeChainAsync(arguments, new ReplicaId(number!.Value), exchange, directory, leftOut, patience, cancellationToken)
-            : await EpochKeys(arguments, epoch, number, exchange, directory).RunAsync(leftOut, patience, cancellationToken);
+            ? await MakeChainAsync(arguments, new ReplicaId(number!.Value), exchange, directory, leftOut, timeout, cancellationToken)
+            : await EpochKeys(arguments, epoch, number, exchange, directory).RunAsync(leftOut, timeout, cancellationToken);
         return finished || !arguments.IsGiven(_wait) ? ExitCode.Ok : ExitCode.Failed;
     }
 
@@ -199,7 +199,7 @@ internal sealed class KeygenCommand : HostCommand
         string exchange,
         string directory,
         ReplicaId[] leftOut,
-        TimeSpan patience,
+        TimeSpan timeout,
         CancellationToken cancellationToken)
     {
         var rounds = new CeremonyRounds(replica, exchange, directory);
@@ -212,7 +212,7 @@ internal sealed class KeygenCommand : HostCommand
             state = keygen.Begin(terms, AddressOf(replica, arguments, terms.Replicas));
         else
             CheckUnchanged(state, terms, arguments);
-        return await keygen.RunAsync(state, leftOut, patience, cancellationToken);
+        return await keygen.RunAsync(state, leftOut, timeout, cancellationToken);
     }
 
     /// <summary>Omitted options fall back to <paramref name="agreed"/>, then to their defaults.</summary>

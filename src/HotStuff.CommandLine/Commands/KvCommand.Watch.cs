@@ -31,7 +31,7 @@ internal sealed partial class KvCommand
             var after = arguments.GetValue(_after) is not { } text ? (Height?)null
                 : long.TryParse(text, out var number) && number >= 0 ? new Height(number)
                 : throw ProblemException.Usage($"--after is '{text}'; allowed is a height, 0 or more");
-            var (prefix, isHex) = (_parent.Key(arguments, _prefix, least: 0), arguments.GetValue(_parent._hex));
+            var (prefix, isHex) = (_parent.Key(arguments, _prefix, min: 0), arguments.GetValue(_parent._hex));
             var options = _parent._credentials.AddTo(_parent._replicas.Read(arguments), arguments);
             await using var client = await HotStuffClient.ConnectAsync(options, cancellationToken);
             var watch = new KeyValueWatch(client, prefix, after ?? await KeyValueWatch.NowAsync(client, prefix, cancellationToken));

@@ -13,7 +13,7 @@ internal sealed partial class KvCommand : HostCommand
 {
     private const int DefaultScanLimit = 100;
 
-    private readonly PresentReplicas _replicas = new();
+    private readonly CurrentReplicas _replicas = new();
     private readonly CredentialOptions _credentials = new();
     private readonly Option<string?> _json = CommonOptions.Json();
     private readonly Option<string?> _receipt = NewOption.OptionalText(
@@ -57,7 +57,7 @@ internal sealed partial class KvCommand : HostCommand
             a => KeyValueCommand.Increment(Key(a, key), a.GetValue(delta))));
         Add(new Operation(this, "scan", "Prints the entries whose keys start with a prefix, in order.", [prefix], [from, limit, _read],
             a => KeyValueCommand.ScanPrefix(
-                Key(a, prefix, least: 0), Key(a, from.Name, a.GetValue(from) ?? "", least: 0), a.GetValue(limit))));
+                Key(a, prefix, min: 0), Key(a, from.Name, a.GetValue(from) ?? "", min: 0), a.GetValue(limit))));
         Add(new Watch(this, prefix));
     }
 
@@ -79,15 +79,15 @@ internal sealed partial class KvCommand : HostCommand
         throw ProblemException.Usage(
             $"kv needs an operation; allowed are {string.Join(", ", Subcommands.Select(command => command.Name))}");
 
-    private byte[] Key(ParseResult arguments, Argument<string> argument, int least = 1) =>
-        Key(arguments, argument.Name, arguments.GetRequiredValue(argument), least);
+    private byte[] Key(ParseResult arguments, Argument<string> argument, int min = 1) =>
+        Key(arguments, argument.Name, arguments.GetRequiredValue(argument), min);
 
-    private byte[] Key(ParseResult arguments, string name, string text, int least)
+    private byte[] Key(ParseResult arguments, string name, string text, int min)
     {
         var bytes = Bytes(arguments, name, text);
-        return bytes.Length >= least && bytes.Length <= KeyValueCommand.MaxKeyBytes
+        return bytes.Length >= min && bytes.Length <= KeyValueCommand.MaxKeyBytes
             ? bytes
-            : throw ProblemException.Usage($"{name} has {bytes.Length} bytes; allowed are {least} to {KeyValueCommand.MaxKeyBytes}");
+            : throw ProblemException.Usage($"{name} has {bytes.Length} bytes; allowed are {min} to {KeyValueCommand.MaxKeyBytes}");
     }
 
     private byte[] Bytes(ParseResult arguments, Argument<string> argument) =>

@@ -7,13 +7,13 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff status</c>: shows the status of all replicas in one table.</summary>
 internal sealed class StatusCommand : HostCommand
 {
-    private readonly PresentReplicas _present = new();
+    private readonly CurrentReplicas _current = new();
     private readonly Option<string?> _json = CommonOptions.Json();
 
     public StatusCommand()
         : base("status", "Shows view, leader, height, lock, lag, peers and version of all replicas.")
     {
-        _present.AddTo(this);
+        _current.AddTo(this);
         Options.Add(_json);
     }
 
@@ -23,7 +23,7 @@ internal sealed class StatusCommand : HostCommand
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         CommonOptions.RequireWritable(arguments, _json);
-        var (epoch, answers) = await PresentReplicas.AskAsync(_present.Read(arguments), includeEvidence: false, cancellationToken);
+        var (epoch, answers) = await CurrentReplicas.AskAsync(_current.Read(arguments), includeEvidence: false, cancellationToken);
         var highest = answers.Max(answer => answer?.Committed.Number) ?? 0;
         var report = epoch.Validators.Zip(answers, (validator, answer) => Report(validator, answer, highest)).ToArray();
         await JsonReport.WriteAsync(arguments.GetValue(_json), report, cancellationToken);
@@ -32,7 +32,7 @@ internal sealed class StatusCommand : HostCommand
         var reachable = answers.OfType<NodeStatus>().Count();
         return reachable == answers.Count
             ? ExitCode.Ok
-            : throw new ProblemException($"{answers.Count - reachable} of {answers.Count} replicas do not answer {PresentReplicas.InTime}");
+            : throw new ProblemException($"{answers.Count - reachable} of {answers.Count} replicas do not answer {CurrentReplicas.InTime}");
     }
 
     /// <summary>One replica in the output of <c>--json</c>. The values are null if the replica does not respond.</summary>

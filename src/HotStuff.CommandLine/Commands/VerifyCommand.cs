@@ -10,7 +10,7 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff verify</c>: verifies a receipt or a proof of a value, using only the genesis file.</summary>
 internal sealed class VerifyCommand : HostCommand
 {
-    private const int MostShown = 1000;
+    private const int MaxShown = 1000;
 
     private readonly Argument<string> _file = new("FILE") { Description = "A file written by kv --receipt or --proof" };
     private readonly Option<string> _directory = CommonOptions.Directory();
@@ -71,7 +71,7 @@ internal sealed class VerifyCommand : HostCommand
     private static string Shown(ReadOnlyMemory<byte> bytes, string? words)
     {
         var text = words ?? (bytes.IsEmpty ? "(no bytes)" : Printable.Of(bytes.Span));
-        return text.Length <= MostShown ? text : $"{text[..MostShown]}... ({bytes.Length} bytes)";
+        return text.Length <= MaxShown ? text : $"{text[..MaxShown]}... ({bytes.Length} bytes)";
     }
 }
 

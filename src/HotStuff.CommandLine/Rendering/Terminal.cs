@@ -52,13 +52,13 @@ internal static class Terminal
 /// <summary>Enforces a minimum width, because Spectre.Console hangs at width 1.</summary>
 internal sealed class TerminalOutput(IAnsiConsoleOutput output) : IAnsiConsoleOutput
 {
-    private const int LeastWidth = 40;
+    private const int MinWidth = 40;
 
     public TextWriter Writer => output.Writer;
 
     public bool IsTerminal => output.IsTerminal;
 
-    public int Width => Math.Max(LeastWidth, output.Width);
+    public int Width => Math.Max(MinWidth, output.Width);
 
     public int Height => output.Height;
 

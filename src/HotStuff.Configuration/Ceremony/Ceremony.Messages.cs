@@ -42,7 +42,7 @@ public sealed partial class Ceremony
     /// </summary>
     private CeremonyStep? Gather(CeremonyRound round, IReadOnlyCollection<ReplicaId> senders, Func<CeremonyBody> body)
     {
-        if (Turn(round, senders, body) is { } publishing)
+        if (PublishOwnMessage(round, senders, body) is { } publishing)
             return publishing;
 
         var present = _messages[round] = [];
@@ -59,7 +59,7 @@ public sealed partial class Ceremony
         return Missing(round, present, senders);
     }
 
-    private CeremonyStep.Publish? Turn(CeremonyRound round, IReadOnlyCollection<ReplicaId> senders, Func<CeremonyBody> body) =>
+    private CeremonyStep.Publish? PublishOwnMessage(CeremonyRound round, IReadOnlyCollection<ReplicaId> senders, Func<CeremonyBody> body) =>
         senders.Contains(Me) && !state.Published.ContainsKey(round)
             ? new CeremonyStep.Publish(CeremonyMessage.Sign(Roster.Session, Me, SeenBefore(round), body(), state.IdentitySecret))
             : null;

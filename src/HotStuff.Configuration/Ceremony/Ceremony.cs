@@ -146,7 +146,7 @@ public sealed partial class Ceremony(CeremonyState state, ICeremonyBoard board)
             return new CeremonyStep.Fail($"{Me} lacks a valid share from a qualified dealer, and did not take part in the complaint round");
 
         var result = new CeremonyResult(Roster, group);
-        return Turn(CeremonyRound.Confirm, operators, () => result.Confirm(share, qualified.Keys))
+        return PublishOwnMessage(CeremonyRound.Confirm, operators, () => result.Confirm(share, qualified.Keys))
             ?? Count(Confirmations(operators), operators, result)
             ?? result.Finish(state, share);
     }
@@ -159,8 +159,8 @@ public sealed partial class Ceremony(CeremonyState state, ICeremonyBoard board)
     {
         if (Roster.Terms.Next is not { IsRefresh: true })
             return BlsSecretKey.TrySum([dealt]);
-        using var present = BlsSecretKey.TryRead(state.PresentShare);
-        return present is null ? null : ShareRefresh.Refresh(present, Roster.ParticipantOf(Me), dealt);
+        using var current = BlsSecretKey.TryRead(state.CurrentShare);
+        return current is null ? null : ShareRefresh.Refresh(current, Roster.ParticipantOf(Me), dealt);
     }
 
     /// <summary>Skips unreadable confirmations, because the last round needs only a quorum.</summary>

@@ -19,14 +19,14 @@ public sealed class CeremonyState
         byte[] polynomial,
         ImmutableSortedSet<ReplicaId> leftOut,
         ImmutableSortedDictionary<CeremonyRound, CeremonyMessage> published,
-        byte[]? presentShare = null)
+        byte[]? currentShare = null)
     {
         IdentitySecret = identitySecret;
         EncryptionSecret = encryptionSecret;
         PolynomialBytes = polynomial;
         LeftOut = leftOut;
         Published = published;
-        PresentShare = presentShare;
+        CurrentShare = currentShare;
     }
 
     /// <summary>This operator's replica.</summary>
@@ -51,7 +51,7 @@ public sealed class CeremonyState
     internal byte[] EncryptionSecret { get; }
 
     /// <summary>The share to refresh; null if the group key changes.</summary>
-    internal byte[]? PresentShare { get; }
+    internal byte[]? CurrentShare { get; }
 
     internal byte[] PolynomialBytes { get; }
 
@@ -68,22 +68,22 @@ public sealed class CeremonyState
         return New(terms, replica, address, RandomNumberGenerator.GetBytes(Ed25519Keys.SecretSize), null);
     }
 
-    /// <summary>Enrols for the next epoch's share keys. <paramref name="present"/> is null for a new replica.</summary>
-    internal static CeremonyState New(EpochPlan next, ReplicaId replica, ReplicaKeys? present)
+    /// <summary>Enrols for the next epoch's share keys. <paramref name="current"/> is null for a new replica.</summary>
+    internal static CeremonyState New(EpochPlan next, ReplicaId replica, ReplicaKeys? current)
     {
         var validator = next.Find(replica);
-        if (present is null && validator.IdentityKey.Length > 0)
+        if (current is null && validator.IdentityKey.Length > 0)
             throw new ConfigurationProblemException($"{replica} is already a replica of this chain, and must sign with its key file");
-        if (present is not null && Ed25519Keys.PublicKeyOf(present.IdentitySecret) != validator.IdentityKey)
+        if (current is not null && Ed25519Keys.PublicKeyOf(current.IdentitySecret) != validator.IdentityKey)
             throw new ConfigurationProblemException($"the identity key is not that of {replica} in epoch {next.Terms.Epoch.Number}");
-        if (next.IsRefresh && !IsShareOf(next, replica, present!.ShareSecret))
+        if (next.IsRefresh && !IsShareOf(next, replica, current!.ShareSecret))
             throw new ConfigurationProblemException($"the share key of {replica} does not belong to the group key that is being kept");
         return New(
             CeremonyTerms.Of(next),
             replica,
             validator.Address,
-            present?.IdentitySecret ?? RandomNumberGenerator.GetBytes(Ed25519Keys.SecretSize),
-            next.IsRefresh ? present!.ShareSecret : null);
+            current?.IdentitySecret ?? RandomNumberGenerator.GetBytes(Ed25519Keys.SecretSize),
+            next.IsRefresh ? current!.ShareSecret : null);
     }
 
     private static bool IsShareOf(EpochPlan next, ReplicaId replica, byte[] secret)
@@ -92,7 +92,7 @@ public sealed class CeremonyState
         return share is not null && BlsKeyText.Group(next.Terms.Commitments).Verify(next.Committee.PositionOf(replica) + 1, share);
     }
 
-    private static CeremonyState New(CeremonyTerms terms, ReplicaId replica, ReplicaAddress address, byte[] identity, byte[]? presentShare)
+    private static CeremonyState New(CeremonyTerms terms, ReplicaId replica, ReplicaAddress address, byte[] identity, byte[]? currentShare)
     {
         var encryption = RandomNumberGenerator.GetBytes(SealedShare.KeySize);
         using var polynomial = SecretPolynomial.Draw(terms.Coefficients, terms.Replicas);
@@ -106,12 +106,12 @@ public sealed class CeremonyState
             coefficients,
             [],
             ImmutableSortedDictionary<CeremonyRound, CeremonyMessage>.Empty.Add(CeremonyRound.Roster, message),
-            presentShare);
+            currentShare);
     }
 
     /// <summary>The state once <paramref name="message"/> is published.</summary>
     public CeremonyState With(CeremonyMessage message) =>
-        new(IdentitySecret, EncryptionSecret, PolynomialBytes, LeftOut, Published.Add(message.Round, message), PresentShare);
+        new(IdentitySecret, EncryptionSecret, PolynomialBytes, LeftOut, Published.Add(message.Round, message), CurrentShare);
 
     /// <summary>Excludes further replicas.</summary>
     /// <exception cref="ConfigurationProblemException">
@@ -135,7 +135,7 @@ public sealed class CeremonyState
                 + $"{Terms.Committee.Quorum} are needed");
         }
 
-        return new CeremonyState(IdentitySecret, EncryptionSecret, PolynomialBytes, leftOut, Published, PresentShare);
+        return new CeremonyState(IdentitySecret, EncryptionSecret, PolynomialBytes, leftOut, Published, CurrentShare);
     }
 
     /// <summary>Describes the state without its secrets.</summary>

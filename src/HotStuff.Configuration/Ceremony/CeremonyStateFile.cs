@@ -39,7 +39,7 @@ public static class CeremonyStateFile
         }
 
         var polynomial = fields.Secret("polynomial", enrolment.Terms.Coefficients * BlsSecretKey.Size);
-        var presentShare = enrolment.Terms.Next is { IsRefresh: true } ? fields.Secret("presentShare", Ed25519Keys.SecretSize) : null;
+        var currentShare = enrolment.Terms.Next is { IsRefresh: true } ? fields.Secret("presentShare", Ed25519Keys.SecretSize) : null;
         var leftOut = fields.Replicas("leftOut", enrolment.Terms.Replicas, enrolment.Terms.Committee.Members.Last().Index);
         fields.NoOthers();
         return new CeremonyState(
@@ -48,7 +48,7 @@ public static class CeremonyStateFile
             polynomial,
             [.. leftOut],
             published.ToImmutableSortedDictionary(message => message.Round, message => message),
-            presentShare);
+            currentShare);
     }
 
     private static byte[] Encode(CeremonyState state)
@@ -62,7 +62,7 @@ public static class CeremonyStateFile
             ["leftOut"] = new JsonArray([.. state.LeftOut.Select(replica => JsonValue.Create(replica.Index))]),
             ["published"] = new JsonArray([.. state.Published.Values.Select(CeremonyMessageFile.Encode)]),
         };
-        if (state.PresentShare is { } share)
+        if (state.CurrentShare is { } share)
             json["presentShare"] = Convert.ToHexStringLower(share);
         return GenesisFile.ToBytes(json);
     }

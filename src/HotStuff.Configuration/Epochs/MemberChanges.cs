@@ -34,30 +34,30 @@ internal sealed record MemberChanges
     }
 
     /// <summary>Drafts members and keys. <paramref name="renewsShares"/> deals new shares even if membership is unchanged.</summary>
-    public DraftedMembers Make(EpochConfiguration present, bool renewsShares = false)
+    public DraftedMembers Make(EpochConfiguration current, bool renewsShares = false)
     {
         RequireNamedOnce();
-        var replaced = Members("--replace", Replaced, present);
-        var removed = Members("--remove", Removed, present);
-        var rotated = Members("--rotate", Rotated, present);
+        var replaced = Members("--replace", Replaced, current);
+        var removed = Members("--remove", Removed, current);
+        var rotated = Members("--rotate", Rotated, current);
         var joining = replaced.Count + Added;
-        var addresses = Addresses(present, joining);
+        var addresses = Addresses(current, joining);
         List<(ReplicaId Replica, ReplicaAddress Address)> renewed =
         [
-            .. rotated.Select(replica => (replica, present.Find(replica)!.Address)),
-            .. Enumerable.Range(0, joining).Select(i => (new ReplicaId(present.NextReplica + i), addresses(i))),
+            .. rotated.Select(replica => (replica, current.Find(replica)!.Address)),
+            .. Enumerable.Range(0, joining).Select(i => (new ReplicaId(current.NextReplica + i), addresses(i))),
         ];
         List<Validator> staying =
-            [.. present.Validators.Where(validator => !replaced.Concat(removed).Concat(rotated).Contains(validator.Replica))];
+            [.. current.Validators.Where(validator => !replaced.Concat(removed).Concat(rotated).Contains(validator.Replica))];
         return new DraftedMembers(
-            renewed.Count + removed.Count > 0 || renewsShares ? MemberKeys.Make(present, staying, renewed) : null,
+            renewed.Count + removed.Count > 0 || renewsShares ? MemberKeys.Make(current, staying, renewed) : null,
             [.. renewed.Select(one => one.Replica)],
             rotated);
     }
 
-    private static List<ReplicaId> Members(string option, string? list, EpochConfiguration present)
+    private static List<ReplicaId> Members(string option, string? list, EpochConfiguration current)
     {
-        var members = present.Committee.Members;
+        var members = current.Committee.Members;
         return [.. HostNames.Split(list ?? "").Select(text =>
             int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && members.Contains(new ReplicaId(number))
                 ? new ReplicaId(number)
@@ -65,13 +65,13 @@ internal sealed record MemberChanges
                     $"{option} has '{text}'; allowed are numbers of replicas: {string.Join(", ", members.Select(known => known.Index))}"))];
     }
 
-    private Func<int, ReplicaAddress> Addresses(EpochConfiguration present, int joining)
+    private Func<int, ReplicaAddress> Addresses(EpochConfiguration current, int joining)
     {
-        var plan = BasePort is { } port ? PortPlan.From(port) : PortPlan.Of(present.Validators);
+        var plan = BasePort is { } port ? PortPlan.From(port) : PortPlan.Of(current.Validators);
         if (Hosts is null)
         {
             // Local ports follow the replica number, as in keygen.
-            return i => plan.Local(present.NextReplica + i);
+            return i => plan.Local(current.NextReplica + i);
         }
 
         var names = HostNames.Split(Hosts);
@@ -82,8 +82,8 @@ internal sealed record MemberChanges
         }
 
         // Replicas on one host need distinct ports.
-        var hosts = present.Validators.Select(validator => validator.Address.Host).Concat(names).ToList();
-        return i => new ReplicaAddress(names[i], plan.Of(hosts.Take(present.Validators.Length + i).Count(host => host == names[i])));
+        var hosts = current.Validators.Select(validator => validator.Address.Host).Concat(names).ToList();
+        return i => new ReplicaAddress(names[i], plan.Of(hosts.Take(current.Validators.Length + i).Count(host => host == names[i])));
     }
 }
 

@@ -156,7 +156,7 @@ public sealed class NextEpoch
     /// Counts the approvals by current validators; null if the change is malformed. The sender is untrusted, so this method bounds its
     /// work: it validates no new keys, and verifies at most two approvals per replica.
     /// </summary>
-    internal static int? CountApprovals(CommandSegment change, EpochConfiguration present)
+    internal static int? CountApprovals(CommandSegment change, EpochConfiguration current)
     {
         try
         {
@@ -165,7 +165,7 @@ public sealed class NextEpoch
             if (approvals.GroupBy(approval => approval.Signer).Any(ofOne => ofOne.Count() > 2))
                 return null;
             var statement = SignedBytes.Approval(terms.ChainId, terms.Epoch, Digest.Of(EpochFile.Canonical(terms)));
-            return ApprovedBy(present, approvals, statement).Count;
+            return ApprovedBy(current, approvals, statement).Count;
         }
         catch (ConfigurationProblemException)
         {
@@ -184,10 +184,10 @@ public sealed class NextEpoch
     /// <summary>
     /// Keeps only one current validator's approval: enough to let new replicas connect as followers, but not to start the epoch.
     /// </summary>
-    internal NextEpoch ToInvitation(EpochConfiguration present)
+    internal NextEpoch ToInvitation(EpochConfiguration current)
     {
         // A replica with new keys has two approvals, and only one is valid in the current epoch.
-        var valid = Approvals.Where(approval => present.Identities.Verify(approval.Signer, Statement, approval.Signature));
+        var valid = Approvals.Where(approval => current.Identities.Verify(approval.Signer, Statement, approval.Signature));
         return new NextEpoch(Configuration, [.. valid.Take(1)]);
     }
 

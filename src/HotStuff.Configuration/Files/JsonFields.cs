@@ -49,12 +49,12 @@ internal sealed class JsonFields(string file, string prefix, JsonElement element
     }
 
     /// <summary>Uses <paramref name="allowed"/> only in error messages; the caller checks the range.</summary>
-    public int Integer(string key, (int Least, int Most) allowed)
+    public int Integer(string key, (int Min, int Max) allowed)
     {
         var value = Required(key);
         return value.ValueKind == JsonValueKind.Number && value.TryGetInt32(out var number)
             ? number
-            : throw Problem(key, Describe(value), $"{allowed.Least} to {allowed.Most}");
+            : throw Problem(key, Describe(value), $"{allowed.Min} to {allowed.Max}");
     }
 
     public long Long(string key, long min)

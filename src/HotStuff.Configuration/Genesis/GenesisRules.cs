@@ -7,7 +7,7 @@ namespace HotStuff.Configuration;
 internal static class GenesisRules
 {
     private const int MaxName = 64;
-    private const int LeastOfOneRound = 4;
+    private const int MinOneRoundReplicas = 4;
 
     public static void Check(string source, EpochTerms terms)
     {
@@ -62,8 +62,8 @@ internal static class GenesisRules
     /// <summary>Describes the protocol's allowed committee sizes; null if this size is allowed.</summary>
     public static string? AllowedInsteadOf(string protocol, int validators) =>
         ProtocolRules.ResilienceOf(protocol) == Resilience.OneFifth
-        && validators is < LeastOfOneRound or > StatusCertificate.MaxCommittee
-            ? $"{LeastOfOneRound} to {StatusCertificate.MaxCommittee} with the protocol {protocol}"
+        && validators is < MinOneRoundReplicas or > StatusCertificate.MaxCommittee
+            ? $"{MinOneRoundReplicas} to {StatusCertificate.MaxCommittee} with the protocol {protocol}"
             : null;
 
     private static void CheckOneRound(string source, string protocol, string leaders, string signatures)
@@ -168,8 +168,8 @@ internal static class GenesisRules
         var index = terms.Validators[position].Replica.Index;
         if (terms.Epoch == Epoch.Genesis)
             return index == position ? null : $"{position}, the position in the list";
-        var least = position == 0 ? 0 : terms.Validators[position - 1].Replica.Index + 1;
-        return index >= least && index < terms.NextReplica ? null : $"{least} to {terms.NextReplica - 1}, in ascending order";
+        var min = position == 0 ? 0 : terms.Validators[position - 1].Replica.Index + 1;
+        return index >= min && index < terms.NextReplica ? null : $"{min} to {terms.NextReplica - 1}, in ascending order";
     }
 
     private static void CheckDistinct(string source, Dictionary<string, string> seen, string key, string value)

@@ -19,14 +19,14 @@ internal sealed record MemberKeys(
     IReadOnlyList<ShareSecret> Shares)
 {
     public static MemberKeys Make(
-        EpochConfiguration present,
+        EpochConfiguration current,
         IReadOnlyCollection<Validator> staying,
         IReadOnlyCollection<(ReplicaId Replica, ReplicaAddress Address)> renewed)
     {
-        var suite = SignatureSuites.Get(present.Signatures);
+        var suite = SignatureSuites.Get(current.Signatures);
         if (!suite.HasCommitments)
         {
-            var made = renewed.Select(one => ReplicaKeys.Create(present, one.Replica)).ToList();
+            var made = renewed.Select(one => ReplicaKeys.Create(current, one.Replica)).ToList();
             return new MemberKeys([.. staying, .. made.Zip(renewed, (keys, one) => keys.Describe(one.Address))], null, made, []);
         }
 
@@ -41,12 +41,12 @@ internal sealed record MemberKeys(
             ],
             group.Commitments,
             keys,
-            [.. staying.Select(validator => new ShareSecret(present.ChainId, validator.Replica, group.Secrets[Of(validator.Replica)]))]);
+            [.. staying.Select(validator => new ShareSecret(current.ChainId, validator.Replica, group.Secrets[Of(validator.Replica)]))]);
 
         int Of(ReplicaId replica) => Array.IndexOf(members, replica);
 
         ReplicaKeys MakeKeys(ReplicaId replica) =>
-            new(present.ChainId, suite, replica, RandomNumberGenerator.GetBytes(Ed25519Keys.SecretSize), group.Secrets[Of(replica)]);
+            new(current.ChainId, suite, replica, RandomNumberGenerator.GetBytes(Ed25519Keys.SecretSize), group.Secrets[Of(replica)]);
     }
 }
 

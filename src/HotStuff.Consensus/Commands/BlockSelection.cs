@@ -140,7 +140,7 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
                 Enqueue(cursor);
             }
 
-            return _served.TryDequeue(out var least, out _) && MoveTo(least);
+            return _served.TryDequeue(out var min, out _) && MoveTo(min);
         }
 
         private bool MoveTo(Cursor cursor)

@@ -213,7 +213,7 @@ public sealed class Mempool
             segment = Renew(batch, segment);
         if (batch?.CopyIn(queue) is not null)
             return true;
-        if (!queue.HasRoomFor(segment) || (queue == _own && !queue.IsWithinShare(segment)))
+        if (!queue.HasCapacityFor(segment) || (queue == _own && !queue.IsWithinShare(segment)))
             return false;
 
         if (batch is null)

@@ -31,7 +31,7 @@ internal sealed class OriginQueue(int maxCommands, long maxBytes)
         || (client.Commands / HeldPerFree <= maxCommands - Commands - segment.Count
             && client.Bytes / HeldPerFree <= maxBytes - Bytes - segment.Encoded.Length);
 
-    public bool HasRoomFor(CommandSegment segment) =>
+    public bool HasCapacityFor(CommandSegment segment) =>
         Commands + segment.Count <= maxCommands && Bytes + segment.Encoded.Length <= maxBytes;
 
     public void Add(WaitingSegment waiting)
@@ -77,6 +77,6 @@ internal sealed class ClientQueue
 
     public long Bytes { get; set; }
 
-    /// <summary>The <see cref="WaitingSegment.LaneTurn"/> at which the client's last queued batch ends.</summary>
-    public long NextLaneTurn { get; set; }
+    /// <summary>The <see cref="WaitingSegment.LanePosition"/> at which the client's last queued batch ends.</summary>
+    public long NextLanePosition { get; set; }
 }

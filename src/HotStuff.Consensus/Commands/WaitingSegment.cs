@@ -71,7 +71,7 @@ internal sealed class WaitingSegment
     public Delivery Delivery { get; set; }
 
     /// <summary>While the copy is <see cref="Delivery.Queued"/>: its position in the fair queue of this replica's lane.</summary>
-    public long LaneTurn { get; set; }
+    public long LanePosition { get; set; }
 
     /// <summary>Whether the copy was already pending at the last overdue check.</summary>
     public bool WaitedBefore { get; set; }

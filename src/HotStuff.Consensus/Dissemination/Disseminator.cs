@@ -37,15 +37,15 @@ internal sealed class Disseminator
         _lanes = new Lanes(_committee.Size, MempoolBounds.Of(options, _committee).PeerBytes);
         _sender = new LaneSender(context, _lanes, firstNumber);
         _assembler = new ProposalAssembler(context, _lanes, options.Limits);
-        Marks = new Watermarks(context, _lanes);
-        Shortener = new ProposalShortener(context, _lanes, Marks);
-        Router = new BatchRouter(context, _lanes, _sender, Marks, mempool);
+        Watermarks = new Watermarks(context, _lanes);
+        Compactor = new ProposalCompactor(context, _lanes, Watermarks);
+        Router = new BatchRouter(context, _lanes, _sender, Watermarks, mempool);
         mempool.Removed = _sender.Forget;
     }
 
-    public Watermarks Marks { get; }
+    public Watermarks Watermarks { get; }
 
-    public ProposalShortener Shortener { get; }
+    public ProposalCompactor Compactor { get; }
 
     public BatchRouter Router { get; }
 
@@ -97,7 +97,7 @@ internal sealed class Disseminator
     }
 
     /// <summary>Handles a peer's message. Its batches must already be verified.</summary>
-    public void Receive(ReplicaId from, SpreadMessage message)
+    public void Receive(ReplicaId from, DisseminationMessage message)
     {
         if (_committee.PositionOf(from) is not (>= 0 and var position) || from == _context.Self)
             return;
@@ -110,16 +110,16 @@ internal sealed class Disseminator
                 // have it.
                 if (_mempool.WasCommitted(batch.Segment.Key))
                     _lanes.Remove(entry);
-                Marks.Renew();
+                Watermarks.Renew();
                 break;
-            case LaneMarks marks:
-                Marks.Receive(position, marks);
+            case LaneWatermarks marks:
+                Watermarks.Receive(position, marks);
                 break;
-            case ShortProposal proposal:
+            case CompactProposal proposal:
                 _assembler.Receive(from, proposal);
                 break;
             case PartsRequest request:
-                Shortener.Serve(from, request);
+                Compactor.Serve(from, request);
                 break;
             case Parts parts:
                 _assembler.Receive(from, parts);

@@ -19,10 +19,10 @@ internal sealed class EarlyBatches
             kept.Bytes -= kept.Batches.Dequeue().Segment.Encoded.Length;
     }
 
-    public List<ReplicaEvent.SpreadReceived> TakeAll()
+    public List<ReplicaEvent.DisseminationReceived> TakeAll()
     {
         var all = _bySender
-            .SelectMany(sender => sender.Value.Batches, (sender, batch) => new ReplicaEvent.SpreadReceived(sender.Key, batch))
+            .SelectMany(sender => sender.Value.Batches, (sender, batch) => new ReplicaEvent.DisseminationReceived(sender.Key, batch))
             .ToList();
         _bySender.Clear();
         return all;

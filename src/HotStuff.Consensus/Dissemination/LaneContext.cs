@@ -53,7 +53,7 @@ internal sealed class LaneContext(ReplicaId self, long spreadAbove)
     /// <summary>A number of view timeouts plus the link time of a payload, up to <see cref="MaxWaitTimeouts"/>.</summary>
     public TimeSpan WaitFor(int timeouts, long payload) => Timeout * Math.Min(timeouts + (LinkTime(payload) / Timeout), MaxWaitTimeouts);
 
-    public void Send(ReplicaId to, SpreadMessage message) => Add(new Effect.Spread(to, message));
+    public void Send(ReplicaId to, DisseminationMessage message) => Add(new Effect.Disseminate(to, message));
 
     public void Add(Effect effect) => _effects.Add(effect);
 

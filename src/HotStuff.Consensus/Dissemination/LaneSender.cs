@@ -6,20 +6,20 @@ namespace HotStuff.Consensus;
 /// <param name="firstNumber">The first lane number, above all numbers of this replica's earlier runs.</param>
 internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNumber)
 {
-    private static readonly Comparer<WaitingSegment> ByTurn =
-        Comparer<WaitingSegment>.Create((one, other) => (one.LaneTurn, one.Serial).CompareTo((other.LaneTurn, other.Serial)));
+    private static readonly Comparer<WaitingSegment> ByPosition =
+        Comparer<WaitingSegment>.Create((one, other) => (one.LanePosition, one.Serial).CompareTo((other.LanePosition, other.Serial)));
 
     private static readonly Comparer<WaitingSegment> ByArrival =
         Comparer<WaitingSegment>.Create((one, other) => (one.Batch.Arrived, one.Serial).CompareTo((other.Batch.Arrived, other.Serial)));
 
-    private readonly SortedSet<WaitingSegment> _queued = new(ByTurn);
+    private readonly SortedSet<WaitingSegment> _queued = new(ByPosition);
     private readonly SortedSet<WaitingSegment> _retries = new(ByArrival);
 
     // Peers that have been sent the lane without a gap.
     private readonly HashSet<ReplicaId> _readers = [];
 
     // The virtual time of fair queueing, in bytes: the finish time of the last batch sent.
-    private long _turn;
+    private long _virtualTime;
 
     public Lane Lane { get; } = lanes.All[context.Committee.PositionOf(context.Self)];
 
@@ -31,8 +31,8 @@ internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNum
     public void Enqueue(WaitingSegment waiting)
     {
         waiting.Delivery = Delivery.Queued;
-        waiting.LaneTurn = Math.Max(_turn, waiting.Client.NextLaneTurn);
-        waiting.Client.NextLaneTurn = waiting.LaneTurn + waiting.Segment.Encoded.Length;
+        waiting.LanePosition = Math.Max(_virtualTime, waiting.Client.NextLanePosition);
+        waiting.Client.NextLanePosition = waiting.LanePosition + waiting.Segment.Encoded.Length;
         QueuedBytes += waiting.Segment.Encoded.Length;
         _queued.Add(waiting);
     }
@@ -70,7 +70,7 @@ internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNum
         while (_queued.Min is { } next && Lane.Bytes + next.Segment.Encoded.Length <= lanes.MaxBytes)
         {
             Dequeue(next);
-            _turn = Math.Max(_turn, next.LaneTurn + next.Segment.Encoded.Length);
+            _virtualTime = Math.Max(_virtualTime, next.LanePosition + next.Segment.Encoded.Length);
             var batch = MessageOf(lanes.Add(Lane, Lane.Last == 0 ? firstNumber : Lane.Last + 1, next.Segment, context.Now));
             foreach (var peer in context.Committee.Members.Where(_readers.Contains))
                 context.Send(peer, batch);

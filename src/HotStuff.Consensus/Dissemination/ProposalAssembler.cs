@@ -20,7 +20,7 @@ internal sealed class ProposalAssembler(LaneContext context, Lanes lanes, Protoc
     public bool IsReceiving(Func<BlockId, bool> isWanted) => _unfinished.Exists(proposal => isWanted(proposal.Id)
         && (proposal.WaitsUntil(_waits) is not null || context.Now < proposal.AskedAt + context.LinkTime(2 * proposal.MissingBytes)));
 
-    public void Receive(ReplicaId from, ShortProposal proposal)
+    public void Receive(ReplicaId from, CompactProposal proposal)
     {
         var (spent, at) = _spent.GetValueOrDefault(from);
         var regained = (int)Math.Min(spent, (context.Now - at) / context.Timeout);

@@ -3,10 +3,10 @@ using System.Collections.Immutable;
 namespace HotStuff.Consensus;
 
 /// <summary>A compact proposal with all its batches, not yet verified.</summary>
-internal sealed record AssembledProposal(ReplicaId From, ShortProposal Short, ImmutableArray<CommandSegment> Segments)
+internal sealed record AssembledProposal(ReplicaId From, CompactProposal Compact, ImmutableArray<CommandSegment> Segments)
 {
     /// <summary>The block, which retains the batches; null if they do not match the header, or exceed the limits.</summary>
-    public Block? TryDecode(ChainId chain, ProtocolLimits limits) => Block.TryAssemble(chain, limits, Short.Header, Segments);
+    public Block? TryDecode(ChainId chain, ProtocolLimits limits) => Block.TryAssemble(chain, limits, Compact.Header, Segments);
 }
 
 /// <summary>Collects the batches of a compact proposal from the lanes, and from its proposer.</summary>
@@ -19,20 +19,20 @@ internal sealed class UnfinishedProposal
     // A header ends with the length of the payload.
     private const int LengthSize = 4;
 
-    private readonly ShortProposal _short;
+    private readonly CompactProposal _compact;
     private readonly CommandSegment?[] _segments;
 
     // The lanes whose batches have been neither filled in nor requested.
     private readonly List<AwaitedLane> _awaited;
     private int _missing;
 
-    private UnfinishedProposal(ReplicaId from, ShortProposal proposal, BlockId id, TimeSpan now)
+    private UnfinishedProposal(ReplicaId from, CompactProposal proposal, BlockId id, TimeSpan now)
     {
         From = from;
         Id = id;
         Since = now;
         MissingBytes = PayloadLengthOf(proposal);
-        _short = proposal;
+        _compact = proposal;
         _segments = new CommandSegment?[proposal.Order.Length];
         _missing = _segments.Length;
         _awaited = [.. proposal.Lanes.Select(use => new AwaitedLane(use))];
@@ -64,7 +64,7 @@ internal sealed class UnfinishedProposal
 
     /// <summary>Null if the proposal's references contradict each other, the committee or the limits.</summary>
     public static UnfinishedProposal? TryCreate(
-        Committee committee, ProtocolLimits limits, ReplicaId from, ShortProposal proposal, TimeSpan now) =>
+        Committee committee, ProtocolLimits limits, ReplicaId from, CompactProposal proposal, TimeSpan now) =>
         proposal.Header.Length is > LengthSize and <= Block.MaxOverhead + 8
         && PayloadLengthOf(proposal) <= limits.MaxBlockBytes
         && proposal.Lanes.All(use => use.Lane < committee.Size && use.First is > 0 and <= Lane.MaxNumber)
@@ -118,16 +118,16 @@ internal sealed class UnfinishedProposal
     /// <summary>Credits each lane with its batches in the completed proposal.</summary>
     public void Credit(LaneWaits waits)
     {
-        foreach (var (place, segment) in _short.Order.Zip(_segments))
+        foreach (var (place, segment) in _compact.Order.Zip(_segments))
         {
             if (place != BatchPlace.Whole)
-                waits.Credit(_short.Lanes[place.Use].Lane, segment!.Encoded.Length);
+                waits.Credit(_compact.Lanes[place.Use].Lane, segment!.Encoded.Length);
         }
     }
 
-    public AssembledProposal Finish() => new(From, _short, [.. _segments.OfType<CommandSegment>()]);
+    public AssembledProposal Finish() => new(From, _compact, [.. _segments.OfType<CommandSegment>()]);
 
-    private static int PayloadLengthOf(ShortProposal proposal) => new CanonicalReader(proposal.Header.Span[^LengthSize..]).Int32();
+    private static int PayloadLengthOf(CompactProposal proposal) => new CanonicalReader(proposal.Header.Span[^LengthSize..]).Int32();
 
     private bool TryFill(AwaitedLane awaited, Lane lane)
     {

@@ -13,14 +13,14 @@ internal sealed class Watermarks(LaneContext context, Lanes lanes)
     private TimeSpan _sentAt;
     private int _renewalsLeft;
 
-    public void Receive(int position, LaneMarks marks)
+    public void Receive(int position, LaneWatermarks marks)
     {
         if (marks.Numbers.Length == _ofPeers.Length)
             _ofPeers[position] = marks.Numbers;
     }
 
     /// <summary>The watermarks for the next leader, to be sent before the vote; null while no lane is in use.</summary>
-    public LaneMarks? BeforeVote(ReplicaId leader)
+    public LaneWatermarks? BeforeVote(ReplicaId leader)
     {
         _leader = leader;
         _renewalsLeft = MaxRenewals;
@@ -55,9 +55,9 @@ internal sealed class Watermarks(LaneContext context, Lanes lanes)
         ];
     }
 
-    private LaneMarks? Current()
+    private LaneWatermarks? Current()
     {
         _sentAt = context.Now;
-        return lanes.IsEmpty || !context.Reads(_leader) ? null : new LaneMarks([.. lanes.All.Select(lane => lane.Last)]);
+        return lanes.IsEmpty || !context.Reads(_leader) ? null : new LaneWatermarks([.. lanes.All.Select(lane => lane.Last)]);
     }
 }

@@ -161,8 +161,8 @@ public static class SignedBytes
         writer.Digest(block.Hash);
         writer.Digest(key);
         writer.Byte(value is null ? (byte)0 : (byte)1);
-        if (value is { } present)
-            writer.Digest(present);
+        if (value is { } current)
+            writer.Digest(current);
         return writer.Written.ToArray();
     }
 

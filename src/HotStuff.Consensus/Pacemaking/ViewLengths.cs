@@ -9,7 +9,7 @@ namespace HotStuff.Consensus;
 internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout)
 {
     private const int Kept = 31;
-    private const int Least = 7;
+    private const int MinSamples = 7;
 
     private readonly TimeSpan[] _lengths = new TimeSpan[Kept];
     private long _count;
@@ -42,8 +42,8 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
         if (effect is not Effect.StartTimer { Timer.Kind: not (TimerKind.Recovery or TimerKind.Lanes) } start)
             return effect;
         // These timers wait for a message in flight, and a view takes about one round trip.
-        var least = start.Timer.Kind is TimerKind.Delta or TimerKind.Fetch && viewsInTimeout > 0 ? _median : TimeSpan.Zero;
-        var after = Stretch(start.After) > least ? Stretch(start.After) : least;
+        var min = start.Timer.Kind is TimerKind.Delta or TimerKind.Fetch && viewsInTimeout > 0 ? _median : TimeSpan.Zero;
+        var after = Stretch(start.After) > min ? Stretch(start.After) : min;
         return after == start.After ? start : start with { After = after };
     }
 
@@ -53,7 +53,7 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
     private void Add(TimeSpan length)
     {
         _lengths[_count++ % Kept] = length;
-        if (_count < Least || (_count > Kept && _count % 4 != 0))
+        if (_count < MinSamples || (_count > Kept && _count % 4 != 0))
             return;
         Span<TimeSpan> sorted = stackalloc TimeSpan[(int)Math.Min(_count, Kept)];
         _lengths.AsSpan(0, sorted.Length).CopyTo(sorted);

@@ -3,7 +3,7 @@ namespace HotStuff.Consensus;
 /// <summary>Proposals awaiting their parents. Bounded per proposer, so a Byzantine proposer evicts only its own.</summary>
 internal sealed class Orphans
 {
-    public const int MostOfProposer = 4;
+    public const int MaxPerProposer = 4;
 
     private readonly Dictionary<ReplicaId, List<Proposal>> _byProposer = [];
     private readonly HashSet<BlockId> _reported = [];
@@ -18,7 +18,7 @@ internal sealed class Orphans
             return;
         kept.Add(proposal);
         Count++;
-        if (kept.Count <= MostOfProposer)
+        if (kept.Count <= MaxPerProposer)
             return;
         kept.Remove(kept.MinBy(other => other.Block.View)!);
         Count--;

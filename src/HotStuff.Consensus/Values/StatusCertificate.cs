@@ -81,8 +81,8 @@ public sealed record StatusCertificate(View View, ImmutableArray<SignedStatus> S
         if (statuses.Count(status => status.Signer != equivocator) < committee.Quorum)
             return null;
         var choices = named.Where(status => status.Signer != equivocator).GroupBy(status => status.Last!.Block).ToList();
-        var most = choices.Count == 0 ? 0 : choices.Max(choice => choice.Count());
-        return [.. choices.Where(choice => choice.Count() == most).Select(choice => choice.First().Last!)];
+        var max = choices.Count == 0 ? 0 : choices.Max(choice => choice.Count());
+        return [.. choices.Where(choice => choice.Count() == max).Select(choice => choice.First().Last!)];
     }
 
     /// <summary>Whether the statuses permit this parent and name only blocks of rightful leaders.</summary>

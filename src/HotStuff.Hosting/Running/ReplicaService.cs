@@ -22,7 +22,7 @@ internal sealed class ReplicaService(
     private readonly ILogger _log = loggers.CreateLogger(HostedReplica.LogCategory);
     private ReplicaIdentity? _identity;
     private HostedReplica? _replica;
-    private ReplicaFigures? _figures;
+    private ReplicaMetrics? _metrics;
     private volatile NodeObserver? _observer;
     private volatile bool _isStopping;
 
@@ -91,7 +91,7 @@ internal sealed class ReplicaService(
         }
 
         _observer = new NodeObserver(_replica.Node, TimeProvider.System);
-        _figures = new ReplicaFigures(_replica, _observer);
+        _metrics = new ReplicaMetrics(_replica, _observer);
         _ = StopHostWithReplicaAsync(_replica.Node);
     }
 
@@ -130,7 +130,7 @@ internal sealed class ReplicaService(
     {
         _isStopping = true;
         _observer = null;
-        if (Interlocked.Exchange(ref _figures, null) is { } figures)
+        if (Interlocked.Exchange(ref _metrics, null) is { } figures)
             await figures.DisposeAsync();
     }
 

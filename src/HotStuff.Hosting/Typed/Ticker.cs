@@ -11,8 +11,8 @@ namespace HotStuff.Hosting;
 internal sealed class Ticker(ReplicaService service, TypedClient client, ILoggerFactory loggers) : BackgroundService
 {
     // Random pauses usually let one host submit first, so the others do not need to.
-    private const int ShortestPauseMs = 50;
-    private const int LongestPauseMs = 300;
+    private const int MinPauseMs = 50;
+    private const int MaxPauseMs = 300;
 
     private static readonly TimeSpan AfterFailure = TimeSpan.FromMinutes(1);
 
@@ -32,7 +32,7 @@ internal sealed class Ticker(ReplicaService service, TypedClient client, ILogger
     {
         while (true)
         {
-            await Task.Delay(Random.Shared.Next(ShortestPauseMs, LongestPauseMs), stoppingToken);
+            await Task.Delay(Random.Shared.Next(MinPauseMs, MaxPauseMs), stoppingToken);
             if (service.Replica?.Node is not { } node
                 || service.Typed?.NeedsTick(TimeProvider.System.GetUtcNow(), node.Configuration.StateMachineVersion) != true)
             {
@@ -59,7 +59,7 @@ internal sealed class Ticker(ReplicaService service, TypedClient client, ILogger
 /// <summary>Logs the exceptions of commands and queries. Any client can cause them, so logging is rate-limited.</summary>
 internal sealed class TypedFailures(ILogger log)
 {
-    private const int MostInMinute = 10;
+    private const int MaxPerMinute = 10;
 
     private long _since = TimeProvider.System.GetTimestamp();
     private int _logged;
@@ -68,7 +68,7 @@ internal sealed class TypedFailures(ILogger log)
     {
         if (TimeProvider.System.GetElapsedTime(_since).TotalMinutes >= 1)
             (_since, _logged) = (TimeProvider.System.GetTimestamp(), 0);
-        if (_logged++ < MostInMinute)
-            log.RequestFailed(exception, request, MostInMinute);
+        if (_logged++ < MaxPerMinute)
+            log.RequestFailed(exception, request, MaxPerMinute);
     }
 }

@@ -13,7 +13,7 @@ internal sealed class ChaosRun(
     private static readonly TimeSpan ProgressBound = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan SettleBound = TimeSpan.FromSeconds(60);
 
-    private readonly ClusterObserver _observer = new(cluster.Genesis, cluster.Traitor, () => cluster.EpochFile);
+    private readonly ClusterObserver _observer = new(cluster.Genesis, cluster.ByzantineReplica, () => cluster.EpochFile);
     private readonly SortedDictionary<string, int> _actions = new(StringComparer.Ordinal);
 
     // Milliseconds from each completed round's start to the first response to a command sent in that round.
@@ -43,7 +43,7 @@ internal sealed class ChaosRun(
     /// <exception cref="ProblemException">A round or check failed; the message names the round.</exception>
     public async Task RunAsync(int rounds, int checkEvery)
     {
-        await using var follower = new ChaosFollower(load.FirstClient);
+        await using var follower = new ChaosSubscriber(load.FirstClient);
         for (var round = 1; round <= rounds; round++)
         {
             if ((round - 1) % checkEvery == 0)

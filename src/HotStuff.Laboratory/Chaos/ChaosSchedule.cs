@@ -8,10 +8,10 @@ namespace HotStuff.Laboratory;
 /// <summary>Chooses each round's fault as a pure function of seed, round, committee and enabled <see cref="Kinds"/>.</summary>
 internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCollection<string> kinds)
 {
-    private static readonly TimeSpan LongestDown = TimeSpan.FromMilliseconds(400);
-    private static readonly TimeSpan LongestPowered = TimeSpan.FromMilliseconds(1500);
-    private static readonly TimeSpan ShortestFreeze = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestFreeze = TimeSpan.FromMilliseconds(1500);
+    private static readonly TimeSpan MaxDowntime = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan MaxPoweredTime = TimeSpan.FromMilliseconds(1500);
+    private static readonly TimeSpan MinFreeze = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxFreeze = TimeSpan.FromMilliseconds(1500);
 
     // A restarted replica reaches this many writes within two seconds.
     private const int LastWrite = 30;
@@ -30,10 +30,10 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
     ];
 
     // Long enough to cause timeouts, but too short for connections to be dropped.
-    private static readonly TimeSpan ShortestCut = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan LongestCut = TimeSpan.FromMilliseconds(2000);
-    private static readonly TimeSpan ShortestDelay = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan LongestDelay = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MinCut = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan MaxCut = TimeSpan.FromMilliseconds(2000);
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Replaces replicas. New replicas can join only on the host's network.</summary>
     public const string Reconfigure = "reconfigure";
@@ -67,20 +67,20 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
         }
 
         if (kinds.Contains(Power) && (kinds.All(kind => kind is Power or Reconfigure) || new Dice(dice.Next()).Below(100) < PowerShare))
-            return new PowerLossAction([.. committee.Members], dice.Between(TimeSpan.Zero, LongestPowered));
+            return new PowerLossAction([.. committee.Members], dice.Between(TimeSpan.Zero, MaxPoweredTime));
 
         dice = new Dice(new Dice(seed).Next() ^ (ulong)round);
         return Kind(dice) switch
         {
-            "kill" => new KillAction(Victims(dice), dice.Between(TimeSpan.Zero, LongestDown)),
-            "freeze" => new FreezeAction(Victims(dice), dice.Between(ShortestFreeze, LongestFreeze)),
-            "die" => new DieAction(Victim(dice), Death(dice)),
+            "kill" => new KillAction(Victims(dice), dice.Between(TimeSpan.Zero, MaxDowntime)),
+            "freeze" => new FreezeAction(Victims(dice), dice.Between(MinFreeze, MaxFreeze)),
+            "die" => new CrashAction(Victim(dice), DrawCrashPoint(dice)),
             "damage" => new DamageAction(Victim(dice), Pick(dice, withDatabase: DiskDamage.FlipState), dice.Next()),
-            "blackout" => new BlackoutAction([.. committee.Members], dice.Between(TimeSpan.Zero, LongestDown)),
+            "blackout" => new BlackoutAction([.. committee.Members], dice.Between(TimeSpan.Zero, MaxDowntime)),
             "fill" => new FillAction(Victim(dice)),
-            "isolate" => new IsolateAction(Victim(dice), dice.Between(ShortestCut, LongestCut)),
-            "split" => new SplitAction(Some(dice, committee.Size / 2), dice.Between(ShortestCut, LongestCut)),
-            _ => new WeatherAction(dice.Between(ShortestDelay, LongestDelay), dice.Between(1, 10), dice.Between(ShortestCut, LongestCut)),
+            "isolate" => new IsolateAction(Victim(dice), dice.Between(MinCut, MaxCut)),
+            "split" => new SplitAction(Some(dice, committee.Size / 2), dice.Between(MinCut, MaxCut)),
+            _ => new DelayAndLossAction(dice.Between(MinDelay, MaxDelay), dice.Between(1, 10), dice.Between(MinCut, MaxCut)),
         };
     }
 
@@ -91,11 +91,11 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
         return chosen.First(entry => (at -= entry.Weight) < 0).Kind;
     }
 
-    private DeathPoint Death(Dice dice)
+    private CrashPoint DrawCrashPoint(Dice dice)
     {
         var point = Pick(dice, withDatabase: PersistencePoint.BeforeBatch);
         var last = point == PersistencePoint.BeforePut ? LastPut : point >= PersistencePoint.BeforeBatch ? LastBatch : LastWrite;
-        return new DeathPoint(point, dice.Between(1, last));
+        return new CrashPoint(point, dice.Between(1, last));
     }
 
     /// <summary>The values from <paramref name="withDatabase"/> onwards need a database.</summary>
@@ -122,7 +122,7 @@ internal abstract record ChaosAction(string Kind, ImmutableArray<ReplicaId> Vict
         BlackoutAction blackout => $"kill all {Victims.Length} for {Milliseconds(blackout.Down)}",
         PowerLossAction power => $"cut the power of all {Victims.Length} after {Milliseconds(power.After)}",
         FreezeAction freeze => $"freeze {Names} for {Milliseconds(freeze.Duration)}",
-        DieAction die => $"{Names} dies at {die.Point}",
+        CrashAction die => $"{Names} dies at {die.Point}",
         DamageAction { Damage: DiskDamage.FlipLogTail } => $"kill {Names} and flip bytes at the end of its log",
         DamageAction { Damage: DiskDamage.CutLogTail } => $"kill {Names} and cut the end off its log",
         DamageAction { Damage: DiskDamage.FlipSnapshot } => $"kill {Names} and flip bytes of a snapshot",
@@ -132,7 +132,8 @@ internal abstract record ChaosAction(string Kind, ImmutableArray<ReplicaId> Vict
         FillAction => $"fill the disk of {Names}",
         IsolateAction isolate => $"isolate {Names} for {Milliseconds(isolate.Duration)}",
         SplitAction split => $"split {Names} off for {Milliseconds(split.Duration)}",
-        WeatherAction weather => $"{Milliseconds(weather.Delay)} delay, {weather.LossPercent} % loss for {Milliseconds(weather.Duration)}",
+        DelayAndLossAction weather =>
+            $"{Milliseconds(weather.Delay)} delay, {weather.LossPercent} % loss for {Milliseconds(weather.Duration)}",
         _ => Kind,
     };
 
@@ -152,7 +153,7 @@ internal sealed record PowerLossAction(ImmutableArray<ReplicaId> Victims, TimeSp
 internal sealed record FreezeAction(ImmutableArray<ReplicaId> Victims, TimeSpan Duration) : ChaosAction("freeze", Victims);
 
 /// <summary>Restarts a replica so that it kills itself at a chosen write, then restarts it normally.</summary>
-internal sealed record DieAction(ReplicaId Victim, DeathPoint Point) : ChaosAction("die", [Victim]);
+internal sealed record CrashAction(ReplicaId Victim, CrashPoint Point) : ChaosAction("die", [Victim]);
 
 /// <summary>Kills a replica, damages its files and restarts it. The seed selects the bytes.</summary>
 internal sealed record DamageAction(ReplicaId Victim, DiskDamage Damage, ulong Seed) : ChaosAction("damage", [Victim]);
@@ -170,7 +171,7 @@ internal sealed record IsolateAction(ReplicaId Victim, TimeSpan Duration) : Chao
 internal sealed record SplitAction(ImmutableArray<ReplicaId> Victims, TimeSpan Duration) : ChaosAction("split", Victims);
 
 /// <summary>Temporary packet delay and loss on all links.</summary>
-internal sealed record WeatherAction(TimeSpan Delay, int LossPercent, TimeSpan Duration) : ChaosAction("weather", []);
+internal sealed record DelayAndLossAction(TimeSpan Delay, int LossPercent, TimeSpan Duration) : ChaosAction("weather", []);
 
 internal enum DiskDamage
 {

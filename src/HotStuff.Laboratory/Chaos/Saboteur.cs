@@ -14,7 +14,7 @@ internal readonly record struct SabotageOutcome(string? Words, bool Refused = fa
 internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, VirtualSwitch? network, CancellationToken cancellationToken)
 {
     private static readonly TimeSpan RecoveryBound = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan DeathBound = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan CrashBound = TimeSpan.FromSeconds(60);
 
     // Short, because a replica that missed no blocks never calls Put.
     private static readonly TimeSpan PutBound = TimeSpan.FromSeconds(10);
@@ -31,13 +31,13 @@ internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, V
         BlackoutAction blackout => KillAsync(blackout.Victims, blackout.Down),
         PowerLossAction power => CutPowerAsync(power),
         FreezeAction freeze => FreezeAsync(freeze),
-        DieAction die => DieAsync(die),
+        CrashAction die => DieAsync(die),
         DamageAction damage => DamageAsync(damage),
         ReplaceAction replace => ReplaceAsync(replace),
         FillAction fill => FillAsync(fill),
         IsolateAction isolate => BadNetworkAsync(NetworkConditions.Cut(isolate.Victims, ports: ClientPort + 1), isolate.Duration),
         SplitAction split => BadNetworkAsync(NetworkConditions.Cut(split.Victims, ports: ClientPort), split.Duration),
-        WeatherAction weather => BadNetworkAsync(new([], [], weather.Delay, weather.LossPercent / 100.0), weather.Duration),
+        DelayAndLossAction weather => BadNetworkAsync(new([], [], weather.Delay, weather.LossPercent / 100.0), weather.Duration),
         _ => throw new ArgumentException($"unknown action: {action}", nameof(action)),
     };
 
@@ -68,12 +68,12 @@ internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, V
         return default;
     }
 
-    private async Task<SabotageOutcome> DieAsync(DieAction die)
+    private async Task<SabotageOutcome> DieAsync(CrashAction die)
     {
         await cluster.KillAsync(die.Victim);
         cluster.Start(die.Victim, "--die-at", die.Point.ToString());
         var exit = await cluster.ExitAsync(
-            die.Victim, die.Point.Point == PersistencePoint.BeforePut ? PutBound : DeathBound, cancellationToken);
+            die.Victim, die.Point.Point == PersistencePoint.BeforePut ? PutBound : CrashBound, cancellationToken);
         if (exit is not null and not { Code: ReplicaExit.Killed })
             throw new ProblemException($"replica {die.Victim} should have crashed at {die.Point}, but stopped: {exit.Reason}");
         await cluster.KillAsync(die.Victim);
@@ -218,25 +218,25 @@ internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, V
 
     private async Task<SabotageOutcome> ReplaceAsync(ReplaceAction action)
     {
-        if (cluster.Traitor == action.Victim)
+        if (cluster.ByzantineReplica == action.Victim)
             return new SabotageOutcome("not done: it is the Byzantine one");
 
-        var present = (await observer.AskChainAsync(includeDigest: false, cancellationToken)).Configuration;
-        var joining = new ReplicaId(present.NextReplica);
+        var current = (await observer.AskChainAsync(includeDigest: false, cancellationToken)).Configuration;
+        var joining = new ReplicaId(current.NextReplica);
         var leaving = cluster.HolderOf(action.Victim);
         var members = MemberKeys.Make(
-            present, [.. present.Validators.Where(validator => validator.Replica != leaving)], [(joining, cluster.AddressOf(joining))]);
+            current, [.. current.Validators.Where(validator => validator.Replica != leaving)], [(joining, cluster.AddressOf(joining))]);
         ReplicaKeyFile.Save(cluster.Directory.KeyFile(joining), members.Keys[0]);
         foreach (var share in members.Shares)
         {
             var file = cluster.Directory.KeyFile(share.Replica);
-            ReplicaKeyFile.Save(RenewedKeyFile.NameOf(file), ReplicaKeyFile.Read(file, present).WithShare(share.Secret));
+            ReplicaKeyFile.Save(RenewedKeyFile.NameOf(file), ReplicaKeyFile.Read(file, current).WithShare(share.Secret));
         }
 
-        var draft = NextEpoch.Draft(present, members.Validators, commitments: members.Commitments);
-        foreach (var member in present.Committee.Members.Append(joining))
+        var draft = NextEpoch.Draft(current, members.Validators, commitments: members.Commitments);
+        foreach (var member in current.Committee.Members.Append(joining))
         {
-            using var signer = ReplicaKeyFile.LoadOfAnyEpoch(cluster.Directory.KeyFile(member), present);
+            using var signer = ReplicaKeyFile.LoadOfAnyEpoch(cluster.Directory.KeyFile(member), current);
             draft = draft.Approve(signer);
         }
 
@@ -282,7 +282,7 @@ internal static class DiskFaults
 {
     // Roughly the bytes that a device may lose after acknowledging them.
     private const int Tail = 4096;
-    private const int MostFlips = 8;
+    private const int MaxFlips = 8;
 
     /// <summary>Damages a data directory and describes the damage; null if there is no suitable file.</summary>
     public static string? Do(string directory, DiskDamage damage, Dice dice) => damage switch
@@ -312,7 +312,7 @@ internal static class DiskFaults
     {
         using var stream = file.Open(FileMode.Open, FileAccess.ReadWrite);
         var range = (int)Math.Min(Math.Min(stream.Length, tail), int.MaxValue - 1);
-        var flips = dice.Between(1, MostFlips);
+        var flips = dice.Between(1, MaxFlips);
         for (var i = 0; i < flips; i++)
         {
             stream.Position = stream.Length - 1 - dice.Below(range);

@@ -168,7 +168,7 @@ internal sealed class BenchCommand : HostCommand
             Limits = limits with
             {
                 MaxBlockBytes = arguments.GetValue(_blockBytes) ?? (int)Math.Clamp(batchBytes, limits.MaxBlockBytes, MaxBlockBytes),
-                ClientWindow = Math.Max(limits.ClientWindow, load.MostOf(0)),
+                ClientWindow = Math.Max(limits.ClientWindow, load.MaxInFlightOf(0)),
             },
             DelayMs = arguments.GetValue(_delay),
             Places = arguments.GetValue(_places) is { } places ? Places.Load(places) : [],

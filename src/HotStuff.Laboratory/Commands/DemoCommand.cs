@@ -61,7 +61,7 @@ internal sealed class DemoCommand : HostCommand
         Terminal.Line($"processes run: {cluster.ProcessIds}");
         Terminal.Line($"watch it: {Pages.AddressOf(cluster.Genesis.Validators[0].Address)}");
 
-        if (cluster.Traitor is { } byzantine)
+        if (cluster.ByzantineReplica is { } byzantine)
             Terminal.Line($"{byzantine} is Byzantine: {behaviour}");
 
         var requests = arguments.GetValue(_requests);
@@ -69,7 +69,7 @@ internal sealed class DemoCommand : HostCommand
         var options = new ClientOptions { Genesis = cluster.Genesis, OverallTimeout = AnswerBound };
         await using var sessions = await Sessions.ConnectAsync(arguments.GetValue(_clients), _ => options, cancellationToken);
         var workload = new DemoWorkload(sessions, requests, history);
-        var observer = new ClusterObserver(cluster.Genesis, cluster.Traitor);
+        var observer = new ClusterObserver(cluster.Genesis, cluster.ByzantineReplica);
         var display = new DemoDisplay(cluster.Genesis, workload);
 
         var before = await observer.SettleAsync(SettleBound, cancellationToken);
@@ -86,7 +86,7 @@ internal sealed class DemoCommand : HostCommand
         {
             Durability = spec.Durability,
             Consistent = observer.IsConsistent(after)
-                && after.Index().All(answer => answer.Item is not null || answer.Index == cluster.Traitor?.Index),
+                && after.Index().All(answer => answer.Item is not null || answer.Index == cluster.ByzantineReplica?.Index),
             Verdict = history is null ? null : HistoryVerdict.Of(history.Operations),
         };
         ReportTable.Write(report);
@@ -94,12 +94,12 @@ internal sealed class DemoCommand : HostCommand
         if (report.Failure() is { } failure)
             throw new ProblemException(failure);
 
-        var who = cluster.Traitor is null ? $"All {spec.Replicas} replicas" : $"All {spec.Replicas - 1} honest replicas";
+        var who = cluster.ByzantineReplica is null ? $"All {spec.Replicas} replicas" : $"All {spec.Replicas - 1} honest replicas";
         Terminal.Line($"{who} have the same state; nothing acknowledged was lost and nothing ran twice.");
         if (record is not null)
         {
             await cluster.StopAsync();
-            record.Replay(without: cluster.Traitor);
+            record.Replay(without: cluster.ByzantineReplica);
         }
 
         return ExitCode.Ok;
@@ -108,7 +108,8 @@ internal sealed class DemoCommand : HostCommand
     private static DemoReport Report(
         LocalCluster cluster, DemoWorkload workload, RunStatuses statuses, DemoInterruptions interruptions, TimeSpan elapsed)
     {
-        var counted = BenchReport.Of(cluster.Genesis, statuses, workload.Submitted, workload.Committed, cluster.Traitor is not null);
+        var counted = BenchReport.Of(
+            cluster.Genesis, statuses, workload.Submitted, workload.Committed, cluster.ByzantineReplica is not null);
         return new DemoReport(counted)
         {
             DurationS = Math.Round(elapsed.TotalSeconds, 3),
@@ -117,7 +118,7 @@ internal sealed class DemoCommand : HostCommand
             Duplicated = Math.Max(counted.Duplicated, workload.Duplicated),
             ThroughputRps = Math.Round(workload.Committed / elapsed.TotalSeconds, 1),
             LatencyMs = workload.Latencies,
-            Nodes = NodeFigures.Of(statuses),
+            Nodes = ReplicaStatistics.Of(statuses),
             RecoveryMs = Milliseconds(interruptions.Recovery),
             CatchUpMs = Milliseconds(interruptions.CatchUp),
         };

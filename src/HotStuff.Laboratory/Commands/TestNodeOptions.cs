@@ -13,7 +13,7 @@ internal sealed class TestNodeOptions : INodeExtension
     private readonly Option<string?> _misbehave = NewOption.OptionalChoice(
         "--misbehave", "Makes this replica Byzantine, for demonstrations", "BEHAVIOUR", [.. Behaviours.WithoutDelays]);
 
-    private readonly Option<DeathPoint?> _dieAt = DieAtOption();
+    private readonly Option<CrashPoint?> _dieAt = DieAtOption();
     private readonly Option<bool> _typed = NewOption.Flag("--typed", "Runs the counter sample instead of the key-value store");
 
     public IReadOnlyList<Option> Options => [_misbehave, _dieAt, _typed];
@@ -30,20 +30,20 @@ internal sealed class TestNodeOptions : INodeExtension
             Settings = setup.Settings with { State = state },
             StateMachine = arguments.GetValue(_typed) ? new Counter() : setup.StateMachine,
             Misbehave = misbehaviour is null ? null : replica => Filter(misbehaviour, setup.Settings, setup.Identity, replica),
-            Wrap = arguments.GetValue(_dieAt) is { } death ? store => new MortalStore(store, death, OwnProcess.Kill) : null,
+            Wrap = arguments.GetValue(_dieAt) is { } crash ? store => new CrashingStore(store, crash, OwnProcess.Kill) : null,
         };
     }
 
-    private static Option<DeathPoint?> DieAtOption() => new("--die-at")
+    private static Option<CrashPoint?> DieAtOption() => new("--die-at")
     {
         Description = "Kills this process at one of its writes",
         HelpName = "POINT:N",
         CustomParser = result =>
         {
             var text = result.Tokens[0].Value;
-            if (DeathPoint.TryParse(text) is { } death)
-                return death;
-            result.AddError($"--die-at is '{text}'; allowed is POINT:N, N from 1 up, POINT one of {string.Join(", ", DeathPoint.Names)}");
+            if (CrashPoint.TryParse(text) is { } crash)
+                return crash;
+            result.AddError($"--die-at is '{text}'; allowed is POINT:N, N from 1 up, POINT one of {string.Join(", ", CrashPoint.Names)}");
             return null;
         },
     };

@@ -6,7 +6,7 @@ namespace HotStuff.Laboratory;
 /// <summary>Reads definitions of experiments; docs/benchmarking.md describes the format.</summary>
 internal static class ExperimentFile
 {
-    private const int MostRepeats = 1000;
+    private const int MaxRepeats = 1000;
 
     private static readonly JsonSerializerOptions Format = new()
     {
@@ -44,8 +44,8 @@ internal static class ExperimentFile
 
         if (!IsFileName(document.Name))
             throw ProblemException.Usage($"{path}: name is '{document.Name}'; allowed are letters, digits, '-' and '_'");
-        if (document.Repeats is < 1 or > MostRepeats)
-            throw ProblemException.Usage($"{path}: repeats is {document.Repeats}; allowed are 1 to {MostRepeats}");
+        if (document.Repeats is < 1 or > MaxRepeats)
+            throw ProblemException.Usage($"{path}: repeats is {document.Repeats}; allowed are 1 to {MaxRepeats}");
         var axes = document.Axes.Select(axis => new Axis(axis.Key, [.. axis.Value.Select(value => ValueOf(axis.Key, value, path))]))
             .ToArray();
         if (axes.FirstOrDefault(axis => axis.Values.Count == 0) is { } empty)

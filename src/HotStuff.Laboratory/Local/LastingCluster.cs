@@ -122,7 +122,7 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
             info.Environment["HOTSTUFF__NEXT_EPOCH_FILE"] = Path.GetFullPath(EpochFile);
         // The Windows counterpart of --own-session: closing a console terminates its processes.
         info.CreateNoWindow = true;
-        var process = ProcessorShare.Start(info, id.Index, Genesis.Committee.Size)
+        var process = CpuAffinity.Start(info, id.Index, Genesis.Committee.Size)
             ?? throw new ProblemException($"replica {id} could not be started");
         PidFile.Write(Directory.PidFile(id), process);
         return process;

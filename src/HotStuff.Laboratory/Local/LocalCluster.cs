@@ -23,7 +23,7 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
     /// <summary>The last replica's Byzantine behaviour; null if honest.</summary>
     public string? Misbehaviour { get; init; }
 
-    public ReplicaId? Traitor => Misbehaviour is null ? null : new ReplicaId(spec.Replicas - 1);
+    public ReplicaId? ByzantineReplica => Misbehaviour is null ? null : new ReplicaId(spec.Replicas - 1);
 
     public string ProcessIds => string.Join(", ", Genesis.Committee.Members.Select(id => $"{id} pid {ProcessId(id)}"));
 
@@ -59,7 +59,7 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
         // The node waits for its signer.
         if (spec.Signers)
             _signers[id.Index] ??= ReplicaProcess.Start(id, _replicas.Length, Directory.SignerArguments(id));
-        string[] misbehaviour = Traitor == id ? ["--misbehave", Misbehaviour!] : [];
+        string[] misbehaviour = ByzantineReplica == id ? ["--misbehave", Misbehaviour!] : [];
         string[] record = Steps is { } folder ? ["--record", folder.FileOf(HolderOf(id))] : [];
         var place = (id.Index + _starts[id.Index]++) % 2 == 0 ? "memory" : "disk";
         string[] state = spec.State == ClusterSpec.Alternating ? ["--state", place] : [];

@@ -5,7 +5,7 @@ namespace HotStuff.Laboratory;
 /// <summary>Reads the file of <c>bench --places</c>: one line per site, with its name and its one-way delays to all sites.</summary>
 internal static class Places
 {
-    private const int LongestMs = 10_000;
+    private const int MaxMs = 10_000;
 
     /// <summary>The delays in milliseconds, by site.</summary>
     /// <exception cref="ProblemException">The file is missing, or is not a square table.</exception>
@@ -22,11 +22,11 @@ internal static class Places
             : [.. lines.Select(line => Read(line.Words[1..]) is var row && row.Length == lines.Count && !row.Contains(-1)
                 ? row
                 : throw ProblemException.Usage(
-                    $"{path}, line {line.Number}: allowed are a name and {lines.Count} delays of 0 to {LongestMs} ms"))];
+                    $"{path}, line {line.Number}: allowed are a name and {lines.Count} delays of 0 to {MaxMs} ms"))];
 
         static string[] WordsOf(string line) => line.Split('#')[0].Split([' ', '\t', ','], StringSplitOptions.RemoveEmptyEntries);
 
         static int[] Read(string[] words) => Array.ConvertAll(
-            words, word => int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out var ms) && ms <= LongestMs ? ms : -1);
+            words, word => int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out var ms) && ms <= MaxMs ? ms : -1);
     }
 }

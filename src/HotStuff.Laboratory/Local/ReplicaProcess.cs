@@ -43,7 +43,7 @@ internal sealed class ReplicaProcess : IAsyncDisposable
     /// <summary>Starts a replica that cannot outlive this process. The optional launcher is a command prefix that execs it.</summary>
     public static ReplicaProcess Start(ReplicaId id, int replicas, IEnumerable<string> arguments, IReadOnlyList<string>? launcher = null)
     {
-        var process = ProcessorShare.Start(Executable.StartInfo([.. arguments, "--parent-pipe"], launcher), id.Index, replicas)
+        var process = CpuAffinity.Start(Executable.StartInfo([.. arguments, "--parent-pipe"], launcher), id.Index, replicas)
             ?? throw new ProblemException($"replica {id} could not be started");
         return new ReplicaProcess(id, process);
     }

@@ -49,12 +49,12 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
     private async Task<BenchOutcome> MeasureAsync(
         IReplicaCluster? cluster, Genesis genesis, ReplicaId[] members, ILoad load, CommandHistory? history, CancellationToken cancellation)
     {
-        var observer = new ClusterObserver(genesis, spec.Traitor) { HasOthers = cluster is null };
+        var observer = new ClusterObserver(genesis, spec.ByzantineReplica) { HasOthers = cluster is null };
         await using var watcher = await HotStuffClient.ConnectAsync(
             new ClientOptions { Genesis = genesis, ConnectTimeout = SettleBound }, cancellation);
         // A Byzantine replica may keep the chain busy from the start.
         var before = await observer.SettleAsync(
-            spec.Traitor is null ? SettleBound : StatusBound, cancellation, cluster is null ? [] : members);
+            spec.ByzantineReplica is null ? SettleBound : StatusBound, cancellation, cluster is null ? [] : members);
 
         var start = Stopwatch.GetTimestamp();
         var window = LoadWindow.Begin(LoadWindow.After(start, load.Notice), spec.Warmup, spec.Duration);
@@ -94,14 +94,14 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
     private async Task<IReadOnlyList<NodeStatus?>> SettleAfterLoadAsync(
         IReplicaCluster? cluster, ClusterObserver observer, ReplicaId[] survivors, CancellationToken cancellation)
     {
-        if (spec.Traitor is not { } traitor || !survivors.Contains(traitor))
+        if (spec.ByzantineReplica is not { } byzantine || !survivors.Contains(byzantine))
             return await observer.SettleAsync(SettleBound, cancellation, survivors);
         var last = await observer.SettleAsync(StatusBound, cancellation, survivors);
         if (observer.IsSettled(last, survivors))
             return last;
-        await ((LocalCluster)cluster!).KillAsync(traitor);
-        var after = await observer.SettleAsync(SettleBound, cancellation, [.. survivors.Where(id => id != traitor)]);
-        return [.. after.Select((status, index) => index == traitor.Index ? last[index] : status)];
+        await ((LocalCluster)cluster!).KillAsync(byzantine);
+        var after = await observer.SettleAsync(SettleBound, cancellation, [.. survivors.Where(id => id != byzantine)]);
+        return [.. after.Select((status, index) => index == byzantine.Index ? last[index] : status)];
     }
 
     private Genesis LoadGenesis(string file)
@@ -123,7 +123,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
 
         // Linux divides a CPU among Unix sessions first, so pinned replicas in one session together get less CPU time than a single other
         // program. On an idle machine, however, one session per replica is slower.
-        var others = await ProcessorShare.UsedByOthersAsync(cancellationToken);
+        var others = await CpuAffinity.UsedByOthersAsync(cancellationToken);
         var cluster = new LocalCluster(spec.Cluster) { Misbehaviour = spec.Misbehaviour, OwnSessions = others >= BusyProcessors };
         if (cluster.OwnSessions)
             log($"other programs keep {others:0.0} CPUs busy, so each replica runs in its own process session");
@@ -161,7 +161,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
 
     private BenchReport Report(Genesis genesis, LoadResult result, RunStatuses statuses, bool consistent)
     {
-        var hasOthers = spec.GenesisFile is not null || spec.Traitor is not null || spec.HostileClient is not null;
+        var hasOthers = spec.GenesisFile is not null || spec.ByzantineReplica is not null || spec.HostileClient is not null;
         var (load, isOpen) = (spec.Load, spec.Load.Rate is not null);
         var throughput = Math.Round(result.Measured / spec.Duration.TotalSeconds, 1);
         return BenchReport.Of(genesis, statuses, result.Submitted, result.Committed, hasOthers) with
@@ -195,7 +195,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
             SegmentsRefused = result.SegmentsRefused,
             SegmentsResent = result.SegmentsResent,
             SendDelayMs = isOpen ? result.SendDelays.Summarize() : null,
-            Nodes = NodeFigures.Of(statuses, spec.InProcess),
+            Nodes = ReplicaStatistics.Of(statuses, spec.InProcess),
             ClientUse = result.Processes,
             Timeline = result.Timeline(),
         };
@@ -232,7 +232,7 @@ internal sealed record BenchSpec
     /// <summary>The last replica's Byzantine behaviour; null if honest.</summary>
     public string? Misbehaviour { get; init; }
 
-    public ReplicaId? Traitor => Misbehaviour is null ? null : new ReplicaId(Cluster.Replicas - 1);
+    public ReplicaId? ByzantineReplica => Misbehaviour is null ? null : new ReplicaId(Cluster.Replicas - 1);
 
     /// <summary>One of <see cref="Attack.Kinds"/>; null if all clients are honest.</summary>
     public string? HostileClient { get; init; }

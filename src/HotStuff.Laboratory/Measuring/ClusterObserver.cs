@@ -6,9 +6,9 @@ namespace HotStuff.Laboratory;
 
 /// <summary>Polls and compares the replicas' status.</summary>
 /// <param name="genesis">The chain.</param>
-/// <param name="traitor">A Byzantine replica, excluded from state comparisons.</param>
+/// <param name="byzantine">A Byzantine replica, excluded from state comparisons.</param>
 /// <param name="epochFile">Supplies the latest epoch's file; null if replicas are never replaced.</param>
-internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null, Func<string?>? epochFile = null)
+internal sealed class ClusterObserver(Genesis genesis, ReplicaId? byzantine = null, Func<string?>? epochFile = null)
 {
     /// <summary>
     /// The height spread of an idle cluster. Only the next leader has the last QC, so it is one block ahead until it proposes.
@@ -110,5 +110,5 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? traitor = null
     }
 
     private NodeStatus[] Reachable(IReadOnlyList<NodeStatus?> answers) =>
-        [.. answers.OfType<NodeStatus>().Where(status => status.Replica != traitor)];
+        [.. answers.OfType<NodeStatus>().Where(status => status.Replica != byzantine)];
 }

@@ -12,17 +12,17 @@ internal sealed class DemoWorkload(Sessions sessions, int requests, CommandHisto
 {
     // Slow enough to watch, and short enough to wait for.
     private const int SlowestPerSecond = 800;
-    private const double LongestSeconds = 6;
+    private const double MaxSeconds = 6;
 
     // Enough concurrency to make progress while a crashed replica slows the views.
-    private const int MostClerks = 1000;
+    private const int MaxClerks = 1000;
     private const int RequestsPerClerk = 20;
     private const int ClerksPerSharedKey = 4;
 
-    private readonly long _interval = (long)(Math.Min(LongestSeconds / requests, 1.0 / SlowestPerSecond) * Stopwatch.Frequency);
+    private readonly long _interval = (long)(Math.Min(MaxSeconds / requests, 1.0 / SlowestPerSecond) * Stopwatch.Frequency);
     private readonly DemoClerk[] _clerks =
     [
-        .. Enumerable.Range(0, Math.Clamp(requests / RequestsPerClerk, 1, MostClerks))
+        .. Enumerable.Range(0, Math.Clamp(requests / RequestsPerClerk, 1, MaxClerks))
             .Select(number => NewClerk(sessions.ForWorker(number, history), number, sharesKey: history is not null)),
     ];
 
@@ -83,13 +83,13 @@ internal sealed class DemoWorkload(Sessions sessions, int requests, CommandHisto
     {
         while (Interlocked.Increment(ref _tickets) is var ticket && ticket <= requests)
         {
-            await Task.Delay(UntilNextTurn(), cancellationToken);
+            await Task.Delay(UntilNextSlot(), cancellationToken);
             await StepAsync(clerk, cancellationToken);
         }
     }
 
     /// <summary>Skips time slots missed during an outage, because a catch-up burst would be too fast to watch.</summary>
-    private TimeSpan UntilNextTurn()
+    private TimeSpan UntilNextSlot()
     {
         lock (_lock)
         {

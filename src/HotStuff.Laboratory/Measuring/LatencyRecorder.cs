@@ -19,7 +19,7 @@ internal sealed class LatencyRecorder
     private const int TicksPerHalving = 5;
     private const double PerMillisecond = 1000;
     private const int CompressedHeaderSize = 2 * sizeof(int);
-    private const int LongestEncoding = 1024 * 1024;
+    private const int MaxEncoding = 1024 * 1024;
 
     private readonly HistogramBase _microseconds;
 
@@ -104,7 +104,7 @@ internal sealed class LatencyRecorder
             // Two 32-bit words, cookie and length, precede the zlib stream.
             using var zlib = new ZLibStream(
                 new MemoryStream(encoded, CompressedHeaderSize, encoded.Length - CompressedHeaderSize), CompressionMode.Decompress);
-            var plain = new byte[LongestEncoding];
+            var plain = new byte[MaxEncoding];
             var length = zlib.ReadAtLeast(plain, plain.Length, throwOnEndOfStream: false);
             return new LatencyRecorder(HistogramEncoding.DecodeFromByteBuffer(ByteBuffer.Allocate(plain[..length]), 0, null));
         }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text.Json;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Simulation;
@@ -174,12 +173,7 @@ internal sealed class MessageLog(SimulatedCluster cluster)
         heard,
         envelope.FromNode,
         envelope.ToNode,
-        envelope.Message switch
-        {
-            Effect.PassOn => "commands",
-            NextView { TimeoutCertificate: not null } => "timeoutCertificate",
-            var message => JsonNamingPolicy.CamelCase.ConvertName(message.GetType().Name),
-        },
+        MessageLabels.PageKindOf(envelope.Message),
         envelope.Message switch
         {
             Proposal proposal => proposal.Block.View.Number,

@@ -73,9 +73,9 @@ internal sealed class SimulationRun(
 
     private TwinsScenario[] TwinsScenarios(bool areSeedsGiven)
     {
-        var (count, size, most) = ((int)(last - first + 1), spec.Replicas, Committee.Of(spec.Protocol, spec.Replicas).MaxFaulty);
+        var (count, size, max) = ((int)(last - first + 1), spec.Replicas, Committee.Of(spec.Protocol, spec.Replicas).MaxFaulty);
         if (size > ExhaustiveReplicas)
-            return [.. Enumerable.Range(0, count).Select(i => TwinsGenerator.Sampled(size, most, SampledRounds, first + i).First())];
+            return [.. Enumerable.Range(0, count).Select(i => TwinsGenerator.Sampled(size, max, SampledRounds, first + i).First())];
 
         TwinsScenario[] all = [.. TwinsGenerator.Exhaustive()];
         if (!areSeedsGiven)

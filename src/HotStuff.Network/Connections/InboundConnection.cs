@@ -13,7 +13,7 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
     public const int MaxStrikes = 8;
 
     /// <summary>Messages per heartbeat interval before authentication: enough to authenticate, too few to starve peers.</summary>
-    public const int MaxUnproven = 1000;
+    public const int MaxUnauthenticated = 1000;
 
     // Bounds the memory that the mailbox does not count; the other envelope fields have fixed lengths.
     private const int MaxSenderBytes = 1024;
@@ -25,17 +25,17 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
     private byte[]? _originPath;
     private long _heard = TimeProvider.System.GetTimestamp();
     private int _strikes;
-    private int _unproven;
+    private int _unauthenticated;
     private ReplicaId _peer;
-    private volatile bool _isProven;
+    private volatile bool _isAuthenticated;
     private volatile bool _isOver;
 
     /// <summary>The claimed address; null before the handshake.</summary>
     public Address? Origin { get; private set; }
 
-    public bool IsProven => _isProven;
+    public bool IsAuthenticated => _isAuthenticated;
 
-    public ReplicaId? Peer => _isProven ? _peer : null;
+    public ReplicaId? Peer => _isAuthenticated ? _peer : null;
 
     public long Since { get; } = TimeProvider.System.GetTimestamp();
 
@@ -62,24 +62,24 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
     }
 
     /// <summary>Sends a heartbeat, or closes the connection after a handshake or idle timeout.</summary>
-    public void Tick(TimeSpan handshake, TimeSpan patience)
+    public void Tick(TimeSpan handshake, TimeSpan timeout)
     {
         if (_isOver)
             return;
         var hasHandshake = Volatile.Read(ref _originPath) is not null;
-        if (TimeProvider.System.GetElapsedTime(hasHandshake ? Volatile.Read(ref _heard) : Since) > (hasHandshake ? patience : handshake))
+        if (TimeProvider.System.GetElapsedTime(hasHandshake ? Volatile.Read(ref _heard) : Since) > (hasHandshake ? timeout : handshake))
             Refuse(TransportRefusal.Silent);
         else if (hasHandshake)
             connection.Write(AkkaFrameWriter.Heartbeat);
-        Volatile.Write(ref _unproven, 0);
+        Volatile.Write(ref _unauthenticated, 0);
     }
 
     public void Prove(ReplicaId peer)
     {
-        if (_isProven)
+        if (_isAuthenticated)
             return;
         _peer = peer;
-        _isProven = true;
+        _isAuthenticated = true;
         (connection as SocketConnection)?.Trust();
     }
 
@@ -137,7 +137,7 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
             return TransportRefusal.Sender;
         if (frame.SerializerId != WireSerializer.WireIdentifier || Known(frame.Manifest.Span) is not { } manifest)
             return TransportRefusal.Payload;
-        if (!_isProven && Interlocked.Increment(ref _unproven) > MaxUnproven)
+        if (!_isAuthenticated && Interlocked.Increment(ref _unauthenticated) > MaxUnauthenticated)
         {
             gate.Log.Refuse(TransportRefusal.Unproven, connection.RemoteAddress);
             return null;
@@ -154,7 +154,7 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
         if (Known(Fragments.ManifestOf(fragment)) is not { } manifest || manifest == Manifests.Fragment)
             return TransportRefusal.Payload;
         // Unauthenticated senders must not be able to make this replica buffer fragments.
-        if (_isProven && _fragments.Add(fragment, gate.Setup.MaxFrameBytes()) is { } message)
+        if (_isAuthenticated && _fragments.Add(fragment, gate.Setup.MaxFrameBytes()) is { } message)
             gate.Deliver(new InboundFrame(manifest, message) { Source = this });
         return null;
     }

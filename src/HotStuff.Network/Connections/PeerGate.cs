@@ -51,7 +51,7 @@ internal sealed class PeerGateSetup(IReadOnlyList<PeerAddress> peers) : Setup
 internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) : TransportFilter(below, system)
 {
     /// <summary>Limit of unauthenticated connections per claimed replica.</summary>
-    public const int MaxUnproven = 8;
+    public const int MaxUnauthenticated = 8;
 
     private readonly ConcurrentDictionary<InboundConnection, bool> _inbound = new();
     private volatile FrozenSet<Address> _peers = FrozenSet<Address>.Empty;
@@ -75,9 +75,9 @@ internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) 
         Handshake = AkkaFrameWriter.Associate(local, AddressUidExtension.Uid(System));
         var remote = System.Settings.Config.GetConfig("akka.remote");
         var heartbeat = remote.GetTimeSpan("transport-failure-detector.heartbeat-interval");
-        var patience = heartbeat + remote.GetTimeSpan("transport-failure-detector.acceptable-heartbeat-pause");
+        var timeout = heartbeat + remote.GetTimeSpan("transport-failure-detector.acceptable-heartbeat-pause");
         var handshake = remote.GetTimeSpan("handshake-timeout");
-        _ticking = System.Scheduler.Advanced.ScheduleRepeatedlyCancelable(heartbeat, heartbeat, () => Tick(handshake, patience));
+        _ticking = System.Scheduler.Advanced.ScheduleRepeatedlyCancelable(heartbeat, heartbeat, () => Tick(handshake, timeout));
         return (local, above);
     }
 
@@ -109,9 +109,9 @@ internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) 
     /// <summary>Evicts the oldest excess unauthenticated connection, so impostors cannot lock a replica out.</summary>
     public void MakeRoom(Address origin)
     {
-        var unproven = _inbound.Keys.Where(link => !link.IsProven && origin.Equals(link.Origin)).ToList();
-        if (unproven.Count > MaxUnproven)
-            unproven.MinBy(link => link.Since)!.Refuse(TransportRefusal.Displaced);
+        var unauthenticated = _inbound.Keys.Where(link => !link.IsAuthenticated && origin.Equals(link.Origin)).ToList();
+        if (unauthenticated.Count > MaxUnauthenticated)
+            unauthenticated.MinBy(link => link.Since)!.Refuse(TransportRefusal.Displaced);
     }
 
     public void Deliver(InboundFrame frame)
@@ -128,9 +128,9 @@ internal sealed class PeerGate(AkkaTransport below, ExtendedActorSystem system) 
         Links.Reconsider();
     }
 
-    private void Tick(TimeSpan handshake, TimeSpan patience)
+    private void Tick(TimeSpan handshake, TimeSpan timeout)
     {
         foreach (var link in _inbound.Keys)
-            link.Tick(handshake, patience);
+            link.Tick(handshake, timeout);
     }
 }

@@ -41,15 +41,15 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
     : SendQueue(maxBytes, pieceBytes)
 {
     // The smallest fragment, with its envelope, fills two packets.
-    private const int LeastFragment = 2_700;
-    private const int MostFragment = 256 * 1024;
+    private const int MinFragment = 2_700;
+    private const int MaxFragment = 256 * 1024;
 
     // Fragments grow or shrink until writing one takes between these times.
     private static readonly TimeSpan Quick = TimeSpan.FromMilliseconds(4);
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(16);
 
     // Caps the throttling pause: a slower write means a stalled peer.
-    private static readonly TimeSpan LongestWrite = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxWrite = TimeSpan.FromMilliseconds(100);
 
     private readonly int _maxBytes = maxBytes;
 
@@ -57,10 +57,10 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
     private readonly Queue<Waiting>[] _queues = [new(), new(), new()];
     private readonly long[] _bytes = new long[3];
     private readonly CatchUpClock _thisPeer = new(time);
-    private Waiting? _present;
-    private bool _isResting;
+    private Waiting? _current;
+    private bool _isThrottled;
     private int _sent;
-    private int _fragmentBytes = 4 * LeastFragment;
+    private int _fragmentBytes = 4 * MinFragment;
     private (long At, bool IsFull)? _last;
 
     /// <summary>
@@ -89,32 +89,32 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
     {
         if (_last is var (at, isFull))
             Adapt(time.GetElapsedTime(at), isFull);
-        if (_isResting)
+        if (_isThrottled)
             return;
         var room = _fragmentBytes;
         // Reassembly costs the peer two copies, so a frame is fragmented only if it does not fit into an empty write.
-        while (room > 0 && (_present ??= Next()) is { } waiting && (room == _fragmentBytes || waiting.Frame.Shared.Length <= room))
+        while (room > 0 && (_current ??= Next()) is { } waiting && (room == _fragmentBytes || waiting.Frame.Shared.Length <= room))
             room -= Write(waiting, room);
-        _last = room == _fragmentBytes ? null : (time.GetTimestamp(), IsFull: room <= 0 || _present is not null);
+        _last = room == _fragmentBytes ? null : (time.GetTimestamp(), IsFull: room <= 0 || _current is not null);
     }
 
     private void Adapt(TimeSpan took, bool isFull)
     {
         _last = null;
         if (took > Slow || (isFull && took < Quick))
-            _fragmentBytes = Math.Clamp(took > Slow ? _fragmentBytes / 2 : 2 * _fragmentBytes, LeastFragment, MostFragment);
+            _fragmentBytes = Math.Clamp(took > Slow ? _fragmentBytes / 2 : 2 * _fragmentBytes, MinFragment, MaxFragment);
         if (took >= Quick && anyPeer.IsRecent && !_thisPeer.IsRecent)
         {
-            _isResting = true;
-            _ = RestAsync((took < LongestWrite ? took : LongestWrite) * 1.5);
+            _isThrottled = true;
+            _ = ThrottleAsync((took < MaxWrite ? took : MaxWrite) * 1.5);
         }
     }
 
-    private async Task RestAsync(TimeSpan duration)
+    private async Task ThrottleAsync(TimeSpan duration)
     {
         await Task.Delay(duration, time).ConfigureAwait(false);
         lock (Gate)
-            _isResting = false;
+            _isThrottled = false;
         Wake();
     }
 
@@ -155,7 +155,7 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
         }
 
         _bytes[(int)urgency] -= body.Length;
-        (_present, _sent) = isLast ? (null, 0) : (waiting, _sent + body.Length);
+        (_current, _sent) = isLast ? (null, 0) : (waiting, _sent + body.Length);
         return outgoing.Size;
     }
 

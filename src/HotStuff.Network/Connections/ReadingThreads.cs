@@ -6,7 +6,7 @@ namespace HotStuff.Network;
 internal static class ReadingThreads
 {
     /// <summary>Limit per process. The pool reads further connections.</summary>
-    public const int Most = 128;
+    public const int MaxThreads = 128;
 
     private const int StackBytes = 512 * 1024;
 
@@ -15,7 +15,7 @@ internal static class ReadingThreads
     /// <summary>Serves a connection. On a dedicated thread, <paramref name="serve"/> completes synchronously.</summary>
     public static void Serve(Socket socket, Func<NetworkStream, Task> serve)
     {
-        if (Interlocked.Increment(ref _count) <= Most && TryStart(Run))
+        if (Interlocked.Increment(ref _count) <= MaxThreads && TryStart(Run))
             return;
         Interlocked.Decrement(ref _count);
         _ = serve(new NetworkStream(socket, ownsSocket: true));

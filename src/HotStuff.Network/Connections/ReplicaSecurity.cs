@@ -58,7 +58,7 @@ internal sealed class ReplicaSecurity(
         var check = new CertificateCheck(chain, expected, verify, time) { Secret = Secret };
         try
         {
-            return Of(await ReplicaTls.ConnectAsync(stream, check, own.Present, cancellation), check);
+            return Of(await ReplicaTls.ConnectAsync(stream, check, own.Current, cancellation), check);
         }
         catch (Exception exception) when (IsHandshakeFailure(exception))
         {
@@ -87,7 +87,7 @@ internal sealed class ReplicaSecurity(
             }
 
             check = new CertificateCheck(chain, expected: null, verify, time) { Secret = Secret };
-            return Of(await ReplicaTls.AcceptAsync(replayed, own.Present, check, cancellation), check);
+            return Of(await ReplicaTls.AcceptAsync(replayed, own.Current, check, cancellation), check);
         }
         catch (Exception exception) when (IsHandshakeFailure(exception))
         {

@@ -13,13 +13,13 @@ namespace HotStuff.Network;
 internal sealed class SlowUplink(long bytesPerSecond, TimeProvider time)
 {
     // About two packets.
-    private const int TurnBytes = 3 * 1024;
+    private const int SliceBytes = 3 * 1024;
 
     // Bytes of a long write that are delivered together.
     private const int ParcelBytes = 16 * 1024;
 
     // The connection of a peer with more unread bytes than this is closed.
-    private const int MostUnread = 256 * 1024 * 1024;
+    private const int MaxUnread = 256 * 1024 * 1024;
 
     // Lets the thread catch up after waking late. An idle link accumulates no more credit than this.
     private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(2);
@@ -61,7 +61,7 @@ internal sealed class SlowUplink(long bytesPerSecond, TimeProvider time)
     public TimeSpan? Advance()
     {
         var now = Now;
-        while (TakeTurn(now) is var (flow, isWritten))
+        while (SendSlice(now) is var (flow, isWritten))
         {
             // The writer continues at once on this thread, which keeps the link busy.
             if (isWritten)
@@ -113,13 +113,13 @@ internal sealed class SlowUplink(long bytesPerSecond, TimeProvider time)
         }
     }
 
-    private (Flow Flow, bool IsWritten)? TakeTurn(TimeSpan now)
+    private (Flow Flow, bool IsWritten)? SendSlice(TimeSpan now)
     {
         lock (_sending)
         {
             if (_freeAt > now || !_sending.TryDequeue(out var flow))
                 return null;
-            var bytes = Math.Min(bytesPerSecond == 0 ? int.MaxValue : TurnBytes, flow.Unsent.Length - flow.Loaded);
+            var bytes = Math.Min(bytesPerSecond == 0 ? int.MaxValue : SliceBytes, flow.Unsent.Length - flow.Loaded);
             _freeAt = bytesPerSecond == 0 ? now : _freeAt + TimeSpan.FromSeconds((double)bytes / bytesPerSecond);
             flow.Loaded += bytes;
             if (flow.Loaded >= Math.Min(ParcelBytes, flow.Unsent.Length))
@@ -140,7 +140,7 @@ internal sealed class SlowUplink(long bytesPerSecond, TimeProvider time)
     private sealed class Flow : Stream
     {
         private readonly SlowUplink _uplink;
-        private readonly SendQueue _arrived = new(MostUnread, pieceBytes: 1024 * 1024);
+        private readonly SendQueue _arrived = new(MaxUnread, pieceBytes: 1024 * 1024);
         private TaskCompletionSource? _writing;
         private volatile bool _isBroken;
 

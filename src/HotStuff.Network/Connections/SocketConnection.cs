@@ -34,7 +34,7 @@ internal sealed class SocketConnection : ConnectionHandle
         Peer = secured.Peer;
         IsStranger = secured.IsStranger;
         _transport = transport;
-        _reader = new FrameReader(PrefixUpTo((int)transport.MaximumPayloadBytes), transport.LongestNow);
+        _reader = new FrameReader(PrefixUpTo((int)transport.MaximumPayloadBytes), transport.CurrentMaxBytes);
         _sender = new PeerSendQueue(transport.MaxQueuedBytes, PieceBytes, transport.Counters, transport.CatchUp, TimeProvider.System)
         {
             AcceptsOneOversized = true,
@@ -95,7 +95,7 @@ internal sealed class SocketConnection : ConnectionHandle
             {
                 _reader.Advance(received);
                 _transport.Counters.CountReceived(received);
-                InlineTurns.Read(deliver);
+                InlineRuns.Read(deliver);
                 if (_reader.HasDropped())
                     _transport.Log.Refuse(TransportRefusal.FrameLength, RemoteAddress);
             }

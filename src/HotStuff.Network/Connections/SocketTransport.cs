@@ -50,7 +50,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
             (_uplink = new SlowUplink(bandwidth, TimeProvider.System)).Start();
         MaxQueuedBytes = (int)config.GetByteSize("max-queued-bytes")!.Value;
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size")!.Value;
-        LongestNow = PeerGateSetup.Of(system)?.MaxFrameBytes;
+        CurrentMaxBytes = PeerGateSetup.Of(system)?.MaxFrameBytes;
         _security = system.Settings.Setup.Get<ReplicaSecurity>().GetOrElse(null!);
         Counters = TransportCounters.Of(system);
         Log = new RefusalLog(system, TimeProvider.System);
@@ -59,7 +59,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
     }
 
     /// <summary>Current frame limit; null means the configured one.</summary>
-    internal Func<int>? LongestNow { get; }
+    internal Func<int>? CurrentMaxBytes { get; }
 
     internal int MaxQueuedBytes { get; }
 

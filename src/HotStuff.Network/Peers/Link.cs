@@ -23,12 +23,12 @@ internal sealed class Link(PeerAddress address, IActorRef target)
 
     public UInt128? Nonce { get; set; }
 
-    public bool Proven { get; private set; }
+    public bool IsAuthenticated { get; private set; }
 
     /// <summary>
     /// Whether the peer has disconnected since its last handshake proof, or has never sent one and more than an interval has passed.
     /// </summary>
-    public bool IsLost { get; private set; }
+    public bool IsDisconnected { get; private set; }
 
     public UInt128 Expected { get; private set; }
 
@@ -57,7 +57,7 @@ internal sealed class Link(PeerAddress address, IActorRef target)
 
     public void Prove(LinkProof proof)
     {
-        (Proven, IsLost, Expected, Instance, Nonce, Rival) = (true, false, proof.Token, proof.Instance, null, null);
+        (IsAuthenticated, IsDisconnected, Expected, Instance, Nonce, Rival) = (true, false, proof.Token, proof.Instance, null, null);
         Features = proof.Features;
     }
 
@@ -68,13 +68,14 @@ internal sealed class Link(PeerAddress address, IActorRef target)
     {
         // The peer may reconnect with a binary of data format 1 or 2, which has none of these features.
         Features = LinkFeatures.None;
-        return Proven && !IsLost && (IsLost = true);
+        return IsAuthenticated && !IsDisconnected && (IsDisconnected = true);
     }
 
     /// <summary>Counts an interval without a proof. True if this marks the peer as disconnected.</summary>
-    public bool Miss() => !Proven && !IsLost && ++_missed > 1 && (IsLost = true);
+    public bool Miss() => !IsAuthenticated && !IsDisconnected && ++_missed > 1 && (IsDisconnected = true);
 
-    public PeerLink Describe() => new(Address, Target, Proven, Expected, OwnToken) { IsLost = IsLost, Features = Features };
+    public PeerLink Describe() =>
+        new(Address, Target, IsAuthenticated, Expected, OwnToken) { IsDisconnected = IsDisconnected, Features = Features };
 
     /// <summary>Notes a rival instance and discards the nonce: only a fresh challenge shows which instance is alive.</summary>
     public void Doubt(UInt128 rival)

@@ -120,7 +120,8 @@ public sealed partial class PeersActor : UntypedActor, IWithTimers
             link.Renew();
             isNews |= link.Miss();
             // Reconnect at once: after a machine pause there may be no other traffic.
-            if (!link.Proven || link.IsLost || link.Nonce is not null || !_setup.IsConnected(link.Target) || _setup.HasOldKey(peer))
+            if (!link.IsAuthenticated || link.IsDisconnected || link.Nonce is not null
+                || !_setup.IsConnected(link.Target) || _setup.HasOldKey(peer))
                 Challenge(link);
         }
 
@@ -136,7 +137,7 @@ public sealed partial class PeersActor : UntypedActor, IWithTimers
     /// </summary>
     private void RemindNext()
     {
-        if (_links.Count > 0 && _links.Values.ElementAt(_reminders++ % _links.Count) is { Proven: true } link)
+        if (_links.Count > 0 && _links.Values.ElementAt(_reminders++ % _links.Count) is { IsAuthenticated: true } link)
             Publish(link.Address.Replica);
     }
 
@@ -155,9 +156,9 @@ public sealed partial class PeersActor : UntypedActor, IWithTimers
             return;
         var proof = new LinkProof(Me, hello.From, hello.Nonce, link.OwnToken, link.OwnInstance, signature) { Features = _setup.Features };
         link.Target.Tell(WireEncoder.Encode(proof), ActorRefs.NoSender);
-        if (link.Proven && link.Instance != hello.Instance)
+        if (link.IsAuthenticated && link.Instance != hello.Instance)
             link.Doubt(hello.Instance);
-        if (!link.Proven || link.Rival is not null)
+        if (!link.IsAuthenticated || link.Rival is not null)
             Challenge(link);
     }
 
@@ -188,7 +189,7 @@ public sealed partial class PeersActor : UntypedActor, IWithTimers
 
         proof.Source?.Prove(proof.From);
 
-        var isNew = !link!.Proven || link.Instance != proof.Instance;
+        var isNew = !link!.IsAuthenticated || link.Instance != proof.Instance;
         if (isNew)
             _log.Info("{0} at {1} has proved its identity", proof.From, HostNames.WithPort(link.Address.Host, link.Address.Port));
         else if (link.Rival is { } rival && _setup.Evidence.Keep(new DoubleProcess(proof.From, proof.Instance, rival)))
@@ -222,7 +223,7 @@ public sealed partial class PeersActor : UntypedActor, IWithTimers
 
     private void Publish(ReplicaId? inTurn = null)
     {
-        var changed = new PeersChanged(Snapshot()) { InTurn = inTurn };
+        var changed = new PeersChanged(Snapshot()) { NextResend = inTurn };
         foreach (var subscriber in _subscribers)
             subscriber.Tell(changed);
     }

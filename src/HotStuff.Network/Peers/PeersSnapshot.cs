@@ -22,7 +22,7 @@ public sealed record PeerAddress(ReplicaId Replica, string Host, int Port);
 public sealed record PeerLink(PeerAddress Address, IActorRef Target, bool Proven, UInt128 Expected, UInt128 Own)
 {
     /// <summary>Whether the peer never connected or has disconnected.</summary>
-    internal bool IsLost { get; init; }
+    internal bool IsDisconnected { get; init; }
 
     internal LinkFeatures Features { get; init; }
 }
@@ -47,10 +47,10 @@ public sealed class PeersSnapshot
 
     /// <summary>The connected peers, and whether each supports lanes or needs full blocks.</summary>
     internal IReadOnlyDictionary<ReplicaId, PeerLanes> Connected => _links.Values
-        .Where(link => link is { Proven: true, IsLost: false })
+        .Where(link => link is { Proven: true, IsDisconnected: false })
         .ToDictionary(link => link.Address.Replica, link => link.Features.HasFlag(LinkFeatures.Lanes) ? PeerLanes.Reads : PeerLanes.Whole);
 
-    internal IEnumerable<ReplicaId> Lost => _links.Values.Where(link => link.IsLost).Select(link => link.Address.Replica).Order();
+    internal IEnumerable<ReplicaId> Lost => _links.Values.Where(link => link.IsDisconnected).Select(link => link.Address.Replica).Order();
 
     /// <summary>
     /// Whether the sender is authenticated and its token, if required, matches. Signatures are verified elsewhere. <see cref="Hello"/> and
@@ -66,14 +66,14 @@ public sealed class PeersSnapshot
 public sealed record PeersChanged(PeersSnapshot Peers)
 {
     /// <summary>The peer that is next to be resent this replica's certificates; null on a link change.</summary>
-    internal ReplicaId? InTurn { get; init; }
+    internal ReplicaId? NextResend { get; init; }
 
     /// <summary>Authenticated peers that may lack certificates.</summary>
     internal IEnumerable<ReplicaId> ToCatchUp(PeersSnapshot before) => Peers.Links
-        .Where(link => link is { Proven: true, IsLost: false })
-        .Where(link => link.Address.Replica == InTurn
+        .Where(link => link is { Proven: true, IsDisconnected: false })
+        .Where(link => link.Address.Replica == NextResend
             || before.Find(link.Address.Replica) is not { Proven: true } old
             || old.Expected != link.Expected
-            || old.IsLost)
+            || old.IsDisconnected)
         .Select(link => link.Address.Replica);
 }

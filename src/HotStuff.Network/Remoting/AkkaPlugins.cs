@@ -32,7 +32,7 @@ public sealed class CallerRunsExecutor(Config config, IDispatcherPrerequisites p
     : ExecutorServiceConfigurator(config, prerequisites)
 {
     /// <inheritdoc/>
-    public override ExecutorService Produce(string id) => new InlineTurns.Executor(id, InlineTurns.RunOnCaller);
+    public override ExecutorService Produce(string id) => new InlineRuns.Executor(id, InlineRuns.RunOnCaller);
 }
 
 /// <summary>Runs non-blocking actors on the reader thread that received their message, or else on the pool.</summary>
@@ -41,14 +41,14 @@ public sealed class ReaderRunsExecutor(Config config, IDispatcherPrerequisites p
     : ExecutorServiceConfigurator(config, prerequisites)
 {
     /// <inheritdoc/>
-    public override ExecutorService Produce(string id) => new InlineTurns.Executor(id, InlineTurns.RunOnReader);
+    public override ExecutorService Produce(string id) => new InlineRuns.Executor(id, InlineRuns.RunOnReader);
 }
 
-/// <summary>Runs actors on the pool, except for actor runs that <see cref="InlineTurns.TellLast"/> causes.</summary>
+/// <summary>Runs actors on the pool, except for actor runs that <see cref="InlineRuns.TellLast"/> causes.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PoolRunsExecutor(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
     /// <inheritdoc/>
-    public override ExecutorService Produce(string id) => new InlineTurns.Executor(id, InlineTurns.RunOnPoolOrLast);
+    public override ExecutorService Produce(string id) => new InlineRuns.Executor(id, InlineRuns.RunOnPoolOrLast);
 }

@@ -15,7 +15,7 @@ namespace HotStuff.Network;
 internal sealed class PeerShares(int maxMessages, long maxBytes)
 {
     /// <summary>Limit of unauthenticated connections with waiting messages. Closed ones count, so the gate's limit is not enough.</summary>
-    public const int MaxStrangers = 256;
+    public const int MaxUnauthenticated = 256;
 
     /// <summary>Longer than the usual backlog, so that honest load keeps its order across peers.</summary>
     public static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(5);
@@ -26,13 +26,13 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
     private static readonly TimeSpan MaxCredit = 4 * Slack;
 
     private readonly Dictionary<ReplicaId, Share> _peers = [];
-    private readonly Share _strangers = new();
+    private readonly Share _unauthenticated = new();
     private readonly List<Share> _waiting = [];
     private long _bytes;
 
     // A share whose queue becomes non-empty counts as having used at least _floor. _mostUsed is the maximum over all shares.
     private TimeSpan _floor;
-    private TimeSpan _mostUsed;
+    private TimeSpan _maxUsed;
 
     public int Count { get; private set; }
 
@@ -41,15 +41,15 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
     {
         // Without a backlog no peer has delayed another, so past usage is forgotten.
         if (Count == 0)
-            _floor = _mostUsed;
+            _floor = _maxUsed;
         var share = ShareOf(owner.Peer);
-        if (share != _strangers && owner.Connection is not null && _strangers.Find(owner.Connection) is { } early)
+        if (share != _unauthenticated && owner.Connection is not null && _unauthenticated.Find(owner.Connection) is { } early)
         {
             while (early.Count > 0)
-                Put(share, connection: null, Remove(_strangers, early));
+                Put(share, connection: null, Remove(_unauthenticated, early));
         }
 
-        var connection = share == _strangers ? owner.Connection : null;
+        var connection = share == _unauthenticated ? owner.Connection : null;
         var dropped = 0;
         for (; Count >= maxMessages || _bytes + entry.Size > maxBytes; dropped++)
         {
@@ -58,8 +58,8 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
         }
 
         Put(share, connection, entry);
-        for (; _strangers.Queues.Count > MaxStrangers; dropped++)
-            Remove(_strangers, _strangers.Queues[0]);
+        for (; _unauthenticated.Queues.Count > MaxUnauthenticated; dropped++)
+            Remove(_unauthenticated, _unauthenticated.Queues[0]);
         return dropped;
     }
 
@@ -67,26 +67,26 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
     public void Resume(TrafficOwner owner, Envelope envelope, int size)
     {
         var share = ShareOf(owner.Peer);
-        Put(share, share == _strangers ? owner.Connection : null, new Entry(envelope, size, Entry.Resumed));
+        Put(share, share == _unauthenticated ? owner.Connection : null, new Entry(envelope, size, Entry.Resumed));
     }
 
     /// <summary>Takes the next message in fair order, unless it arrived after <paramref name="arrivedBefore"/>.</summary>
     public bool TryTake(long arrivedBefore, out Envelope envelope)
     {
         envelope = default;
-        var least = TimeSpan.MaxValue;
+        var min = TimeSpan.MaxValue;
         foreach (var share in _waiting)
-            least = share.Used < least ? share.Used : least;
+            min = share.Used < min ? share.Used : min;
         Share? next = null;
         foreach (var share in _waiting)
         {
-            if (share.Used <= least + Slack && share.NextArrival < (next?.NextArrival ?? arrivedBefore))
+            if (share.Used <= min + Slack && share.NextArrival < (next?.NextArrival ?? arrivedBefore))
                 next = share;
         }
 
         if (next is null)
             return false;
-        _floor = Max(_floor, least - MaxCredit);
+        _floor = Max(_floor, min - MaxCredit);
         var queue = next.Queues[0];
         var entry = Remove(next, queue);
         if (next.Queues.Count > 1 && next.Queues.Remove(queue))
@@ -106,11 +106,11 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
     private void Charge(Share share, TimeSpan time)
     {
         share.Used += time;
-        _mostUsed = Max(_mostUsed, share.Used);
+        _maxUsed = Max(_maxUsed, share.Used);
     }
 
     private Share ShareOf(ReplicaId? peer) =>
-        peer is { } id ? CollectionsMarshal.GetValueRefOrAddDefault(_peers, id, out _) ??= new Share() : _strangers;
+        peer is { } id ? CollectionsMarshal.GetValueRefOrAddDefault(_peers, id, out _) ??= new Share() : _unauthenticated;
 
     /// <summary>Drops the oldest message of the longest queue; false if the new message would make its own queue the longest.</summary>
     private bool TryEvict(Share own, IFrameSource? connection, int size)
@@ -118,23 +118,23 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
         var byCount = Count >= maxMessages;
         var added = byCount ? 1 : size;
         var share = own;
-        var most = own.Length(byCount) + added;
+        var max = own.Length(byCount) + added;
         foreach (var other in _waiting)
         {
-            if (other.Length(byCount) <= most)
+            if (other.Length(byCount) <= max)
                 continue;
             share = other;
-            most = other.Length(byCount);
+            max = other.Length(byCount);
         }
 
         Backlog? longest = null;
-        most = share == own ? (own.Find(connection)?.Length(byCount) ?? 0) + added : 0;
+        max = share == own ? (own.Find(connection)?.Length(byCount) ?? 0) + added : 0;
         foreach (var queue in share.Queues)
         {
-            if (queue.Length(byCount) <= most)
+            if (queue.Length(byCount) <= max)
                 continue;
             longest = queue;
-            most = queue.Length(byCount);
+            max = queue.Length(byCount);
         }
 
         if (longest is not null)
@@ -167,7 +167,7 @@ internal sealed class PeerShares(int maxMessages, long maxBytes)
         if (--share.Count == 0)
             _waiting.Remove(share);
         // A peer keeps its one queue, to save allocations.
-        if (share == _strangers && queue.Count == 0)
+        if (share == _unauthenticated && queue.Count == 0)
             share.Queues.Remove(queue);
         return entry;
     }

@@ -167,4 +167,4 @@ public sealed record LinkProof(ReplicaId From, ReplicaId To, UInt128 Nonce, UInt
 }
 
 /// <summary>A dissemination message. Its batches are unverified.</summary>
-internal sealed record SpreadFrame(UInt128 Token, ReplicaId From, SpreadMessage Message) : TokenMessage(Token, From);
+internal sealed record DisseminationFrame(UInt128 Token, ReplicaId From, DisseminationMessage Message) : TokenMessage(Token, From);

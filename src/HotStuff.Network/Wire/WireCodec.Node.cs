@@ -58,13 +58,13 @@ internal partial struct WireCodec
     };
 
     /// <summary>Encodes all fields but the token. The batches are copied once, straight into the result.</summary>
-    public static byte[] Write(ReplicaId from, SpreadMessage message)
+    public static byte[] Write(ReplicaId from, DisseminationMessage message)
     {
         var others = new Wire.Spread
         {
             From = Write(from),
-            EntryCertificate = Write((message as ShortProposal)?.EntryCertificate),
-            Signature = message is ShortProposal proposal ? Write(proposal.Signature) : ByteString.Empty,
+            EntryCertificate = Write((message as CompactProposal)?.EntryCertificate),
+            Signature = message is CompactProposal proposal ? Write(proposal.Signature) : ByteString.Empty,
         };
         var (size, othersSize) = (message.Size, others.CalculateSize());
         var bytes = GC.AllocateUninitializedArray<byte>(1 + Varint.SizeOf(size) + size + othersSize);
@@ -76,20 +76,20 @@ internal partial struct WireCodec
 
     public static Wire.Spread SpreadTo(UInt128 token) => new() { Token = Write(token) };
 
-    private SpreadFrame? ReadSpread(ReadOnlyMemory<byte> frame)
+    private DisseminationFrame? ReadSpread(ReadOnlyMemory<byte> frame)
     {
         if (!TrySliceFirst(frame, MaxBufferPerBatch, out var bytes, out var rest))
             return null;
         var wire = Parse(Wire.Spread.Parser, rest);
         var (token, from) = (Token(wire.Token), Replica(wire.From));
-        var message = Failure is null && wire.Message.IsEmpty ? SpreadMessage.TryDecode(bytes, largest) : null;
-        if (message is ShortProposal proposal)
+        var message = Failure is null && wire.Message.IsEmpty ? DisseminationMessage.TryDecode(bytes, largest) : null;
+        if (message is CompactProposal proposal)
             message = proposal with { EntryCertificate = Read(wire.EntryCertificate), Signature = Signature(wire.Signature) };
-        return message is null ? null : new SpreadFrame(token, from, message);
+        return message is null ? null : new DisseminationFrame(token, from, message);
     }
 
     public Proposal? Read(AssembledProposal assembled) =>
-        Block(assembled) is { } block ? new Proposal(block, assembled.Short.EntryCertificate, assembled.Short.Signature) : null;
+        Block(assembled) is { } block ? new Proposal(block, assembled.Compact.EntryCertificate, assembled.Compact.Signature) : null;
 
     public static Wire.PassOn Write(PassOn passOn, ReadOnlyMemory<byte> segments) =>
         new() { Token = Write(passOn.Token), From = Write(passOn.From), Segments = Wrap(segments) };

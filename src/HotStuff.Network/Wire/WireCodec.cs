@@ -72,7 +72,7 @@ internal partial struct WireCodec(
 
     private Block? Block(ReadOnlyMemory<byte> bytes) => Checked(Consensus.Block.TryDecode(chain, LimitsOf(bytes), bytes));
 
-    private Block? Block(AssembledProposal assembled) => Checked(assembled.TryDecode(chain, LimitsOf(assembled.Short.Header)));
+    private Block? Block(AssembledProposal assembled) => Checked(assembled.TryDecode(chain, LimitsOf(assembled.Compact.Header)));
 
     private readonly ProtocolLimits LimitsOf(ReadOnlyMemory<byte> block) => limitsIn(Consensus.Block.EpochOf(block.Span));
 

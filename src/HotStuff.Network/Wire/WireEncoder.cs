@@ -73,7 +73,7 @@ public static class WireEncoder
     }
 
     /// <summary>Encodes the message once, and returns the frame for each recipient's token.</summary>
-    internal static Func<UInt128, OutboundFrame> Encode(ReplicaId from, SpreadMessage message)
+    internal static Func<UInt128, OutboundFrame> Encode(ReplicaId from, DisseminationMessage message)
     {
         var shared = WireCodec.Write(from, message);
         // Protocol Buffers allow fields in any order, so the token can come last.

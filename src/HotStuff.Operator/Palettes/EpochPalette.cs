@@ -114,22 +114,22 @@ internal sealed class EpochPalette : ICommandPalette
     {
         var file = PathOf(node, arguments.Operand!);
         var next = NextEpoch.Load(file);
-        var present = node.Configuration;
+        var current = node.Configuration;
         var number = next.Configuration.Epoch.Number;
-        if (next.Describes(present))
+        if (next.Describes(current))
         {
             var chain = await node.AskChainAsync(file, cancellation);
             var stands = chain.WhyOutdated ?? chain.WhyItStands;
             return CommandResult.Line($"epoch {number} has begun already{(stands is null ? "" : $", but {stands}")}");
         }
 
-        var joining = next.Configuration.Committee.Members.Except(present.Committee.Members).ToList();
-        var missing = next.Problem(present);
+        var joining = next.Configuration.Committee.Members.Except(current.Committee.Members).ToList();
+        var missing = next.Problem(current);
         if (missing is null)
             await RequireFollowersAsync(node, next, file, cancellation);
         if (node.Propose(next) is not { } problem)
             return CommandResult.Line($"epoch {number} was submitted; 'epoch status' shows when it has begun");
-        if (joining.Count == 0 || !next.MayFollow(present) || next.ApprovedBy(present).Count == 0)
+        if (joining.Count == 0 || !next.MayFollow(current) || next.ApprovedBy(current).Count == 0)
             throw new CommandProblemException(problem);
         await node.AnnounceAsync(next, file, cancellation);
         var them = joining.Count == 1 ? "it" : "them";
@@ -198,8 +198,8 @@ internal static class EpochDraft
             throw CommandProblemException.Usage($"no change was specified; use one of {allowed}");
         }
 
-        var present = node.Configuration;
-        var file = EpochPalette.PathOf(node, arguments.Text(Out) ?? EpochFile.NameOf(present.Epoch.Next));
+        var current = node.Configuration;
+        var file = EpochPalette.PathOf(node, arguments.Text(Out) ?? EpochFile.NameOf(current.Epoch.Next));
         EpochFile.RequireNew(file);
         var changes = new MemberChanges
         {
@@ -211,9 +211,9 @@ internal static class EpochDraft
             BasePort = arguments.Has(BasePort) ? arguments.Number(BasePort, 0, 1024, PortPlan.MaxBasePort) : null,
         };
         int? version = arguments.Has(Version) ? arguments.Number(Version, 0, 1, int.MaxValue) : null;
-        var drafted = changes.Make(present);
+        var drafted = changes.Make(current);
         var next = NextEpoch.Draft(
-            present,
+            current,
             drafted.Keys?.Validators,
             arguments.Text(Protocol),
             arguments.Text(Leaders),

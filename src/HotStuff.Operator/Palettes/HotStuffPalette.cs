@@ -12,7 +12,7 @@ public sealed class HotStuffPalette : ICommandPalette
 {
     private static readonly CommandOption Digest = new(
         "-g", "--digest", null, "Also shows the digest of the state, which requires reading the whole state");
-    private static readonly CommandOption Most = new(
+    private static readonly CommandOption MaxOption = new(
         "-n", "--blocks", "N", $"The number of blocks, 1 to {IOperatedNode.MaxBlocks} (default 10)");
 
     /// <inheritdoc/>
@@ -29,7 +29,7 @@ public sealed class HotStuffPalette : ICommandPalette
         Command("leader", "Shows the current leader and its addresses", Leader),
         Command("peers", "Lists the other replicas, and what was rejected on their connections", Peers),
         Command("epoch", "Shows the replica's current epoch and its voting replicas", ShowEpoch),
-        Command("blocks", "Lists the newest blocks", Blocks, Most),
+        Command("blocks", "Lists the newest blocks", Blocks, MaxOption),
         Command("mempool", "Shows what is queued in memory, and what was dropped", Mempool),
         Command("timeout now", "Expires the replica's view timer immediately", TimeoutNow) with { Changes = true },
         Command("pause", "Takes the replica out of consensus, as if it were disconnected", Pause) with { Changes = true },
@@ -137,7 +137,7 @@ public sealed class HotStuffPalette : ICommandPalette
 
     private static CommandResult Blocks(OperatorContext context, CommandArguments arguments)
     {
-        var blocks = context.Node.Blocks(arguments.Number(Most, 10, 1, IOperatedNode.MaxBlocks));
+        var blocks = context.Node.Blocks(arguments.Number(MaxOption, 10, 1, IOperatedNode.MaxBlocks));
         return CommandResult.Table(
             blocks.Select(block => new
             {

@@ -61,7 +61,7 @@ internal static class SharedVerifiers
 {
     private static readonly Lock Locked = new();
     private static readonly Dictionary<Digest, WeakReference<Ed25519Verifier>> Known = [];
-    private static int _most = 64;
+    private static int _max = 64;
 
     /// <summary>Takes a 32-byte key.</summary>
     public static Ed25519Verifier Of(ReadOnlySpan<byte> key)
@@ -71,7 +71,7 @@ internal static class SharedVerifiers
         {
             if (Known.TryGetValue(name, out var reference) && reference.TryGetTarget(out var known))
                 return known;
-            if (Known.Count >= _most)
+            if (Known.Count >= _max)
                 ForgetUnused();
             var verifier = new Ed25519Verifier(key);
             Known[name] = new WeakReference<Ed25519Verifier>(verifier);
@@ -83,6 +83,6 @@ internal static class SharedVerifiers
     {
         foreach (var unused in Known.Where(known => !known.Value.TryGetTarget(out _)).ToList())
             Known.Remove(unused.Key);
-        _most = Math.Max(64, 2 * Known.Count);
+        _max = Math.Max(64, 2 * Known.Count);
     }
 }

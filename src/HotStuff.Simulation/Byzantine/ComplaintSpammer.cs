@@ -8,7 +8,7 @@ namespace HotStuff.Simulation;
 public sealed class ComplaintSpammer(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private const int FarthestView = 50;
-    private const int MostRepeats = 5;
+    private const int MaxRepeats = 5;
 
     /// <inheritdoc/>
     protected override IEnumerable<Effect> Besides(ByzantineContext self, ReplicaEvent happened)
@@ -20,7 +20,7 @@ public sealed class ComplaintSpammer(Notebook notes, Random random) : Misbehavio
         var complaint = Next(self);
         var to = new ReplicaId(Random.Next(self.Committee.Size));
         Effect[] effects = to == self.Id() ? [.. self.ToOthers(complaint)] : [new Effect.Send(to, complaint)];
-        return Enumerable.Repeat(effects, 1 + Random.Next(MostRepeats)).SelectMany(repeated => repeated);
+        return Enumerable.Repeat(effects, 1 + Random.Next(MaxRepeats)).SelectMany(repeated => repeated);
     }
 
     private Complaint Next(ByzantineContext self)

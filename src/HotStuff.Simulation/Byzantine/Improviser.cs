@@ -78,10 +78,11 @@ internal sealed class Improviser : Misbehaviour
         {
             Effect.Send { Message: Vote } when _omissions.HasFlag(Omissions.Votes) => [],
             Effect.PassOn when _omissions.HasFlag(Omissions.Forwards) => [],
-            Effect.Spread spread when _omissions.HasFlag(Omissions.LanesOfOthersThanFavoured) && !IsFavoured(spread.To) => [],
+            Effect.Disseminate dissemination
+                when _omissions.HasFlag(Omissions.LanesOfOthersThanFavoured) && !IsFavoured(dissemination.To) => [],
             Effect.Broadcast { Message: Proposal { Block.IsEmpty: false } proposal } when _omissions.HasFlag(Omissions.CommandsInBlocks) =>
                 Censor(self, proposal),
-            Effect.Send or Effect.Spread when _omissions.HasFlag(Omissions.Punctuality) => Delay(effect),
+            Effect.Send or Effect.Disseminate when _omissions.HasFlag(Omissions.Punctuality) => Delay(effect),
             _ => null,
         };
         if (replaced is null)

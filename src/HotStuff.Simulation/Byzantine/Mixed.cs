@@ -8,7 +8,7 @@ namespace HotStuff.Simulation;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Mixed(Notebook notes, Random random, ImmutableArray<IBehaviour> behaviours) : IBehaviour
 {
-    private const int MostAtATime = 3;
+    private const int MaxConcurrent = 3;
 
     private List<IBehaviour> _now = [];
 
@@ -20,7 +20,7 @@ public sealed class Mixed(Notebook notes, Random random, ImmutableArray<IBehavio
     {
         notes.Note(happened, effects);
         if (effects.Any(effect => effect is Effect.EnteredView))
-            _now = [.. behaviours.OrderBy(_ => random.Next()).Take(random.Next(MostAtATime + 1))];
+            _now = [.. behaviours.OrderBy(_ => random.Next()).Take(random.Next(MaxConcurrent + 1))];
         foreach (var behaviour in _now)
             effects = [.. behaviour.Instead(self, happened, effects)];
         return effects;

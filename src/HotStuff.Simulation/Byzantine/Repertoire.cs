@@ -104,7 +104,7 @@ internal sealed class Repertoire(Notebook notes, Random random)
             case ReplicaEvent.CommandsArrived arrived:
                 _news |= News.Batch | (_batches.Note(arrived.Segments) && !arrived.PassedOn ? News.ClientCommand : News.None);
                 break;
-            case ReplicaEvent.SpreadReceived { Message: LaneBatch batch }:
+            case ReplicaEvent.DisseminationReceived { Message: LaneBatch batch }:
                 _batches.Note([batch.Segment]);
                 _news |= News.Batch;
                 break;
@@ -128,17 +128,17 @@ internal sealed class Repertoire(Notebook notes, Random random)
     {
         if (move.Kind == MoveKind.Forward)
             return _batches.Choose(self, move.Batch) is { } batch ? to => new Effect.PassOn(to, [batch]) : null;
-        if (LaneMessage(self, move) is { } spread)
-            return to => new Effect.Spread(to, spread);
+        if (LaneMessage(self, move) is { } dissemination)
+            return to => new Effect.Disseminate(to, dissemination);
         return ProtocolMessage(self, move) is { } message ? to => new Effect.Send(to, message) : null;
     }
 
-    private SpreadMessage? LaneMessage(ByzantineContext self, Move move) => (move.Kind, LatestBlock) switch
+    private DisseminationMessage? LaneMessage(ByzantineContext self, Move move) => (move.Kind, LatestBlock) switch
     {
         (MoveKind.LaneBatch, _) when _batches.Choose(self, move.Batch) is { } batch => new LaneBatch(Number(move.Numbering), batch),
         (MoveKind.Marks, _) =>
-            new LaneMarks([.. self.Committee.Members.Select(_ => move.Numbering == Numbering.Same ? 0 : Number(move.Numbering))]),
-        (MoveKind.ShortProposal, { } block) => new ShortProposal(
+            new LaneWatermarks([.. self.Committee.Members.Select(_ => move.Numbering == Numbering.Same ? 0 : Number(move.Numbering))]),
+        (MoveKind.ShortProposal, { } block) => new CompactProposal(
             block.Head,
             [new LaneUse(random.Next(self.Committee.Size), Number(move.Numbering), Tag: 0)],
             [.. Enumerable.Range(0, random.Next(4)).Select(offset => new BatchPlace(0, offset))],

@@ -50,7 +50,7 @@ public static class LinearizabilityChecker
                 {
                     var before = ended.Skip(ended.Count - ShownBefore).ToList();
                     return new LinearizabilityViolation(
-                        history[operation], possible.UnderWay, before,
+                        history[operation], possible.InFlight, before,
                         [.. states.Distinct().Take(ShownStates).Select(state => $"{state}")]);
                 }
 

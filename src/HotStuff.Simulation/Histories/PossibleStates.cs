@@ -9,7 +9,7 @@ namespace HotStuff.Simulation;
 internal sealed class PossibleStates<TState>(ISequentialModel<TState> model)
     where TState : IEquatable<TState>
 {
-    private readonly HistoryOperation?[] _underWay = new HistoryOperation?[LinearizabilityChecker.MaxUnderWay];
+    private readonly HistoryOperation?[] _inFlight = new HistoryOperation?[LinearizabilityChecker.MaxUnderWay];
     private readonly HashSet<Configuration> _seen = [];
     private readonly Stack<Configuration> _left = new();
     private HashSet<Configuration> _now = [new Configuration(0, model.Initial)];
@@ -19,16 +19,16 @@ internal sealed class PossibleStates<TState>(ISequentialModel<TState> model)
     /// <summary>May contain duplicates.</summary>
     public IEnumerable<TState> States => [.. _now.Select(configuration => configuration.State)];
 
-    public IReadOnlyList<HistoryOperation> UnderWay => [.. _underWay.OfType<HistoryOperation>()];
+    public IReadOnlyList<HistoryOperation> InFlight => [.. _inFlight.OfType<HistoryOperation>()];
 
     /// <summary>Returns the operation's slot.</summary>
     public int Begin(HistoryOperation operation)
     {
         var slot = BitOperations.TrailingZeroCount(~_used);
-        if (slot >= _underWay.Length)
+        if (slot >= _inFlight.Length)
             throw new ArgumentException(
-                $"more than {_underWay.Length} operations are in flight at the same time, starting with {operation}", nameof(operation));
-        _underWay[slot] = operation;
+                $"more than {_inFlight.Length} operations are in flight at the same time, starting with {operation}", nameof(operation));
+        _inFlight[slot] = operation;
         _used |= 1UL << slot;
         return slot;
     }
@@ -50,7 +50,7 @@ internal sealed class PossibleStates<TState>(ISequentialModel<TState> model)
         }
 
         (_now, _next) = (_next, _now);
-        _underWay[slot] = null;
+        _inFlight[slot] = null;
         _used &= ~bit;
         return _now.Count > 0;
     }
@@ -60,7 +60,7 @@ internal sealed class PossibleStates<TState>(ISequentialModel<TState> model)
         for (var rest = _used & ~before.Taken; rest != 0; rest &= rest - 1)
         {
             var slot = BitOperations.TrailingZeroCount(rest);
-            var operation = _underWay[slot]!;
+            var operation = _inFlight[slot]!;
             var (after, result) = model.Apply(before.State, operation.Command.Span);
             // An unanswered operation may have any result. If it changes nothing, it need not run.
             var possible = operation.Returned is null ? !after.Equals(before.State) : result.AsSpan().SequenceEqual(operation.Result.Span);

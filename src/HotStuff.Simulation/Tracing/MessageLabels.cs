@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text.Json;
 using HotStuff.Consensus;
 using HotStuff.Sync;
 
@@ -30,8 +31,8 @@ public sealed class MessageLabels(IProtocolRules rules)
         Effect.FetchBlocks fetch => $"FETCH {Of(fetch.Head)}",
         SyncMessage sync => Of(sync),
         LaneBatch batch => $"LANE {Of(batch.Segment)}",
-        LaneMarks => "MARKS",
-        ShortProposal proposal => $"SHORT PROPOSAL of {proposal.Order.Length} batches",
+        LaneWatermarks => "MARKS",
+        CompactProposal proposal => $"SHORT PROPOSAL of {proposal.Order.Length} batches",
         PartsRequest request => $"GET PARTS {Of(request.Block)}",
         Parts parts => $"PARTS {Of(parts.Block)}",
         _ => message.GetType().Name,
@@ -54,10 +55,20 @@ public sealed class MessageLabels(IProtocolRules rules)
         _ => "NOT HERE",
     };
 
+    /// <summary>The kind of a message in the JSON of a replay page.</summary>
+    internal static string PageKindOf(object message) => message switch
+    {
+        Effect.PassOn => "commands",
+        NextView { TimeoutCertificate: not null } => "timeoutCertificate",
+        LaneWatermarks => "laneMarks",
+        CompactProposal => "shortProposal",
+        _ => JsonNamingPolicy.CamelCase.ConvertName(message.GetType().Name),
+    };
+
     /// <summary>The class by which faults select a message.</summary>
     internal static MessageKind KindOf(object message) => message switch
     {
-        Proposal or ForwardedProposal or ShortProposal => MessageKind.Proposal,
+        Proposal or ForwardedProposal or CompactProposal => MessageKind.Proposal,
         Vote => MessageKind.Vote,
         Complaint or ViewStatus => MessageKind.Complaint,
         NextView => MessageKind.NextView,

@@ -93,8 +93,8 @@ public static class TwinsGenerator
 
         ImmutableArray<int> Sides()
         {
-            var most = dice.Between(1, 3);
-            return Normalized([.. Enumerable.Range(0, size + twins).Select(_ => dice.Below(most))]);
+            var max = dice.Between(1, 3);
+            return Normalized([.. Enumerable.Range(0, size + twins).Select(_ => dice.Below(max))]);
         }
 
         bool HasQuorum(ImmutableArray<int> sides) =>

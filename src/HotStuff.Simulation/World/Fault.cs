@@ -183,7 +183,7 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
             $"{Ms(From)} ms: the next epoch begins{(Leaves is { } leaves ? $", without r{leaves}" : "")}"
             + $"{(Joins is { } joins ? $", with r{joins}" : "")}"
             + (Protocol is null ? "" : $", {Protocol}")
-            + (BlockCommands is { } most ? $", {most} commands a block" : "");
+            + (BlockCommands is { } max ? $", {max} commands a block" : "");
     }
 
     /// <summary>A replica's clock permanently counts <paramref name="PerSecond"/> milliseconds per second.</summary>
@@ -200,7 +200,7 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     internal sealed record ClockSet(TimeSpan From, ulong Chance, int Replica, TimeSpan By) : Fault(From, From, Chance)
     {
         /// <summary>Whether the skew is within tolerance; otherwise the replica counts as faulty.</summary>
-        internal bool IsTolerated => By <= TimeSpan.Zero && By >= SimulatedReplica.MostAhead - WorldPlan.Options.ClockTolerance;
+        internal bool IsTolerated => By <= TimeSpan.Zero && By >= SimulatedReplica.MaxAhead - WorldPlan.Options.ClockTolerance;
 
         /// <inheritdoc/>
         public override string Kind => FaultKinds.Time;
@@ -209,12 +209,12 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public override string ToString() => $"{Ms(From)} ms: r{Replica}'s clock is set by {Ms(By)} ms";
     }
 
-    /// <summary>A replica's fsyncs take up to <paramref name="Most"/>, and verified messages wait in its mailbox.</summary>
-    internal sealed record Stall(TimeSpan From, TimeSpan Until, ulong Chance, int Replica, TimeSpan Most) : Fault(From, Until, Chance)
+    /// <summary>A replica's fsyncs take up to <paramref name="MaxDelay"/>, and verified messages wait in its mailbox.</summary>
+    internal sealed record Stall(TimeSpan From, TimeSpan Until, ulong Chance, int Replica, TimeSpan MaxDelay) : Fault(From, Until, Chance)
     {
         public override string Kind => FaultKinds.Stall;
 
-        public override string ToString() => $"{Window}: r{Replica}'s flushes take up to {Ms(Most)} ms";
+        public override string ToString() => $"{Window}: r{Replica}'s flushes take up to {Ms(MaxDelay)} ms";
     }
 
     /// <summary>Each client submits further commands after GST, so that permanent faults are tested under sustained load.</summary>
@@ -255,13 +255,13 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     }
 
     /// <summary>Permanently caps the view timeout at a few fault-free view durations.</summary>
-    internal sealed record ShortViews(ulong Chance, TimeSpan Longest) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
+    internal sealed record ShortViews(ulong Chance, TimeSpan MaxTimeout) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
         /// <inheritdoc/>
         public override string Kind => FaultKinds.Timeouts;
 
         /// <inheritdoc/>
-        public override string ToString() => $"always: views last {Ms(Longest)} ms at most";
+        public override string ToString() => $"always: views last {Ms(MaxTimeout)} ms at most";
     }
 
     /// <summary>Replicas prune every <paramref name="Blocks"/> blocks, so lagging replicas need a snapshot.</summary>

@@ -14,7 +14,7 @@ public sealed class Liveness
     public static readonly TimeSpan SyncWithin = TimeSpan.FromSeconds(1);
 
     // Far below the gap between two salvages, which number their views by microseconds.
-    private const int MostViews = 1000;
+    private const int MaxViews = 1000;
 
     private readonly SimulatedCluster _cluster;
     private readonly List<Submission> _submissions = [];
@@ -140,7 +140,7 @@ public sealed class Liveness
     {
         if (view < Salvage.FirstView)
             return _viewsBefore[epoch] + view.Number;
-        if (_salvaged is not { } salvaged || view.Number - salvaged.First.Number > MostViews)
+        if (_salvaged is not { } salvaged || view.Number - salvaged.First.Number > MaxViews)
             _salvaged = salvaged = (view, HighestView + 1);
         return salvaged.Before + view.Number - salvaged.First.Number;
     }

@@ -12,7 +12,7 @@ public static class Planner
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly string[] LeaderNames = [.. LeaderElections.Names];
     // The other two behaviours are drawn separately, so that regression seeds still produce the same runs.
-    private static readonly string[] MostBehaviours =
+    private static readonly string[] MaxBehaviours =
         [.. Behaviours.Names.Where(name => name is not (WrongClock.Name or Improviser.Name))];
     private static readonly MessageKind[] MessageKinds = [.. Enum.GetValues<MessageKind>().Where(kind => kind != MessageKind.End)];
     // Only runs that begin with the one-round protocol may change to it, also to preserve regression seeds.
@@ -45,7 +45,7 @@ public static class Planner
         gst = faults.Select(fault => fault.Until).Append(gst).Max();
         // A network so slow that no view fits into the shortened timeout (one eighth) of a failed leader (FailedLeaders).
         if (faults.OfType<Fault.ShortViews>().FirstOrDefault() is { } views && views.Chance % 2 == 0)
-            delay = views.Longest / DelaysInShortView(spec);
+            delay = views.MaxTimeout / DelaysInShortView(spec);
         return new WorldPlan(seed, spec, spec.Leaders ?? leaders, delay, gst, clients.ToImmutable(), faults.ToImmutable());
     }
 
@@ -112,10 +112,10 @@ public static class Planner
 
                 break;
             case FaultKinds.Byzantine:
-                var most = Committee.Of(spec.Protocol, spec.Replicas).MaxFaulty;
-                foreach (var replica in dice.Some(dice.Chance(600) ? most : dice.Between(0, most), spec.Replicas))
+                var max = Committee.Of(spec.Protocol, spec.Replicas).MaxFaulty;
+                foreach (var replica in dice.Some(dice.Chance(600) ? max : dice.Between(0, max), spec.Replicas))
                 {
-                    var (chance, behaviour) = (dice.Next(), dice.Pick(MostBehaviours));
+                    var (chance, behaviour) = (dice.Next(), dice.Pick(MaxBehaviours));
                     faults.Add(new Fault.Byzantine(chance, replica, chance % 16 == 0 ? WrongClock.Name : behaviour));
                 }
 
@@ -153,7 +153,7 @@ public static class Planner
             case FaultKinds.Time when dice.Chance(300):
                 for (var count = dice.Between(1, 3); count > 0; count--)
                 {
-                    var tolerated = SimulatedReplica.MostAhead - WorldPlan.Options.ClockTolerance;
+                    var tolerated = SimulatedReplica.MaxAhead - WorldPlan.Options.ClockTolerance;
                     var by = dice.Chance(500) ? dice.Between(tolerated, TimeSpan.Zero)
                         : dice.Chance(500) ? dice.Between(-20 * Second, 20 * Second)
                         : dice.Between(-86_400 * Second, 86_400 * Second);
@@ -234,7 +234,7 @@ public static class Planner
     /// Limits Byzantine, permanently crashed, rolled-back and clock-skewed replicas to f in total. Occasionally allows one extra rollback
     /// (<see cref="WorldPlan.IsBeyondBound"/>).
     /// </summary>
-    private static void KeepAnHonestQuorum(ImmutableArray<Fault>.Builder faults, int most)
+    private static void KeepAnHonestQuorum(ImmutableArray<Fault>.Builder faults, int max)
     {
         var faulty = new HashSet<int>();
         foreach (var fault in faults)
@@ -247,7 +247,7 @@ public static class Planner
         {
             if (faults[i] is not Fault.Restore restore)
                 continue;
-            if (!faulty.Contains(restore.Replica) && faulty.Count < most)
+            if (!faulty.Contains(restore.Replica) && faulty.Count < max)
                 faulty.Add(restore.Replica);
             else if (faulty.Contains(restore.Replica) || faulty.Count == 0 || restore.Chance % 4 != 0)
                 faults.RemoveAt(i);
@@ -257,7 +257,7 @@ public static class Planner
         {
             if (faults[i] is not Fault.ClockSet { IsTolerated: false } set || faulty.Contains(set.Replica))
                 continue;
-            if (faulty.Count < most)
+            if (faulty.Count < max)
                 faulty.Add(set.Replica);
             else
                 faults.RemoveAt(i);
@@ -267,7 +267,7 @@ public static class Planner
         {
             if (faults[i] is not Fault.Crash { Stays: true } crash)
                 continue;
-            if (faulty.Count < most || faulty.Contains(crash.Replica))
+            if (faulty.Count < max || faulty.Contains(crash.Replica))
                 faulty.Add(crash.Replica);
             else
                 faults[i] = crash with { Stays = false };

@@ -119,9 +119,9 @@ internal sealed class WorldFaults
     {
         var (replica, dice) = (Cluster.Replicas[stall.Replica], new Dice(stall.Chance));
         replica.Stall = (
-            Flush: () => dice.Between(TimeSpan.Zero, stall.Most),
+            Flush: () => dice.Between(TimeSpan.Zero, stall.MaxDelay),
             // A few messages wait long enough for an epoch to end.
-            Mailbox: () => dice.Between(TimeSpan.Zero, dice.Chance(50) ? _world.Plan.Gst / 2 : stall.Most / 4));
+            Mailbox: () => dice.Between(TimeSpan.Zero, dice.Chance(50) ? _world.Plan.Gst / 2 : stall.MaxDelay / 4));
         Cluster.Schedule(stall.Until - stall.From, () => replica.Stall = null);
     }
 

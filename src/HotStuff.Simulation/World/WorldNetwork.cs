@@ -177,9 +177,9 @@ internal sealed class WorldNetwork
     private bool IsOn(Fault fault) => _cluster.Now >= fault.From && _cluster.Now < fault.Until;
 
     /// <summary>Approximates a Pareto distribution: each doubling of the scale is half as likely.</summary>
-    private static TimeSpan HeavyTail(TimeSpan most, Dice dice)
+    private static TimeSpan HeavyTail(TimeSpan max, Dice dice)
     {
-        var scale = most / 64;
+        var scale = max / 64;
         for (var doublings = 0; doublings < 6 && dice.Chance(500); doublings++)
             scale *= 2;
         return dice.Between(TimeSpan.Zero, scale);

@@ -5,7 +5,7 @@ namespace HotStuff.Simulation;
 /// <summary>Submits planned epoch changes and salvages sequentially, retrying at other replicas.</summary>
 internal sealed class WorldOperators
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(30);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(30);
 
     private readonly World _world;
     private readonly Queue<Fault> _changes;
@@ -56,14 +56,14 @@ internal sealed class WorldOperators
             // No change is left, or a salvage found no certified block.
             _world.Liveness.HasChanged = true;
             if (_changes.Count > 0)
-                Cluster.Schedule(Patience, Go);
+                Cluster.Schedule(RetryDelay, Go);
             return;
         }
 
         var replica = Cluster.Replicas[_asked++ % Cluster.Replicas.Count];
         if (replica.IsUp && replica.Epoch == latest)
             replica.Advance(new ReplicaEvent.CommandsArrived([change], PassedOn: false));
-        Cluster.Schedule(Patience, Go);
+        Cluster.Schedule(RetryDelay, Go);
     }
 
     private CommandSegment? Draft(SimulatedEpoch epoch, Fault next)

@@ -73,7 +73,7 @@ public sealed record WorldPlan(
         get
         {
             var options = Options;
-            if (Faults.OfType<Fault.ShortViews>().FirstOrDefault() is { Longest: var longest })
+            if (Faults.OfType<Fault.ShortViews>().FirstOrDefault() is { MaxTimeout: var longest })
                 options = options with { Pacemaker = Pacemaker with { BaseTimeout = longest / 2, MaxTimeout = longest } };
             if (Faults.OfType<Fault.Settings>().FirstOrDefault() is { } drawn)
             {

@@ -10,13 +10,13 @@ namespace HotStuff.StateMachine;
 internal sealed class AddressIndex
 {
     /// <summary>Maximum number of addresses before the index is split.</summary>
-    public const int MostUnsplit = 32 * 1024;
+    public const int MaxUnsplit = 32 * 1024;
 
     private const int TagBits = 64 - RecordArena.AddressBits;
     private const int TagMask = (1 << TagBits) - 1;
     private const long AddressMask = (1L << RecordArena.AddressBits) - 1;
     private const long Empty = -1;
-    private const int LeastPinnedSlots = 4096;
+    private const int MinPinnedSlots = 4096;
 
     private readonly long[][] _tables;
     private readonly int[] _counts;
@@ -79,7 +79,7 @@ internal sealed class AddressIndex
 
     private static long[] NewTable(int slots)
     {
-        var table = GC.AllocateUninitializedArray<long>(slots, pinned: slots >= LeastPinnedSlots);
+        var table = GC.AllocateUninitializedArray<long>(slots, pinned: slots >= MinPinnedSlots);
         Array.Fill(table, Empty);
         return table;
     }

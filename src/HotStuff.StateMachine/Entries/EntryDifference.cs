@@ -6,7 +6,7 @@ namespace HotStuff.StateMachine;
 /// <summary>Wraps a store's entries and records the changes made by each command, so that two runs can be compared.</summary>
 internal sealed class EntryDifference : IEntries
 {
-    private const int MostShown = 3;
+    private const int MaxShown = 3;
 
     private readonly EntryStore _store;
     private readonly IEntries _entries;
@@ -31,7 +31,7 @@ internal sealed class EntryDifference : IEntries
                 continue;
             KeyValueFormat.Instance.WriteEntry(before.Key, value, all);
             all.Write([exists ? (byte)1 : (byte)0]);
-            if (shown.Count < MostShown && (showsOwn || before.Key[0] != 0) && Show(before.Key, exists, value, showsOwn) is { } entry)
+            if (shown.Count < MaxShown && (showsOwn || before.Key[0] != 0) && Show(before.Key, exists, value, showsOwn) is { } entry)
                 shown.Add(entry);
         }
 

@@ -107,7 +107,7 @@ internal sealed class EntryTable
 
         _byKey.Add(hash, address);
         _inOrder.Add(id, key);
-        if (++Count > AddressIndex.MostUnsplit && !_byKey.IsSplit)
+        if (++Count > AddressIndex.MaxUnsplit && !_byKey.IsSplit)
             SplitIndex();
     }
 

@@ -10,7 +10,7 @@ internal sealed class OrderedIds(EntryTable table)
     private const int LeafSize = 512;
 
     // Further leaves are pinned, because the garbage collector would otherwise move all the leaves of a large table.
-    private const int MostMovableLeaves = 64;
+    private const int MaxMovableLeaves = 64;
 
     private readonly EntryTable _table = table;
     private readonly List<Leaf> _leaves = [];
@@ -31,7 +31,7 @@ internal sealed class OrderedIds(EntryTable table)
         {
             // Sequential inserts fill each leaf completely.
             var kept = isLast ? LeafSize : LeafSize / 2;
-            var ids = GC.AllocateUninitializedArray<int>(LeafSize, pinned: _leaves.Count > MostMovableLeaves);
+            var ids = GC.AllocateUninitializedArray<int>(LeafSize, pinned: _leaves.Count > MaxMovableLeaves);
             var next = new Leaf(ids) { Lowest = (isLast ? key : _table[leaf.Ids[kept]].Key).ToArray() };
             next.Insert(0, leaf.Ids[kept..]);
             leaf.Count = kept;

@@ -15,8 +15,8 @@ internal sealed class RecordArena
     public const int AddressBits = 42;
 
     private const int OffsetBits = 20;
-    private const int LeastSlabBytes = 256;
-    private const int MostSlabBytes = 1 << OffsetBits;
+    private const int MinSlabBytes = 256;
+    private const int MaxSlabBytes = 1 << OffsetBits;
 
     // Records of this size or more get a slab of their own. Smaller slabs are cheap to move, so they are not pinned.
     private const int LongBytes = 64 * 1024;
@@ -34,13 +34,13 @@ internal sealed class RecordArena
     public long Bytes { get; private set; }
 
     /// <summary>Whether freed records take more than a quarter of the memory.</summary>
-    public bool IsSparse => _used - LiveBytes > Math.Max(4L * MostSlabBytes, LiveBytes / 3);
+    public bool IsSparse => _used - LiveBytes > Math.Max(4L * MaxSlabBytes, LiveBytes / 3);
 
     /// <summary>The bytes from an address to the end of its slab.</summary>
     public Span<byte> this[long address]
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        get => _slabs[address >> OffsetBits].Bytes.AsSpan((int)address & (MostSlabBytes - 1));
+        get => _slabs[address >> OffsetBits].Bytes.AsSpan((int)address & (MaxSlabBytes - 1));
     }
 
     public long Allocate(int size)
@@ -48,7 +48,7 @@ internal sealed class RecordArena
         if (size < LongBytes && (_open < 0 || _slabs[_open].Bytes.Length - _slabs[_open].Used < size))
         {
             var full = _open;
-            _open = AddSlab(Math.Max(size, (int)Math.Clamp(LiveBytes, LeastSlabBytes, MostSlabBytes)));
+            _open = AddSlab(Math.Max(size, (int)Math.Clamp(LiveBytes, MinSlabBytes, MaxSlabBytes)));
             if (full >= 0)
                 DropIfEmpty(full);
         }
@@ -75,11 +75,11 @@ internal sealed class RecordArena
     /// <summary>Finds the full slab with the most freed bytes, and returns its address and all its records, including freed ones.</summary>
     public (long Address, Memory<byte> Records) Sparsest()
     {
-        var (best, most) = (0, -1);
+        var (best, max) = (0, -1);
         for (var number = 0; number < _count; number++)
         {
-            if (number != _open && _slabs[number].Used - _slabs[number].Live is var freed && freed > most)
-                (best, most) = (number, freed);
+            if (number != _open && _slabs[number].Used - _slabs[number].Live is var freed && freed > max)
+                (best, max) = (number, freed);
         }
 
         return ((long)best << OffsetBits, _slabs[best].Bytes.AsMemory(0, _slabs[best].Used));

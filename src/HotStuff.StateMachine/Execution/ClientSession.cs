@@ -36,7 +36,7 @@ internal sealed class ClientSession
     }
 
     /// <summary>Whether no retained results overlap these.</summary>
-    public bool HasRoomFor(SegmentResults results) =>
+    public bool HasCapacityFor(SegmentResults results) =>
         Find(results.FirstSequence) is null && CountUpTo(results.FirstSequence) == CountUpTo(results.LastSequence);
 
     public void Keep(LinkedListNode<KeptResults> node)

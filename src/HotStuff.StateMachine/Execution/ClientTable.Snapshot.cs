@@ -145,7 +145,7 @@ public sealed partial class ClientTable
         var encoded = reader.Take(reader.Int32());
         if (reader.Failed || !_sessions.TryGetValue(client, out var session)
             || SegmentResults.TryRead(client, first, count, encoded.ToArray(), execution) is not { } results
-            || IsForgotten(session, results.LastSequence) || !session.HasRoomFor(results))
+            || IsForgotten(session, results.LastSequence) || !session.HasCapacityFor(results))
         {
             return false;
         }

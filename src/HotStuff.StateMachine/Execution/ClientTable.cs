@@ -84,7 +84,7 @@ public sealed partial class ClientTable
             Evict(_byActivity.First!.Value);
         foreach (var session in _byActivity)
             ForgetOld(session);
-        ForgetBeyondRoom();
+        ForgetBeyondCapacity();
     }
 
     /// <summary>Applies those commands of a batch that have not executed yet, and returns the results of all its commands.</summary>
@@ -330,7 +330,7 @@ public sealed partial class ClientTable
         }
 
         ForgetOld(session);
-        ForgetBeyondRoom();
+        ForgetBeyondCapacity();
     }
 
     private void ForgetOld(ClientSession session)
@@ -339,7 +339,7 @@ public sealed partial class ClientTable
             Forget(session.Kept[0]);
     }
 
-    private void ForgetBeyondRoom()
+    private void ForgetBeyondCapacity()
     {
         while (KeptBytes > MaxKeptBytes)
             Forget(_kept.First!);

@@ -61,7 +61,7 @@ internal sealed class KeyValueChanges
 
     private const byte Page = 0xfe;
     private const int HeadBytes = 8 + 4 + 4 + 4;
-    private const long MostBytes = 64 * 1024 * 1024;
+    private const long MaxBytes = 64 * 1024 * 1024;
     private const int ChunkBytes = 128 * 1024;
 
     // Limits the bytes of changes that one query scans, because commands wait meanwhile.
@@ -69,7 +69,7 @@ internal sealed class KeyValueChanges
 
     private readonly List<Chunk> _chunks = [];
     private long _bytes;
-    private ChangePlace _present;
+    private ChangePlace _current;
 
     // All changes after this position are retained. Null while the height is unknown.
     private ChangePlace? _complete = ChangePlace.EndOf(Height.Genesis);
@@ -92,7 +92,7 @@ internal sealed class KeyValueChanges
     /// <summary>Sets the position of the command that the next change belongs to.</summary>
     public void Begin(ChangePlace place)
     {
-        _present = place;
+        _current = place;
         _complete ??= place with { Position = place.Position - 1 };
     }
 
@@ -117,13 +117,13 @@ internal sealed class KeyValueChanges
         var chunk = _chunks is [.., var last] && last.Used + length <= last.Bytes.Length ? last : AddChunk(length);
         var bytes = chunk.Bytes.AsSpan(chunk.Used, length);
         var writer = new CanonicalWriter(bytes);
-        writer.Int64(_present.Height);
-        writer.Int32(_present.Position);
+        writer.Int64(_current.Height);
+        writer.Int32(_current.Position);
         writer.Int32(key.Length);
         writer.Int32(isRemoval ? -1 : value.Length);
         key.CopyTo(bytes[HeadBytes..]);
         value.CopyTo(bytes[(HeadBytes + key.Length)..]);
-        (chunk.Used, chunk.Last) = (chunk.Used + length, _present);
+        (chunk.Used, chunk.Last) = (chunk.Used + length, _current);
     }
 
     /// <summary>
@@ -186,7 +186,7 @@ internal sealed class KeyValueChanges
         // Chunks start small, so that small stores use little memory. At the size limit, the oldest chunk is reused.
         var size = Math.Max(length, (int)Math.Min(_bytes, ChunkBytes));
         byte[] free = [];
-        while (_bytes + size > MostBytes && _chunks is [var oldest, ..])
+        while (_bytes + size > MaxBytes && _chunks is [var oldest, ..])
         {
             (free, _complete, _bytes) = (oldest.Bytes, oldest.Last, _bytes - oldest.Bytes.Length);
             _chunks.RemoveAt(0);

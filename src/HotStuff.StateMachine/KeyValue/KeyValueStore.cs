@@ -188,11 +188,11 @@ public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachin
             return;
         }
 
-        var exists = _store.Entries.TryGet(key, out var present);
-        if (exists != expectsValue || (exists && !expected.SequenceEqual(present)))
+        var exists = _store.Entries.TryGet(key, out var current);
+        if (exists != expectsValue || (exists && !expected.SequenceEqual(current)))
         {
             if (exists)
-                Answer(result, KeyValueStatus.Mismatch, present);
+                Answer(result, KeyValueStatus.Mismatch, current);
             else
                 Answer(result, KeyValueStatus.NotFound);
             return;

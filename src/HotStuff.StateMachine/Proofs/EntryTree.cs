@@ -92,11 +92,11 @@ internal sealed class EntryTreeBuilder(IProvableState state, Stream snapshot, lo
     private ReadOnlyMemory<byte> _last;
     private int _count;
 
-    /// <summary>Reads up to <paramref name="most"/> entries; returns the tree when done.</summary>
+    /// <summary>Reads up to <paramref name="max"/> entries; returns the tree when done.</summary>
     /// <exception cref="InvalidDataException">The snapshot is unreadable or unsorted.</exception>
-    public EntryTree? Read(int most)
+    public EntryTree? Read(int max)
     {
-        for (var i = 0; i < most; i++)
+        for (var i = 0; i < max; i++)
         {
             if (!_entries.MoveNext())
             {

@@ -42,13 +42,13 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
             File.Delete(SealOf(name));
             DurableFile.FlushDirectory(PathOf(name));
         });
-        return Try(() => new RocksEntries(this, name, RocksDb.Open(WithSteadyMerges(Options(mostFiles: 256)), PathOf(name))));
+        return Try(() => new RocksEntries(this, name, RocksDb.Open(WithSteadyMerges(Options(maxFiles: 256)), PathOf(name))));
     }
 
     public IEntryDatabase OpenToRead(string name) => Try(() =>
     {
         RequireSeal(name);
-        return new RocksEntries(this, name, RocksDb.OpenReadOnly(Options(mostFiles: 64), PathOf(name), errorIfLogFileExists: false));
+        return new RocksEntries(this, name, RocksDb.OpenReadOnly(Options(maxFiles: 64), PathOf(name), errorIfLogFileExists: false));
     });
 
     public void Rename(string name, string newName) => Change(() =>
@@ -144,10 +144,10 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
         }
     }
 
-    private DbOptions Options(int mostFiles) => WithTables(new DbOptions())
+    private DbOptions Options(int maxFiles) => WithTables(new DbOptions())
         .SetCreateIfMissing(true)
         .SetParanoidChecks(true)
-        .SetMaxOpenFiles(mostFiles)
+        .SetMaxOpenFiles(maxFiles)
         .SetMaxBackgroundCompactions(1)
         .SetLevel0FileNumCompactionTrigger(RocksEntries.FilesToMerge)
         // Each compaction of level 0 rewrites the level below it, so keep that level small.

@@ -17,7 +17,7 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
 
     // A read looks at the filter of each file in level 0, and a seek reads a block of each.
     private const int UsualFiles = 12;
-    private const int MostFiles = 36;
+    private const int MaxFiles = 36;
 
     private const byte ProgressKey = 0;
 
@@ -43,7 +43,7 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
     // After a failed compaction the files remain, so report no backlog. The next write batch reports the failure.
     public double Backlog => Property("rocksdb.background-errors") > 0
         ? 0
-        : Math.Max(0, Property("rocksdb.num-files-at-level0") - UsualFiles) / (double)(MostFiles - UsualFiles);
+        : Math.Max(0, Property("rocksdb.num-files-at-level0") - UsualFiles) / (double)(MaxFiles - UsualFiles);
 
     // A closed handle would crash the process.
     private IntPtr Handle => _database.Handle != IntPtr.Zero ? _database.Handle : throw new ObjectDisposedException(name);

@@ -7,7 +7,7 @@ namespace HotStuff.StateStore;
 /// </summary>
 internal sealed class ChangedKeys
 {
-    private const long MostBytes = 64 * 1024 * 1024;
+    private const long MaxBytes = 64 * 1024 * 1024;
 
     private readonly Lock _gate = new();
     private readonly List<Run> _runs = [];
@@ -44,18 +44,18 @@ internal sealed class ChangedKeys
         {
             if (changes.Count > 0)
                 _runs.Add(new Run(height, changes.Count, keys.WrittenSpan.ToArray()));
-            if (_runs.Sum(run => (long)run.Keys.Length) > MostBytes)
+            if (_runs.Sum(run => (long)run.Keys.Length) > MaxBytes)
                 Reset(height);
         }
     }
 
     /// <summary>The keys that may differ between two heights, in order; null if they are unknown or more than the given limit.</summary>
-    public IEnumerable<byte[]>? Between(Height earlier, Height later, long most)
+    public IEnumerable<byte[]>? Between(Height earlier, Height later, long max)
     {
         lock (_gate)
         {
             var runs = _runs.FindAll(run => run.Height > earlier && run.Height <= later);
-            return earlier >= _since && runs.Sum(run => (long)run.Count) <= most ? Merge(runs) : null;
+            return earlier >= _since && runs.Sum(run => (long)run.Count) <= max ? Merge(runs) : null;
         }
     }
 

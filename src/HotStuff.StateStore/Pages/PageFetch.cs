@@ -7,7 +7,7 @@ namespace HotStuff.StateStore;
 internal sealed class PageFetch : IDisposable
 {
     // Bounds the memory use and the duration of one call.
-    private const int MostWaitingBytes = 8 * 1024 * 1024;
+    private const int MaxWaitingBytes = 8 * 1024 * 1024;
 
     private readonly List<IDisposable> _open = [];
     private readonly List<PageFinder> _finders = [];
@@ -49,7 +49,7 @@ internal sealed class PageFetch : IDisposable
     {
         while (_groups.TryPeek(out var first) && first.IsComplete)
             Write(_groups.Dequeue());
-        for (var waiting = _groups.Sum(group => (long)group.Bytes); waiting < MostWaitingBytes && HasNext();)
+        for (var waiting = _groups.Sum(group => (long)group.Bytes); waiting < MaxWaitingBytes && HasNext();)
         {
             var group = new PageGroup(_chunkBytes);
             while (HasNext() && group.TryAdd(_next!.Value.Page, _next.Value.Entries))

@@ -6,7 +6,7 @@ namespace HotStuff.StateStore;
 internal sealed class PageGroup(int chunkBytes)
 {
     // Pages found locally wait in memory for the missing pages before them.
-    private const int MostBytes = 2 * 1024 * 1024;
+    private const int MaxBytes = 2 * 1024 * 1024;
 
     private readonly List<(Page Page, ReadOnlyMemory<byte> Entries)> _pages = [];
     private readonly List<(byte[] Start, int Length)> _runs = [];
@@ -25,7 +25,7 @@ internal sealed class PageGroup(int chunkBytes)
     /// <summary>Adds a page with its entries, which are empty if the page is missing. False if the group is full.</summary>
     public bool TryAdd(Page page, ReadOnlyMemory<byte> entries)
     {
-        if (Bytes >= MostBytes || (entries.IsEmpty && !TryAddMissing(page)))
+        if (Bytes >= MaxBytes || (entries.IsEmpty && !TryAddMissing(page)))
             return false;
         _pages.Add((page, entries));
         Bytes += page.Length;
@@ -62,7 +62,7 @@ internal sealed class PageGroup(int chunkBytes)
         var continuesRun = _pages is [.., { Entries.IsEmpty: true }];
         var requestBytes = _requestBytes + (continuesRun ? 0 : KeyValueFields.SizeOf(page.Start) + 4);
         if (_runs.Count > 0 && (MissingBytes + page.Length > chunkBytes || requestBytes > chunkBytes
-            || (!continuesRun && _runs.Count == PageRequest.MostRuns)))
+            || (!continuesRun && _runs.Count == PageRequest.MaxRuns)))
         {
             return false;
         }

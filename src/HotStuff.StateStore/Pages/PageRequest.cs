@@ -9,7 +9,7 @@ namespace HotStuff.StateStore;
 internal static class PageRequest
 {
     /// <summary>Each run costs the server a seek.</summary>
-    public const int MostRuns = 64;
+    public const int MaxRuns = 64;
 
     public static byte[] Encode(IEnumerable<(byte[] Start, int Length)> runs, int skipped)
     {
@@ -40,7 +40,7 @@ internal static class PageRequest
         var entries = new ArrayBufferWriter<byte>();
         for (var runs = 0; !request.IsEmpty && entries.WrittenCount < chunkBytes; runs++)
         {
-            if (runs == MostRuns || !KeyValueFields.TryRead(ref request, out var start)
+            if (runs == MaxRuns || !KeyValueFields.TryRead(ref request, out var start)
                 || TryTakeNumber(ref request) is not (> 0 and var length))
             {
                 return default;
@@ -48,8 +48,8 @@ internal static class PageRequest
 
             cursor.Seek(start);
             // Only a single page may be larger than a response.
-            var most = runs == 0 ? Math.Max(chunkBytes, Page.MaxBytes) : chunkBytes - entries.WrittenCount;
-            Page.ReadEntries(cursor, Math.Min(length, most), entries);
+            var max = runs == 0 ? Math.Max(chunkBytes, Page.MaxBytes) : chunkBytes - entries.WrittenCount;
+            Page.ReadEntries(cursor, Math.Min(length, max), entries);
         }
 
         return skipped >= 0 && skipped < entries.WrittenCount

@@ -17,11 +17,11 @@ public sealed class SnapshotManifest
     public const int MaxBytes = int.MaxValue - 64;
 
     // An 8 MiB manifest: 64 GiB in 256 KiB chunks.
-    private const long MostChunks = 262_144;
+    private const long MaxChunks = 262_144;
 
     // Chunk sizes for the smallest and largest block limits.
-    private const int LeastChunkBytes = 1024;
-    private const int MostChunkBytes = 256 * 1024;
+    private const int MinChunkBytes = 1024;
+    private const int MaxChunkBytes = 256 * 1024;
 
     private const int Header = 1 + 19 + 8 + Digest.Size + 8 + 4;
 
@@ -61,7 +61,7 @@ public sealed class SnapshotManifest
     /// <summary>Cached, because peers request the manifest piece by piece, and it may take megabytes.</summary>
     internal ReadOnlyMemory<byte> Encoded { get; }
 
-    internal static int MaxStoredBytes => MaxEncodedBytes(LeastChunkBytes);
+    internal static int MaxStoredBytes => MaxEncodedBytes(MinChunkBytes);
 
     private static ReadOnlySpan<byte> Tag => "hotstuff/snapshot/1"u8;
 
@@ -135,7 +135,7 @@ public sealed class SnapshotManifest
         var block = new BlockId(reader.Digest());
         var length = reader.Int64();
         var chunkBytes = reader.Int32();
-        if (!tagged || reader.Failed || height < Height.Genesis.Next || chunkBytes is < LeastChunkBytes or > MostChunkBytes
+        if (!tagged || reader.Failed || height < Height.Genesis.Next || chunkBytes is < MinChunkBytes or > MaxChunkBytes
             || length < 1 || length > MaxSizeIn(chunkBytes))
         {
             return null;
@@ -151,7 +151,7 @@ public sealed class SnapshotManifest
         return new SnapshotManifest(height, block, length, chunkBytes, chunks.MoveToImmutable());
     }
 
-    private static long MaxSizeIn(int chunkBytes) => Math.Max(MaxBytes, MostChunks * chunkBytes);
+    private static long MaxSizeIn(int chunkBytes) => Math.Max(MaxBytes, MaxChunks * chunkBytes);
 
     private static int MaxEncodedBytes(int chunkBytes) => Header + (int)(((MaxSizeIn(chunkBytes) / chunkBytes) + 1) * Digest.Size);
 

@@ -18,7 +18,7 @@ internal sealed class Descent(CatchUpSetup setup, Effect.FetchBlocks wanted, Off
     // The size of the largest block. The last blocks before the cluster idles are empty, so the mean would be misleading.
     private int _largestBytes = 1;
 
-    public override bool IsPatient => false;
+    public override bool WaitsForSlowPeers => false;
 
     public Height Above => wanted.Above;
 

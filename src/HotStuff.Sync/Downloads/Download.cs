@@ -7,7 +7,7 @@ internal abstract class Download : IDisposable
     /// Whether the download waits for slow peers, because restarting is costly. Otherwise it ends when every peer has failed once, and its
     /// parts must accept responses that arrive after it has ended.
     /// </summary>
-    public virtual bool IsPatient => true;
+    public virtual bool WaitsForSlowPeers => true;
 
     /// <summary>Maximum number of requests in flight that are not overdue; null for the configured limit.</summary>
     public virtual int? Window => null;

@@ -5,7 +5,7 @@ internal sealed class Survey(Offers offers, Height above) : Download
 {
     private readonly HashSet<ReplicaId> _asked = [.. offers.Above(above).Select(offer => offer.Peer)];
 
-    public override bool IsPatient => false;
+    public override bool WaitsForSlowPeers => false;
 
     public override int? Window => int.MaxValue;
 

@@ -24,8 +24,8 @@ internal readonly record struct LengthPrefix(int Size, int Min, int Max, bool Is
 /// or as many bytes as have already arrived.
 /// </summary>
 /// <param name="prefix">The prefix format. A length outside its bounds makes the stream unreadable.</param>
-/// <param name="longestNow">Optionally returns the current maximum frame length; longer frames are skipped.</param>
-internal sealed class FrameReader(LengthPrefix prefix, Func<int>? longestNow = null)
+/// <param name="currentMaxBytes">Optionally returns the current maximum frame length; longer frames are skipped.</param>
+internal sealed class FrameReader(LengthPrefix prefix, Func<int>? currentMaxBytes = null)
 {
     public const int Ahead = 256 * 1024;
 
@@ -100,7 +100,7 @@ internal sealed class FrameReader(LengthPrefix prefix, Func<int>? longestNow = n
 
     private bool Drop()
     {
-        if (_dropping == 0 && longestNow is not null && NextLength() is { } length && length > longestNow())
+        if (_dropping == 0 && currentMaxBytes is not null && NextLength() is { } length && length > currentMaxBytes())
         {
             _start += prefix.Size;
             _dropping = length;

@@ -18,7 +18,7 @@ internal sealed class CertificateFile : IDisposable
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
     // Grace period before invalid new files are reported. It is longer than a renewal takes to replace both files.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(15);
 
     private readonly string _certificateFile;
     private readonly string _keyFile;
@@ -26,8 +26,8 @@ internal sealed class CertificateFile : IDisposable
     private readonly bool _isReadOnce;
     private readonly Lock _lock = new();
     private (string Certificates, string Key) _read;
-    private SslStreamCertificateContext _present;
-    private CertificateDays _days;
+    private SslStreamCertificateContext _current;
+    private CertificateValidity _days;
     private (long Since, string Why)? _refused;
     private long _polled;
 
@@ -36,21 +36,21 @@ internal sealed class CertificateFile : IDisposable
         (_certificateFile, _keyFile, _time) = (certificateFile, keyFile, time);
         _isReadOnce = ConfigurationFile.IsPipe(certificateFile) || ConfigurationFile.IsPipe(keyFile);
         (_read, _polled) = (ReadFiles(), time.GetTimestamp());
-        (_present, _days) = Parse(_read);
+        (_current, _days) = Parse(_read);
     }
 
     /// <summary>Receives a log line for each renewal.</summary>
     public Action<string>? Renewed { get; set; }
 
     /// <summary>The certificate for new connections.</summary>
-    public SslStreamCertificateContext Present
+    public SslStreamCertificateContext Current
     {
         get
         {
             lock (_lock)
             {
                 Poll();
-                return _present;
+                return _current;
             }
         }
     }
@@ -75,7 +75,7 @@ internal sealed class CertificateFile : IDisposable
         {
             Poll();
             var problem = _days.ProblemAt(_time.GetUtcNow());
-            if (_refused is var (since, why) && _time.GetElapsedTime(since) > Patience)
+            if (_refused is var (since, why) && _time.GetElapsedTime(since) > GracePeriod)
                 return $"{why}; the certificate from before is still used{(problem is null ? "" : $", which {problem}")}";
             return problem is null ? null : $"{_certificateFile}: the certificate {problem}; a new file is used without a restart";
         }
@@ -86,7 +86,7 @@ internal sealed class CertificateFile : IDisposable
     public static CertificateFile Load(string certificateFile, string keyFile, TimeProvider? time = null) =>
         new(certificateFile, keyFile, time ?? TimeProvider.System);
 
-    public void Dispose() => _present.TargetCertificate.Dispose();
+    public void Dispose() => _current.TargetCertificate.Dispose();
 
     private void Poll()
     {
@@ -117,19 +117,19 @@ internal sealed class CertificateFile : IDisposable
             throw new ConfigurationProblemException($"{_certificateFile}: the certificate {days.ProblemAt(now)}");
         }
 
-        (_present, _days) = (context, days);
-        Renewed?.Invoke($"{_certificateFile}: the new certificate is in use, and expires on {CertificateDays.Written(days.Until)}");
+        (_current, _days) = (context, days);
+        Renewed?.Invoke($"{_certificateFile}: the new certificate is in use, and expires on {CertificateValidity.Written(days.Until)}");
     }
 
     private (string Certificates, string Key) ReadFiles() =>
         (PemFile.Read(_certificateFile, MaxFileBytes, isSecret: false), PemFile.Read(_keyFile, MaxFileBytes, isSecret: true));
 
-    private (SslStreamCertificateContext Context, CertificateDays Days) Parse((string Certificates, string Key) files)
+    private (SslStreamCertificateContext Context, CertificateValidity Days) Parse((string Certificates, string Key) files)
     {
         var (own, further) = new PemPair(_certificateFile, files.Certificates, _keyFile, files.Key).Import();
         // Offline mode prevents .NET from downloading the issuer's certificate.
         var context = SslStreamCertificateContext.Create(own, further, offline: true);
-        return (context, further.Prepend(own).Select(CertificateDays.Of).MinBy(days => days.Until));
+        return (context, further.Prepend(own).Select(CertificateValidity.Of).MinBy(days => days.Until));
     }
 }
 
@@ -204,11 +204,11 @@ internal sealed record PemPair(string CertificateFile, string Certificates, stri
 }
 
 /// <summary>A certificate's validity period, including both ends.</summary>
-internal readonly record struct CertificateDays(DateTimeOffset From, DateTimeOffset Until)
+internal readonly record struct CertificateValidity(DateTimeOffset From, DateTimeOffset Until)
 {
-    private static readonly TimeSpan LongestNotice = TimeSpan.FromDays(10);
+    private static readonly TimeSpan MaxNotice = TimeSpan.FromDays(10);
 
-    public static CertificateDays Of(X509Certificate2 certificate) =>
+    public static CertificateValidity Of(X509Certificate2 certificate) =>
         new(new DateTimeOffset(certificate.NotBefore.ToUniversalTime()), SelfMadeCertificate.ExpiryOf(certificate));
 
     public bool Contains(DateTimeOffset time) => From <= time && time <= Until;
@@ -219,7 +219,7 @@ internal readonly record struct CertificateDays(DateTimeOffset From, DateTimeOff
     public string? ProblemAt(DateTimeOffset now)
     {
         // Warn during at most a quarter of the lifetime, because some authorities issue certificates for only a few days.
-        var notice = (Until - From) / 4 is var part && part < LongestNotice ? part : LongestNotice;
+        var notice = (Until - From) / 4 is var part && part < MaxNotice ? part : MaxNotice;
         return now < From ? $"is not valid before {Written(From)}, or the clock is wrong"
             : now > Until ? $"expired on {Written(Until)}"
             : now > Until - notice ? $"expires on {Written(Until)}"

@@ -22,39 +22,39 @@ internal sealed class OwnCertificate(ChainId chain, Func<IReplicaSigner?> signer
     public MemberSecret? Secret { get; init; }
 
     /// <summary>The certificate for new connections.</summary>
-    public SslStreamCertificateContext Present
+    public SslStreamCertificateContext Current
     {
         get
         {
-            var (present, now) = (signer(), time.GetUtcNow());
+            var (current, now) = (signer(), time.GetUtcNow());
             lock (_lock)
             {
                 // Compare absolute differences, because the clock may have been set back.
-                if (_made is null || _made.Signer != present || (now - _made.At).Duration() > SelfMadeCertificate.Lifetime / 2)
-                    _made = Make(present, now);
+                if (_made is null || _made.Signer != current || (now - _made.At).Duration() > SelfMadeCertificate.Lifetime / 2)
+                    _made = Make(current, now);
                 else if ((now - _made.At).Duration() > Renewal && Renewed.IsCompleted)
-                    Renewed = Task.Run(() => Renew(present, now));
+                    Renewed = Task.Run(() => Renew(current, now));
                 return _made.Context;
             }
         }
     }
 
     /// <summary>Runs in the background, so that an unavailable signer process does not block connections.</summary>
-    private void Renew(IReplicaSigner? present, DateTimeOffset now)
+    private void Renew(IReplicaSigner? current, DateTimeOffset now)
     {
-        var renewed = Make(present, now);
+        var renewed = Make(current, now);
         lock (_lock)
         {
-            if (_made?.Signer == present)
+            if (_made?.Signer == current)
                 _made = renewed;
         }
     }
 
-    private Made Make(IReplicaSigner? present, DateTimeOffset now) => new(present, now, ContextOf(Create(present, now)));
+    private Made Make(IReplicaSigner? current, DateTimeOffset now) => new(current, now, ContextOf(Create(current, now)));
 
-    private X509Certificate2 Create(IReplicaSigner? present, DateTimeOffset now) => present is null
+    private X509Certificate2 Create(IReplicaSigner? current, DateTimeOffset now) => current is null
         ? SelfMadeCertificate.Create("seed", now, (expiry, key) => Secret is null ? [] : [Secret.Prove(expiry, key)])
-        : ReplicaCertificate.Create(present, chain, now, Secret);
+        : ReplicaCertificate.Create(current, chain, now, Secret);
 
     // Offline: the certificate is self-signed.
     private static SslStreamCertificateContext ContextOf(X509Certificate2 certificate) =>

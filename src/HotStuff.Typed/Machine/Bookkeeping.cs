@@ -101,7 +101,7 @@ internal sealed class Requests(EntryStore store)
     private const int FingerprintBytes = 16;
 
     // After an idle period, many responses expire at once. Each command removes at most this many, so that no command is delayed for long.
-    private const int MostForgotten = 16;
+    private const int MaxForgotten = 16;
 
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly byte[] _fingerprint = new byte[SHA256.HashSizeInBytes];
@@ -137,7 +137,7 @@ internal sealed class Requests(EntryStore store)
         if (clock.NextExpiry >= clock.Time)
             return;
         var (key, expiry) = OwnKeys.FirstFrom(store, OwnKeys.Of(OwnEntry.Expiry, clock.NextExpiry));
-        for (var i = 0; i < MostForgotten && expiry < clock.Time; i++)
+        for (var i = 0; i < MaxForgotten && expiry < clock.Time; i++)
         {
             store.Delete([0, (byte)OwnEntry.Request, .. OwnKeys.RestOf(key!)]);
             store.Delete(key);

@@ -12,7 +12,7 @@ namespace HotStuff.Typed;
 internal static class Journal
 {
     /// <summary>Part of the format: all replicas drop the same changes.</summary>
-    public const long MostBytes = 64 * 1024 * 1024;
+    public const long MaxBytes = 64 * 1024 * 1024;
 
     private const int HeadBytes = 8 + 8 + 4;
 
@@ -29,7 +29,7 @@ internal static class Journal
         writer.Int32(call.Length);
         store.Put(KeyOf(++clock.LastChange), [.. head, .. call, .. answer]);
         clock.ChangeBytes += EntryBytes + HeadBytes + call.Length + answer.Length;
-        while (clock.ChangeBytes > MostBytes && store.Entries.TryGet(KeyOf(clock.LastDropped + 1), out var oldest))
+        while (clock.ChangeBytes > MaxBytes && store.Entries.TryGet(KeyOf(clock.LastDropped + 1), out var oldest))
         {
             clock.ChangeBytes -= EntryBytes + oldest.Length;
             clock.DroppedHeight = HeightOf(oldest);

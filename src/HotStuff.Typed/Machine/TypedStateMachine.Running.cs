@@ -10,10 +10,10 @@ namespace HotStuff.Typed;
 public abstract partial class TypedStateMachine
 {
     // A response is stored twice: under its request id, and in the journal.
-    private const int MostAnswerBytes = 1024 * 1024;
+    private const int MaxResponseBytes = 1024 * 1024;
 
     // A call and its response share one journal entry.
-    private const int MostCallBytes = 8 * 1024 * 1024;
+    private const int MaxCallBytes = 8 * 1024 * 1024;
 
     // A copy of the stored counters, read at the start of each request.
     private Clock _clock;
@@ -161,9 +161,9 @@ public abstract partial class TypedStateMachine
             if (Caller is { } grant && WhyDenied(grant, request) is { } denial)
                 return [(byte)AnswerKind.Denied, .. Encoding.UTF8.GetBytes(denial)];
             var answer = TypedJson.Write(handler.Invoke(this, request), handler.JsonIn(RulesVersion).Answer);
-            return handler.IsQuery || answer.Length <= MostAnswerBytes
+            return handler.IsQuery || answer.Length <= MaxResponseBytes
                 ? [(byte)AnswerKind.Answer, .. answer]
-                : throw new InvalidOperationException($"The answer has {answer.Length} bytes; a command's may have {MostAnswerBytes}.");
+                : throw new InvalidOperationException($"The answer has {answer.Length} bytes; a command's may have {MaxResponseBytes}.");
         }
         catch (Refusal refusal)
         {
@@ -181,7 +181,7 @@ public abstract partial class TypedStateMachine
 
     private (Handler, object)? TryRead(ReadOnlySpan<byte> call, bool isQuery)
     {
-        if (call.Length > MostCallBytes || Declarations.Find(Envelope.NameOf(call), isQuery, RulesVersion) is not { } handler)
+        if (call.Length > MaxCallBytes || Declarations.Find(Envelope.NameOf(call), isQuery, RulesVersion) is not { } handler)
             return null;
         try
         {

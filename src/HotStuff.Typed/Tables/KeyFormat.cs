@@ -11,7 +11,7 @@ namespace HotStuff.Typed;
 /// </summary>
 internal abstract class KeyFormat
 {
-    private const int MostDepth = 4;
+    private const int MaxDepth = 4;
 
     /// <summary>The format's name in a contract file.</summary>
     public abstract string Name { get; }
@@ -31,7 +31,7 @@ internal abstract class KeyFormat
         _ when type == typeof(DateOnly) => new Number(type, key => ((DateOnly)key).DayNumber, day => DateOnly.FromDayNumber((int)day)),
         _ when type == typeof(DateTimeOffset) =>
             new Number(type, key => ((DateTimeOffset)key).UtcTicks, ticks => new DateTimeOffset(ticks, TimeSpan.Zero)),
-        _ => (depth < MostDepth ? Composite.TryCreate(type, depth) : null) ?? throw new InvalidOperationException(
+        _ => (depth < MaxDepth ? Composite.TryCreate(type, depth) : null) ?? throw new InvalidOperationException(
             $"{RecordTypes.NameOf(type)} cannot be a table's key; allowed are string, Guid, bool, integers up to long, enums, DateOnly, "
             + "DateTimeOffset, and tuples and records of these"),
     };

@@ -24,7 +24,7 @@ namespace HotStuff.Typed;
 public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     where TKey : notnull
 {
-    private const int MostNameLength = 64;
+    private const int MaxNameLength = 64;
 
     private readonly KeyFormat _keys = KeyFormat.Of(typeof(TKey));
     private readonly ArrayBufferWriter<byte> _key = new();
@@ -41,8 +41,8 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     public Table(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        if (name.Length is 0 or > MostNameLength || name.AsSpan().ContainsAnyExceptInRange('!', '~'))
-            throw new ArgumentException($"The name is '{name}'; allowed are 1 to {MostNameLength} visible ASCII characters.", nameof(name));
+        if (name.Length is 0 or > MaxNameLength || name.AsSpan().ContainsAnyExceptInRange('!', '~'))
+            throw new ArgumentException($"The name is '{name}'; allowed are 1 to {MaxNameLength} visible ASCII characters.", nameof(name));
         _name = name;
         _prefix = [.. Encoding.ASCII.GetBytes(name), 0];
         _countKey = [.. Encoding.ASCII.GetBytes(name), 1];

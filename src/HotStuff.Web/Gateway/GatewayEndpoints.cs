@@ -20,13 +20,13 @@ namespace HotStuff.Web;
 internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfiguration> present)
 {
     /// <summary>Further concurrent requests are rejected.</summary>
-    public const int MaxUnderWay = 1024;
+    public const int MaxInFlight = 1024;
 
     private const string Bytes = "application/octet-stream";
     private const string Json = "application/json";
     private const string Receipts = " With receipt=true: 200 with a receipt for the command, whatever its result.";
 
-    private int _underWay;
+    private int _inFlight;
 
     /// <summary>One client session. All HTTP callers share it and its rights.</summary>
     public static ReconnectingClient Connect(Genesis genesis, ClientCredentials? credentials) => new(new ClientOptions
@@ -183,14 +183,14 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
 
     private async Task<IResult> AnswerAsync(HttpContext context, Func<Task<IResult>> answer)
     {
-        if (Interlocked.Increment(ref _underWay) > MaxUnderWay)
+        if (Interlocked.Increment(ref _inFlight) > MaxInFlight)
         {
-            Interlocked.Decrement(ref _underWay);
+            Interlocked.Decrement(ref _inFlight);
             context.Response.Headers.RetryAfter = "1";
             return CommandProblems.Of(
                 StatusCodes.Status429TooManyRequests,
                 nameof(ClientFailure.Overloaded),
-                $"too many concurrent requests (limit {MaxUnderWay}); this one was not sent");
+                $"too many concurrent requests (limit {MaxInFlight}); this one was not sent");
         }
 
         try
@@ -210,7 +210,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
         }
         finally
         {
-            Interlocked.Decrement(ref _underWay);
+            Interlocked.Decrement(ref _inFlight);
         }
     }
 

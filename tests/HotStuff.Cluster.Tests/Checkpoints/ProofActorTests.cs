@@ -23,7 +23,7 @@ public sealed class ProofActorTests : ActorTests
     public void Proofs_are_signed_again_when_the_signer_is_back()
     {
         var actor = Start(_entries);
-        var present = new PresentEpoch(EpochConfiguration.Of(Validators.Genesis), new MessageVerifier(Validators.Genesis), new Absent());
+        var present = new CurrentEpoch(EpochConfiguration.Of(Validators.Genesis), new MessageVerifier(Validators.Genesis), new Absent());
         actor.Tell(present);
         Take(10);
         Ask(actor);
@@ -69,7 +69,7 @@ public sealed class ProofActorTests : ActorTests
         var signer = Validators.Signers[0];
         var next = NextEpoch.Draft(EpochConfiguration.Of(Validators.Genesis)).Configuration;
 
-        actor.Tell(new PresentEpoch(next, new MessageVerifier(Validators.Genesis), signer));
+        actor.Tell(new CurrentEpoch(next, new MessageVerifier(Validators.Genesis), signer));
 
         var proof = Ask(actor).Proofs.Single();
         var read = KeyProofValues.Read(next.ChainId, signer.Replica, "height"u8.ToArray(), proof)!;

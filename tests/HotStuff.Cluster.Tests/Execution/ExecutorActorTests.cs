@@ -27,27 +27,27 @@ public sealed class ExecutorActorTests : ActorTests
         var blocks = TestValidators.Four.Blocks(16 * 40, height => [Counting.Segment(7, height)]);
         var actor = Start();
         var (ended, leftOut) = (0, 0);
-        Block? underWay = null;
+        Block? inFlight = null;
         foreach (var due in blocks.Chunk(16))
         {
             foreach (var block in due)
                 actor.Tell(new Effect.Commit([block]));
             ReceiveN(due.Length);
-            if (underWay is not null && SnapshotRank.Of(due[^1].Id) <= SnapshotRank.Of(underWay.Id))
+            if (inFlight is not null && SnapshotRank.Of(due[^1].Id) <= SnapshotRank.Of(inFlight.Id))
             {
                 _snapshots.ExpectNoMsg(TimeSpan.Zero);
                 leftOut++;
                 continue;
             }
 
-            ended += underWay is null ? 0 : 1;
-            underWay = due[^1];
-            Assert.Equal(underWay, _snapshots.ExpectMsg<SnapshotActor.Piece>().Block);
-            Assert.Equal(underWay, _snapshots.ExpectMsg<SnapshotActor.Piece>().Block);
+            ended += inFlight is null ? 0 : 1;
+            inFlight = due[^1];
+            Assert.Equal(inFlight, _snapshots.ExpectMsg<SnapshotActor.Piece>().Block);
+            Assert.Equal(inFlight, _snapshots.ExpectMsg<SnapshotActor.Piece>().Block);
             if (ended == 0 || leftOut == 0)
                 continue;
-            _snapshots.Reply(new SnapshotActor.PieceTaken(underWay.Id, IsOver: true));
-            underWay = null;
+            _snapshots.Reply(new SnapshotActor.PieceTaken(inFlight.Id, IsOver: true));
+            inFlight = null;
         }
 
         Assert.True(ended > 0 && leftOut > 0);

@@ -51,8 +51,8 @@ public sealed class ExecutorQueryTests : ActorTests
     {
         var actor = Start();
         actor.Tell(new ExecutorActor.Ask(this, 1, KeyValueCommand.Get("n"u8)) { AtLeast = new Height(1) }, TestActor);
-        _time.Advance(QueryScheduler.LongestWait);
-        Clock.Advance(QueryScheduler.LongestWait);
+        _time.Advance(QueryScheduler.MaxWait);
+        Clock.Advance(QueryScheduler.MaxWait);
         Assert.Equal(QueryOutcome.Behind, ExpectMsg<ExecutorActor.Answered>().Outcome);
     }
 

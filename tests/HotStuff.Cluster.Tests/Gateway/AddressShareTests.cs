@@ -27,7 +27,7 @@ public sealed class AddressShareTests
     [Fact]
     public void Many_sessions_of_one_address_leave_room_for_another_address()
     {
-        var room = new PendingRoom(maxCommands: 100, maxBytes: long.MaxValue / 4);
+        var room = new PendingLimit(maxCommands: 100, maxBytes: long.MaxValue / 4);
         while (room.TryTake(Hostile, NewSegment()))
             Assert.InRange(_sessions, 1ul, 200ul);
 
@@ -144,7 +144,7 @@ public sealed class AddressShareTests
     [Fact]
     public void Retries_that_consensus_delays_do_not_block_a_first_submission()
     {
-        var expensive = new ExecutionTurns.Client();
+        var expensive = new ExecutionScheduler.Client();
         expensive.Measure(1, TimeSpan.FromSeconds(1));
         Submit(Hostile, expensive, isRetry: true);
         Submit(Hostile, expensive, isRetry: true);
@@ -163,14 +163,14 @@ public sealed class AddressShareTests
 
     private CommandSegment NewSegment() => TestValidators.Segment(++_sessions, 1, new byte[1]);
 
-    private GatewayBatch Submit(IPAddress address, ExecutionTurns.Client? costs = null, bool isRetry = false) =>
+    private GatewayBatch Submit(IPAddress address, ExecutionScheduler.Client? costs = null, bool isRetry = false) =>
         Submit(address, NewSegment(), costs, isRetry);
 
-    private GatewayBatch Submit(IPAddress address, CommandSegment segment, ExecutionTurns.Client? costs = null, bool isRetry = false)
+    private GatewayBatch Submit(IPAddress address, CommandSegment segment, ExecutionScheduler.Client? costs = null, bool isRetry = false)
     {
         var batch = new GatewayBatch(segment, address, costs ?? new(), _time.GetTimestamp()) { IsRetry = isRetry };
         _scheduler.Order(batch);
-        _scheduler.GoOn();
+        _scheduler.SubmitWaiting();
         return batch;
     }
 }

@@ -104,11 +104,11 @@ public sealed class EpochListenerTests
         {
             var forged = proof[..^cut];
             forged[place % forged.Length] ^= change;
-            var follower = new EpochFollower(chain, links, TimeProvider.System);
+            var follower = new EpochTracker(chain, links, TimeProvider.System);
             Assert.False(follower.Take(Epoch.Genesis, Sent(forged)));
             Assert.Equal(Epoch.Genesis, links.Latest.Epoch);
         });
-        Assert.True(new EpochFollower(chain, links, TimeProvider.System).Take(Epoch.Genesis, Sent(proof)));
+        Assert.True(new EpochTracker(chain, links, TimeProvider.System).Take(Epoch.Genesis, Sent(proof)));
         Assert.Equal(new Epoch(1), links.Latest.Epoch);
 
         static Handovers Sent(byte[] encoded) => new() { Encoded = { ByteString.CopyFrom(encoded) } };

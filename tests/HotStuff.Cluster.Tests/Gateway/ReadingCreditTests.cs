@@ -6,7 +6,7 @@ namespace HotStuff.Cluster.Tests;
 /// <summary>Backpressure: how much is read from a connection before the client has received its responses.</summary>
 public sealed class ReadingCreditTests
 {
-    private const int QuestionBytes = 10;
+    private const int QueryBytes = 10;
     private const int MaxBytes = 100;
 
     private readonly SharedCredit _shared = new(2 * MaxBytes);
@@ -20,11 +20,11 @@ public sealed class ReadingCreditTests
         Assert.False(credit.MayRead);
         Assert.False(waiting.IsCompleted);
 
-        unread = MaxBytes - QuestionBytes;
+        unread = MaxBytes - QueryBytes;
         credit.Update();
         Assert.True(credit.MayRead);
         Assert.True(waiting.IsCompletedSuccessfully);
-        credit.TakeQuestion();
+        credit.TakeQuery();
         Assert.False(credit.MayRead);
     }
 
@@ -34,12 +34,12 @@ public sealed class ReadingCreditTests
         var (greedy, modest) = (Create(), Create());
         greedy.Take(commands: 1, bytes: 2 * MaxBytes);
         Assert.True(modest.MayRead);
-        modest.TakeQuestion();
+        modest.TakeQuery();
         Assert.False(modest.MayRead);
-        modest.ReleaseQuestion();
+        modest.ReleaseQuery();
         Assert.True(modest.MayRead);
 
-        modest.TakeQuestion();
+        modest.TakeQuery();
         greedy.Release(commands: 1, bytes: 2 * MaxBytes);
         Assert.True(modest.MayRead);
         Create(() => 2 * MaxBytes).Update();
@@ -51,17 +51,17 @@ public sealed class ReadingCreditTests
     {
         var (ended, other) = (Create(), Create());
         ended.Take(commands: 1, bytes: 2 * MaxBytes);
-        ended.TakeQuestion();
-        other.TakeQuestion();
+        ended.TakeQuery();
+        other.TakeQuery();
         Assert.False(other.MayRead);
 
         ended.End();
         Assert.True(other.MayRead);
         ended.Release(commands: 1, bytes: 2 * MaxBytes);
-        other.Take(commands: 1, bytes: MaxBytes - (2 * QuestionBytes));
+        other.Take(commands: 1, bytes: MaxBytes - (2 * QueryBytes));
         Create(() => MaxBytes).Update();
         Assert.True(other.MayRead);
-        Create(() => QuestionBytes).Update();
+        Create(() => QueryBytes).Update();
         Assert.False(other.MayRead);
     }
 
@@ -78,5 +78,5 @@ public sealed class ReadingCreditTests
     }
 
     private ReadingCredit Create(Func<long>? unread = null, string address = "10.0.0.1") =>
-        new(() => 1000, () => QuestionBytes, MaxBytes, unread ?? (() => 0), _shared, IPAddress.Parse(address));
+        new(() => 1000, () => QueryBytes, MaxBytes, unread ?? (() => 0), _shared, IPAddress.Parse(address));
 }

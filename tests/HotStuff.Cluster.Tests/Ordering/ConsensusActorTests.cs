@@ -294,13 +294,13 @@ public sealed class ConsensusActorTests : ActorTests
         actor.Tell(Changed(leader, other));
         actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Segment], PassedOn: false)));
         Frames();
-        actor.Tell(Changed(leader, other with { IsLost = true }));
+        actor.Tell(Changed(leader, other with { IsDisconnected = true }));
         var passed = Assert.Single(Frames());
 
         actor.Tell(Changed(leader, other));
         Frames();
         actor.Tell(new OperatorRequest.Pause());
-        actor.Tell(Changed(leader, other with { IsLost = true }));
+        actor.Tell(Changed(leader, other with { IsDisconnected = true }));
         Assert.Empty(Frames());
         actor.Tell(new OperatorRequest.Resume());
         Assert.Equal([passed], Frames());

@@ -105,9 +105,9 @@ public sealed class CryptoActorTests : ActorTests
     {
         var source = new RecordedSource();
         _actor.Tell(new InboundFrame(Manifests.Vote, new byte[] { 0xff }) { Source = source });
-        Assert.False(source.IsProven);
+        Assert.False(source.IsAuthenticated);
         _actor.Tell(new InboundFrame(Manifests.Vote, Encoded(Validators.Vote(1, _block)).Bytes) { Source = source });
-        Assert.True(source.IsProven);
+        Assert.True(source.IsAuthenticated);
         var forged = Validators.Vote(2, _block);
         forged = forged with { Share = forged.Share with { Signature = Samples.Bytes([.. new byte[64]]) } };
         _actor.Tell(new InboundFrame(Manifests.Vote, Encoded(forged).Bytes) { Source = source });
@@ -346,7 +346,7 @@ public sealed class CryptoActorTests : ActorTests
         Assert.Empty(_counters.Refusals);
 
         var next = NextEpoch.Draft(EpochConfiguration.Of(Validators.Genesis)).Configuration;
-        _actor.Tell(new PresentEpoch(next, new MessageVerifier(Validators.Genesis), Validators.Signers[0]));
+        _actor.Tell(new CurrentEpoch(next, new MessageVerifier(Validators.Genesis), Validators.Signers[0]));
 
         // Its signature is that of another block.
         Nothing();

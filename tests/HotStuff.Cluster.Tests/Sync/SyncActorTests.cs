@@ -255,7 +255,7 @@ public sealed class SyncActorTests : ActorTests
         Fetch(head: 10);
         Request(1, head: 10);
 
-        _actor.Tell(Changed(Proven(1, _peers[1]) with { IsLost = true }, Proven(2, _peers[2])));
+        _actor.Tell(Changed(Proven(1, _peers[1]) with { IsDisconnected = true }, Proven(2, _peers[2])));
 
         Request(2, head: 10);
     }

@@ -6,9 +6,9 @@ namespace HotStuff.Configuration.Tests;
 public sealed class EpochCeremonyTests : IDisposable
 {
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) First = KeyGenerator.Generate("test", 4, signatures: "bls");
-    private static readonly EpochConfiguration Present = EpochConfiguration.Of(First.Genesis);
+    private static readonly EpochConfiguration Current = EpochConfiguration.Of(First.Genesis);
     private static readonly EpochPlan Replacement = Replace(3);
-    private static readonly EpochPlan Refresh = EpochPlan.Of(NextEpoch.Draft(Present).Configuration, [], refresh: true);
+    private static readonly EpochPlan Refresh = EpochPlan.Of(NextEpoch.Draft(Current).Configuration, [], refresh: true);
     private static readonly byte[] Statement = [1, 2, 3];
 
     /// <summary>The operators' results of a ceremony that replaces a replica.</summary>
@@ -27,7 +27,7 @@ public sealed class EpochCeremonyTests : IDisposable
         var (next, scheme) = (finished[0].Next.Configuration, finished[0].Next.Configuration.CreateScheme());
         Assert.Equal([new(0), new(1), new(2), new(4)], next.Committee.Members);
         Assert.Equal(First.Genesis.Validators[2].IdentityKey, next.Find(new ReplicaId(2))!.IdentityKey);
-        Assert.True(finished[0].Next.MayFollow(Present));
+        Assert.True(finished[0].Next.MayFollow(Current));
         Assert.True(scheme.VerifyCombined(Statement, Combine(scheme, Shares([.. finished.Skip(1).Select(one => one.Keys)]))!.Value));
     }
 
@@ -45,15 +45,15 @@ public sealed class EpochCeremonyTests : IDisposable
         var finished = Finish(Refresh);
         var next = finished[0].Next.Configuration;
 
-        Assert.Equal(Present.Commitments[0], next.Commitments[0]);
+        Assert.Equal(Current.Commitments[0], next.Commitments[0]);
         Assert.Empty(
-            Present.Validators.Select(validator => validator.ShareKey).Intersect(next.Validators.Select(validator => validator.ShareKey)));
+            Current.Validators.Select(validator => validator.ShareKey).Intersect(next.Validators.Select(validator => validator.ShareKey)));
         var scheme = next.CreateScheme();
         var certificate = Combine(scheme, Shares([.. finished.Take(3).Select(one => one.Keys)]));
-        Assert.True(Present.CreateScheme().VerifyCombined(Statement, certificate!.Value));
+        Assert.True(Current.CreateScheme().VerifyCombined(Statement, certificate!.Value));
         SignatureShare[] mixed = Shares([First.Keys[0], First.Keys[1], finished[2].Keys]);
         Assert.Null(Combine(scheme, mixed));
-        Assert.Null(Combine(Present.CreateScheme(), mixed));
+        Assert.Null(Combine(Current.CreateScheme(), mixed));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class EpochCeremonyTests : IDisposable
         var finished = ceremony.Run().Select(step => Assert.IsType<CeremonyStep.FinishEpoch>(step)).ToArray();
 
         Assert.Equal(new ReplicaId(1), Assert.Single(finished[0].Disqualified).Dealer);
-        Assert.Equal(Present.Commitments[0], finished[0].Next.Configuration.Commitments[0]);
+        Assert.Equal(Current.Commitments[0], finished[0].Next.Configuration.Commitments[0]);
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public sealed class EpochCeremonyTests : IDisposable
             $"{file}: the share keys have not been generated yet; run hotstuff keygen --distributed --epoch next.json",
             Refused(() => NextEpoch.Load(file)));
         Assert.Equal(Refresh.Digest, EpochPlan.Load(file)!.Digest);
-        NextEpoch.Draft(Present, protocol: "basic").Save(file);
+        NextEpoch.Draft(Current, protocol: "basic").Save(file);
         Assert.Null(EpochPlan.Load(file));
     }
 
@@ -140,11 +140,11 @@ public sealed class EpochCeremonyTests : IDisposable
     {
         var joining = new ReplicaId(4);
         var members = MemberKeys.Make(
-            Present,
-            [.. Present.Validators.Where(validator => validator.Replica.Index != leaving)],
+            Current,
+            [.. Current.Validators.Where(validator => validator.Replica.Index != leaving)],
             [(joining, PortPlan.Default.Local(4))]);
         return EpochPlan.Of(
-            NextEpoch.Draft(Present, members.Validators, commitments: members.Commitments).Configuration, [joining], refresh: false);
+            NextEpoch.Draft(Current, members.Validators, commitments: members.Commitments).Configuration, [joining], refresh: false);
     }
 
     private static IEnumerable<CeremonyState> Begin(EpochPlan plan) =>

@@ -34,7 +34,7 @@ public sealed class ChaosScheduleTests
             {
                 BlackoutAction or PowerLossAction => (size, size),
                 SplitAction => (size / 2, size / 2),
-                WeatherAction => (0, 0),
+                DelayAndLossAction => (0, 0),
                 _ => (1, (size - 1) / 3),
             };
             Assert.InRange(action.Victims.Length, least, most);
@@ -52,7 +52,7 @@ public sealed class ChaosScheduleTests
             actions.OfType<DamageAction>().Select(action => action.Damage).Distinct().Order());
         Assert.Equal(
             Enum.GetValues<PersistencePoint>().Where(point => point < PersistencePoint.BeforeBatch),
-            actions.OfType<DieAction>().Select(action => action.Point.Point).Distinct().Order());
+            actions.OfType<CrashAction>().Select(action => action.Point.Point).Distinct().Order());
         Assert.Equal(7, actions.OfType<KillAction>().SelectMany(action => action.Victims).Distinct().Count());
     }
 

@@ -34,7 +34,7 @@ public sealed class ChaosTests : IDisposable
         var output = (await ChaosAsync("--seed", "12", "--faults", "die", "--rounds", "6")).Succeeded();
 
         Assert.All(
-            DeathPoint.Names.Take((int)PersistencePoint.BeforeBatch),
+            CrashPoint.Names.Take((int)PersistencePoint.BeforeBatch),
             name => Assert.Contains($"dies at {name}:", output, StringComparison.Ordinal));
         // The crash points for storing blocks are reached only if the replica has missed something.
         Assert.DoesNotMatch("never reached (before|after)-(persist|commit)", output);

@@ -19,10 +19,10 @@ internal static class LaneFaults
             Run((_, sent) => sent is not { Message: LaneBatch, FromNode: 0, ToNode: 2 }).Exists(sent => sent.Message is Parts),
             "LinksOnce",
             "the replica that is left out gets whole blocks"),
-        ["lost marks"] = () => Run((_, sent) => sent.Message is not (LaneMarks or Effect.PassOn)),
+        ["lost marks"] = () => Run((_, sent) => sent.Message is not (LaneWatermarks or Effect.PassOn)),
         ["two contents under one number"] = () => RequireShortViews(Run(SwapContents)),
         ["low marks"] = () => Require(
-            Run((cluster, sent) => Mark(cluster, sent, 1)).Exists(sent => sent is { Message: ShortProposal, FromNode: not 3 }),
+            Run((cluster, sent) => Mark(cluster, sent, 1)).Exists(sent => sent is { Message: CompactProposal, FromNode: not 3 }),
             "LinksOnce",
             "only the liar refers to batches"),
         ["high marks"] = () => Require(
@@ -42,9 +42,9 @@ internal static class LaneFaults
 
     private static bool Mark(SimulatedCluster cluster, Envelope sent, long mark)
     {
-        if (sent is not { Message: LaneMarks marks, FromNode: 3 } || marks.Numbers[0] == mark)
+        if (sent is not { Message: LaneWatermarks marks, FromNode: 3 } || marks.Numbers[0] == mark)
             return true;
-        cluster.Send(sent.From, sent.To, new LaneMarks([mark, mark, mark, mark]));
+        cluster.Send(sent.From, sent.To, new LaneWatermarks([mark, mark, mark, mark]));
         return false;
     }
 

@@ -10,7 +10,7 @@ namespace HotStuff.Mutations.Tests;
 internal static class RestoredCopy
 {
     // The leader of view 1; the votes of view 1 go to replica 2.
-    private const int Traitor = 1;
+    private const int ByzantineReplica = 1;
     private const int Victim = 3;
 
     public static void Run(string protocol)
@@ -34,14 +34,14 @@ internal static class RestoredCopy
         cluster.Run(Arena.Second);
         var victim = cluster.Replicas[Victim];
         var copy = empty ? new SimulatedDisk(chain) : victim.Disk.Copy();
-        Propose(cluster, Traitor, Victim, command: 1);
+        Propose(cluster, ByzantineReplica, Victim, command: 1);
         cluster.Run(Arena.Ms(4));
         victim.Crash();
         victim.Replace(copy);
         invariants.Forgets(victim);
         victim.Start();
         cluster.Run(Arena.Ms(late));
-        Propose(cluster, Traitor, Victim, command: 2);
+        Propose(cluster, ByzantineReplica, Victim, command: 2);
         cluster.Run(Arena.Ms(40));
     }
 

@@ -18,7 +18,7 @@ internal sealed class StaleLeader : IBehaviour
     private readonly Arena _arena;
     private readonly MessageVerifier _verifier;
     private readonly Dictionary<VoteStatement, Dictionary<ReplicaId, SignatureShare>> _votes = [];
-    private readonly int _traitor;
+    private readonly int _byzantine;
     private readonly bool _isOneRound;
     private int? _cut;
     private Block? _fork;
@@ -27,7 +27,7 @@ internal sealed class StaleLeader : IBehaviour
     {
         _isOneRound = ProtocolRules.Create(protocol)!.CommitsInOneRound;
         _arena = new Arena(protocol);
-        _traitor = traitor;
+        _byzantine = traitor;
         var cluster = _arena.Cluster;
         _verifier = cluster.Keys.CreateVerifier();
         cluster.Replicas[traitor].Behaviour = this;
@@ -63,7 +63,7 @@ internal sealed class StaleLeader : IBehaviour
         if (vote is null || vote.Statement.Block != _fork?.Id || Collect(vote) is not { } certificate)
             return;
         foreach (var replica in _arena.Cluster.Keys.Committee.Members)
-            _arena.Cluster.Send(new ReplicaId(_traitor), replica, new NextView(new ReplicaId(_traitor), certificate, null));
+            _arena.Cluster.Send(new ReplicaId(_byzantine), replica, new NextView(new ReplicaId(_byzantine), certificate, null));
     }
 
     private bool Delivers(Envelope envelope)
@@ -75,9 +75,9 @@ internal sealed class StaleLeader : IBehaviour
             return false;
         return _fork is not null || envelope.Message switch
         {
-            Proposal => envelope.FromNode == _traitor,
+            Proposal => envelope.FromNode == _byzantine,
             // Otherwise the honest core inside the traitor would learn of the commit from repeated votes.
-            Complaint or Vote => envelope.ToNode != _traitor,
+            Complaint or Vote => envelope.ToNode != _byzantine,
             _ => true,
         };
     }
@@ -103,8 +103,8 @@ internal sealed class StaleLeader : IBehaviour
         var statement = vote.Statement;
         if (!_votes.TryGetValue(statement, out var shares))
         {
-            var own = keys.Signers[_traitor].SignShare(SignedBytes.Vote(keys.Committee.Chain, statement));
-            _votes.Add(statement, shares = new() { [new ReplicaId(_traitor)] = new SignatureShare(new ReplicaId(_traitor), own) });
+            var own = keys.Signers[_byzantine].SignShare(SignedBytes.Vote(keys.Committee.Chain, statement));
+            _votes.Add(statement, shares = new() { [new ReplicaId(_byzantine)] = new SignatureShare(new ReplicaId(_byzantine), own) });
         }
 
         return shares.TryAdd(vote.From, vote.Share) && shares.Count == keys.Committee.Quorum

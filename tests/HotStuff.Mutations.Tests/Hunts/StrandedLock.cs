@@ -11,7 +11,7 @@ namespace HotStuff.Mutations.Tests;
 /// </summary>
 internal sealed class StrandedLock
 {
-    private static readonly ReplicaId Traitor = new(3);
+    private static readonly ReplicaId ByzantineReplica = new(3);
 
     private readonly SimulatedCluster _cluster;
     private readonly MessageVerifier _verifier;
@@ -27,13 +27,13 @@ internal sealed class StrandedLock
 
     private Phase LastPhase => _cluster.Rules.Phases[^1];
 
-    private IEnumerable<SimulatedReplica> Honest => _cluster.Replicas.Where(replica => replica.Id != Traitor);
+    private IEnumerable<SimulatedReplica> Honest => _cluster.Replicas.Where(replica => replica.Id != ByzantineReplica);
 
     public static void Run(string protocol) => new StrandedLock(protocol).Run();
 
     private void Run()
     {
-        _cluster.Deliver = envelope => envelope.FromNode == Traitor.Index;
+        _cluster.Deliver = envelope => envelope.FromNode == ByzantineReplica.Index;
         foreach (var replica in Honest)
             replica.Start();
         var genesis = Block.GenesisCertificate(Chain);
@@ -43,11 +43,11 @@ internal sealed class StrandedLock
         {
             var onLost = Child(2, 2, Certify(lost, LastPhase));
             Tell(0, Propose(onLost, null));
-            Tell(0, new NextView(Traitor, Certify(onLost, LastPhase), null));
+            Tell(0, new NextView(ByzantineReplica, Certify(onLost, LastPhase), null));
         }
         else
         {
-            Tell(0, new NextView(Traitor, Certify(lost, Phase.PreCommit), null));
+            Tell(0, new NextView(ByzantineReplica, Certify(lost, Phase.PreCommit), null));
         }
 
         if (_cluster.Replicas[0].Replica.Record.Lock.View != lost.View)
@@ -56,7 +56,7 @@ internal sealed class StrandedLock
         foreach (var replica in Honest)
         {
             Tell(replica.Node, Propose(won, GiveUp(2)));
-            Tell(replica.Node, new NextView(Traitor, Certify(won, _cluster.Rules.Phases[0]), GiveUp(3)));
+            Tell(replica.Node, new NextView(ByzantineReplica, Certify(won, _cluster.Rules.Phases[0]), GiveUp(3)));
         }
 
         _cluster.Deliver = _ => true;
@@ -90,7 +90,7 @@ internal sealed class StrandedLock
 
     private void Tell(int replica, ConsensusMessage message)
     {
-        _cluster.Send(Traitor, new ReplicaId(replica), message);
+        _cluster.Send(ByzantineReplica, new ReplicaId(replica), message);
         _cluster.Run(Arena.Ms(2));
     }
 }

@@ -9,13 +9,13 @@ namespace HotStuff.Mutations.Tests;
 /// </summary>
 internal static class Withholders
 {
-    private const int Traitor = 2;
-    private const int LeastCommands = 400;
+    private const int ByzantineReplica = 2;
+    private const int MinCommands = 400;
 
     public static void Run(string protocol, string behaviour)
     {
         var arena = new Arena(protocol, leaders: LeaderElections.Default);
-        arena.Cluster.Replicas[Traitor].Behaviour = Behaviours.Create(behaviour, seed: 1);
+        arena.Cluster.Replicas[ByzantineReplica].Behaviour = Behaviours.Create(behaviour, seed: 1);
         arena.Cluster.Start();
         var (sent, end) = (0, arena.Cluster.Now + (5 * Arena.Second));
         while (arena.Cluster.Now < end)
@@ -25,10 +25,10 @@ internal static class Withholders
             sent++;
         }
 
-        if (sent < LeastCommands)
+        if (sent < MinCommands)
             throw new InvariantBrokenException("Service", $"{sent} commands in 5 s");
         var blocks = arena.Cluster.Replicas[0].Committed;
-        var libels = blocks.Count(block => block.Suspensions.Any(suspension => suspension.Until >= block.View && suspension.Replica.Index != Traitor));
+        var libels = blocks.Count(block => block.Suspensions.Any(suspension => suspension.Until >= block.View && suspension.Replica.Index != ByzantineReplica));
         if (libels > blocks.Count / 10)
             throw new InvariantBrokenException("Service", $"{libels} of {blocks.Count} blocks suspend an honest replica");
     }

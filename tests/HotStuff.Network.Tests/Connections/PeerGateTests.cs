@@ -123,8 +123,8 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
     public async Task An_unauthenticated_connection_has_a_limit_on_messages_in_flight()
     {
         const int Surplus = 50;
-        using var unproven = await MeetAsync();
-        await unproven.SendAsync([.. Enumerable.Repeat(AkkaBytes.Message(Victim), InboundConnection.MaxUnproven + Surplus)]);
+        using var unauthenticated = await MeetAsync();
+        await unauthenticated.SendAsync([.. Enumerable.Repeat(AkkaBytes.Message(Victim), InboundConnection.MaxUnauthenticated + Surplus)]);
         // Two connections are not ordered relative to each other, so the second opens only now.
         await ReceiveAsync();
         using var next = await MeetAsync();
@@ -133,7 +133,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
         while ((await ReceiveAsync()).Bytes.Length != 1)
             received++;
 
-        Assert.InRange(received, 1, InboundConnection.MaxUnproven);
+        Assert.InRange(received, 1, InboundConnection.MaxUnauthenticated);
         Assert.InRange(Refused(TransportRefusal.Unproven), 0, Surplus);
     }
 
@@ -144,7 +144,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
         await proven.SendAsync(AkkaBytes.Message(Victim));
         (await ReceiveAsync()).Source!.Prove(new Consensus.ReplicaId(1));
         var others = new List<RawPeer>();
-        for (var i = 0; i < PeerGate.MaxUnproven + 3; i++)
+        for (var i = 0; i < PeerGate.MaxUnauthenticated + 3; i++)
             others.Add(await MeetAsync());
 
         foreach (var oldest in others[..3])

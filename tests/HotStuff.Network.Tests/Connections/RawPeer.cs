@@ -7,7 +7,7 @@ namespace HotStuff.Network.Tests;
 /// <summary>A raw socket that can send anything.</summary>
 internal sealed class RawPeer(Socket socket) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
 
     public static async Task<RawPeer> ConnectAsync(PeerAddress to)
     {
@@ -38,7 +38,7 @@ internal sealed class RawPeer(Socket socket) : IDisposable
 
     private async Task<byte[]?> ReceiveAsync(int count)
     {
-        using var timeout = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(MaxWait);
         var bytes = new byte[count];
         try
         {

@@ -100,7 +100,7 @@ public sealed class PeersActorTests : TestKit
         _actor.Tell(new PeersActor.ConnectionEnded(new ReplicaId(1)));
         var ended = _subscriber.ExpectMsg<PeersChanged>();
         Assert.Equal([new ReplicaId(1)], ended.Peers.Lost);
-        Assert.Empty((ended with { InTurn = new ReplicaId(1) }).ToCatchUp(before));
+        Assert.Empty((ended with { NextResend = new ReplicaId(1) }).ToCatchUp(before));
 
         // Other messages may have reopened the connection.
         Clock.Advance(PeersActor.HelloInterval);
@@ -282,7 +282,7 @@ public sealed class PeersActorTests : TestKit
 
         Assert.Equal(6u, Receive<LinkProof>(1).Nonce);
         Assert.Equal(Enumerable.Repeat(TransportRefusal.Forged, 100), source.Refusals);
-        Assert.False(source.IsProven);
+        Assert.False(source.IsAuthenticated);
     }
 
     [Fact]
@@ -290,7 +290,7 @@ public sealed class PeersActorTests : TestKit
     {
         var source = new RecordedSource();
         _actor.Tell(ProofOf(1, Challenge(1)) with { Source = source });
-        Assert.True(source.IsProven);
+        Assert.True(source.IsAuthenticated);
         Assert.Empty(source.Refusals);
     }
 

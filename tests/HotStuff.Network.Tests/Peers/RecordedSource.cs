@@ -10,7 +10,7 @@ internal sealed class RecordedSource : IFrameSource
 
     public ReplicaId? Peer { get; set; }
 
-    public bool IsProven => Peer is not null;
+    public bool IsAuthenticated => Peer is not null;
 
     public void Refuse(TransportRefusal reason) => Refusals.Add(reason);
 

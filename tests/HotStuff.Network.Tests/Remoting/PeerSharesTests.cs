@@ -93,7 +93,7 @@ public sealed class PeerSharesTests : TestKit
     {
         for (var i = 0; i < MaxMessages; i++)
             Send(new RecordedSource(), "flood");
-        Assert.Equal(PeerShares.MaxStrangers, _queue.Count);
+        Assert.Equal(PeerShares.MaxUnauthenticated, _queue.Count);
     }
 
     [Fact]

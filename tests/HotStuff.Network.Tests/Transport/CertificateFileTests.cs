@@ -35,8 +35,8 @@ public sealed class CertificateFileTests : IDisposable
 
         using var file = CertificateFile.Load(Certificate, Key);
 
-        Assert.Equal("CN=node", file.Present.TargetCertificate.Subject);
-        Assert.Contains(file.Present.IntermediateCertificates, sent => sent.Subject == issuer.Subject);
+        Assert.Equal("CN=node", file.Current.TargetCertificate.Subject);
+        Assert.Contains(file.Current.IntermediateCertificates, sent => sent.Subject == issuer.Subject);
         Assert.Equal(new DateTimeOffset(own.NotAfter), file.Expiry);
     }
 
@@ -54,14 +54,14 @@ public sealed class CertificateFileTests : IDisposable
         Assert.Equal("CN=old", Next());
 
         Write(renewed.ExportCertificatePem(), second);
-        Assert.Equal("CN=old", file.Present.TargetCertificate.Subject);
+        Assert.Equal("CN=old", file.Current.TargetCertificate.Subject);
         Assert.Equal("CN=renewed", Next());
         Assert.Equal(new DateTimeOffset(renewed.NotAfter), file.Expiry);
 
         string Next()
         {
             _time.Advance(TimeSpan.FromSeconds(6));
-            return file.Present.TargetCertificate.Subject;
+            return file.Current.TargetCertificate.Subject;
         }
     }
 
@@ -82,7 +82,7 @@ public sealed class CertificateFileTests : IDisposable
 
         Write(invalid.ExportCertificatePem(), key);
         time.Advance(TimeSpan.FromSeconds(30));
-        Assert.Equal("CN=old", file.Present.TargetCertificate.Subject);
+        Assert.Equal("CN=old", file.Current.TargetCertificate.Subject);
         Assert.Contains(problem, Assert.Single(log), StringComparison.Ordinal);
 
         Write(renewed.ExportCertificatePem(), key);
@@ -135,7 +135,7 @@ public sealed class CertificateFileTests : IDisposable
     {
         var now = new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-        Assert.Equal(problem, new CertificateDays(now.AddDays(from), now.AddDays(until)).ProblemAt(now));
+        Assert.Equal(problem, new CertificateValidity(now.AddDays(from), now.AddDays(until)).ProblemAt(now));
     }
 
     [Fact]
@@ -195,7 +195,7 @@ public sealed class CertificateFileTests : IDisposable
 
         _time.Advance(TimeSpan.FromHours(1));
 
-        Assert.Equal("CN=node", (await Task.Run(() => file.Present).WaitAsync(TimeSpan.FromSeconds(30))).TargetCertificate.Subject);
+        Assert.Equal("CN=node", (await Task.Run(() => file.Current).WaitAsync(TimeSpan.FromSeconds(30))).TargetCertificate.Subject);
     }
 
     private string ProblemOf(string certificate, string key)

@@ -131,18 +131,18 @@ public sealed class ReplicaTlsTests
         var time = new ManualTime(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
         IReplicaSigner signer = Chain.Signers[1];
         var own = new OwnCertificate(Chain.Id, () => signer, time);
-        var first = own.Present;
-        Assert.Same(first, own.Present);
+        var first = own.Current;
+        Assert.Same(first, own.Current);
         signer = Chain.Signers[2];
-        var second = own.Present;
+        var second = own.Current;
         Assert.NotSame(first, second);
         time.Advance(TimeSpan.FromHours(25));
-        Assert.Same(second, own.Present);
+        Assert.Same(second, own.Current);
         await own.Renewed.WaitAsync(TimeSpan.FromSeconds(30));
-        var third = own.Present;
+        var third = own.Current;
         Assert.NotSame(second, third);
         time.Advance(SelfMadeCertificate.Lifetime);
-        Assert.NotSame(third, own.Present);
+        Assert.NotSame(third, own.Current);
     }
 
     private static async Task<string?> RefusalOfAsync(SslStreamCertificateContext shown)

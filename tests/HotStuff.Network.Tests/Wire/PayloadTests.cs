@@ -82,7 +82,7 @@ public sealed class PayloadTests
     {
         var block = BlockOf(Batches);
         var slices = Block.TryDecode(Samples.Chain, Limits, block.Encoded)!.Segments;
-        var proposal = new ShortProposal(block.Head, [new LaneUse(0, 1, 0)], [BatchPlace.Whole, new BatchPlace(0, 0)], [slices[0]]);
+        var proposal = new CompactProposal(block.Head, [new LaneUse(0, 1, 0)], [BatchPlace.Whole, new BatchPlace(0, 0)], [slices[0]]);
         var unfinished = UnfinishedProposal.TryCreate(Samples.Committee, Limits, new ReplicaId(0), proposal, TimeSpan.Zero)!;
 
         unfinished.Take(new Parts(block.Id, [1], [slices[1]]));
@@ -109,7 +109,7 @@ public sealed class PayloadTests
         var bytes = WireEncoder.Encode(new ReplicaId(1), new LaneBatch(7, Batches[0]))(0x77).Bytes;
         byte[] buffer = [.. bytes, .. new byte[padding]];
 
-        var frame = Assert.IsType<SpreadFrame>(Decode(buffer.AsMemory(0, bytes.Length)));
+        var frame = Assert.IsType<DisseminationFrame>(Decode(buffer.AsMemory(0, bytes.Length)));
 
         var batch = Assert.IsType<LaneBatch>(frame.Message);
         Assert.Equal((new ReplicaId(1), 0x77, 7), (frame.From, (int)frame.LinkToken!, batch.Number));

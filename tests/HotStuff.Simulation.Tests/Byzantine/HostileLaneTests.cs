@@ -20,7 +20,7 @@ public class HostileLaneTests
         var usual = run.WorstHonestLatency();
 
         // The liar learns of each batch at once, and tells two replicas. Without the liar's watermarks, these are not a quorum.
-        run.Cluster.Deliver = sent => sent is not { FromNode: 3, Message: LaneMarks or Effect.PassOn };
+        run.Cluster.Deliver = sent => sent is not { FromNode: 3, Message: LaneWatermarks or Effect.PassOn };
         run.Submitted = batch =>
         {
             _number++;
@@ -55,7 +55,7 @@ public class HostileLaneTests
         run.Every(Ms(5), () =>
         {
             SendInLane(run, new LaneBatch(++_number, run.Batch(run.NewClient(), 1, bytes: 1_000)), to: [0, 1]);
-            SendInLane(run, new LaneMarks([0, 0, 0, _number]), to: [0, 1]);
+            SendInLane(run, new LaneWatermarks([0, 0, 0, _number]), to: [0, 1]);
         });
         run.Cluster.Run(Ms(3_000));
 
@@ -71,12 +71,12 @@ public class HostileLaneTests
         run.WorstHonestLatency();
         run.Cluster.Deliver = _ => true;
         var header = run.Cluster.Replicas[0].Committed[0].Head;
-        var fake = new ShortProposal(header, [new LaneUse(Liar.Index, _number, Tag: 0)], [new BatchPlace(0, 0)], []);
+        var fake = new CompactProposal(header, [new LaneUse(Liar.Index, _number, Tag: 0)], [new BatchPlace(0, 0)], []);
         run.Every(Ms(250), () => SendInLane(run, fake, to: [2]));
         run.Every(Ms(2), () => run.Cluster.Submit(new ReplicaId(0), run.Batch(run.NewClient(), 1)));
         run.Cluster.Run(Ms(1_000));
 
-        run.Cluster.Deliver = sent => sent.ToNode != 2 || sent.Message is ShortProposal;
+        run.Cluster.Deliver = sent => sent.ToNode != 2 || sent.Message is CompactProposal;
         run.Cluster.Run(Ms(20));
         run.Cluster.Deliver = _ => true;
         run.Cluster.Run(Ms(150));
@@ -110,7 +110,7 @@ public class HostileLaneTests
         Assert.Equal(run.Cluster.Options.Pacemaker.BaseTimeout, longest);
     }
 
-    private static void SendInLane(DefaultCluster run, SpreadMessage message, int[] to)
+    private static void SendInLane(DefaultCluster run, DisseminationMessage message, int[] to)
     {
         foreach (var replica in to)
             run.Cluster.Send(Liar, new ReplicaId(replica), message);

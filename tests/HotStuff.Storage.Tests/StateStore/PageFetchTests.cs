@@ -143,7 +143,7 @@ public sealed class PageFetchTests : IDisposable
     {
         var (random, reads) = (new Random(1), 0);
         _peer.Disk.Reads = _ => reads++;
-        byte[] greedy = PageRequest.Encode(Enumerable.Repeat(((byte[])[0], int.MaxValue), PageRequest.MostRuns), skipped: 0);
+        byte[] greedy = PageRequest.Encode(Enumerable.Repeat(((byte[])[0], int.MaxValue), PageRequest.MaxRuns), skipped: 0);
         byte[][] requests =
         [
             greedy, [.. greedy, .. greedy[4..]], PageRequest.Encode([([0], int.MaxValue)], int.MaxValue),

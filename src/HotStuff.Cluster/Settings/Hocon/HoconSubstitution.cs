@@ -6,7 +6,7 @@ namespace HotStuff.Cluster;
 /// <summary>Resolves HOCON substitutions from the text, then the defaults, then environment variables.</summary>
 internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<string, string?> variable)
 {
-    private readonly HashSet<HoconNode> _underWay = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<HoconNode> _resolving = new(ReferenceEqualityComparer.Instance);
     private IReadOnlyList<HoconNode> _earlier = [];
 
     /// <exception cref="HoconException">A substitution is unresolved, or a concatenation mixes types.</exception>
@@ -60,7 +60,7 @@ internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<
 
     private HoconValue? ValueOf(HoconNode node)
     {
-        _underWay.Add(node);
+        _resolving.Add(node);
         try
         {
             return node switch
@@ -77,7 +77,7 @@ internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<
         }
         finally
         {
-            _underWay.Remove(node);
+            _resolving.Remove(node);
         }
     }
 
@@ -104,7 +104,7 @@ internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<
         List<HoconNode> found = [text];
         foreach (var key in path.Split('.'))
             found = [.. found.OfType<HoconFields>().SelectMany(fields => fields.Fields.GetValueOrDefault(key) ?? [])];
-        return [.. found.TakeWhile(node => !_underWay.Contains(node))];
+        return [.. found.TakeWhile(node => !_resolving.Contains(node))];
     }
 
     private HoconValue? Joined(HoconParts parts)

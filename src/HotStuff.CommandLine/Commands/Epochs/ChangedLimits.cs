@@ -64,27 +64,27 @@ internal sealed class ChangedLimits
         arguments.GetValue(checkpoints) is { } kind ? kind == GenesisFile.Pages : null;
 
     /// <summary>Lists the limits that differ from the genesis file.</summary>
-    public static string Describe(ProtocolLimits present, ProtocolLimits first)
+    public static string Describe(ProtocolLimits current, ProtocolLimits first)
     {
         var before = GenesisFile.Encode(first);
-        return string.Join(", ", GenesisFile.Encode(present)
+        return string.Join(", ", GenesisFile.Encode(current)
             .Where(limit => !JsonNode.DeepEquals(limit.Value, before[limit.Key]))
             .Select(limit => $"{limit.Key} {limit.Value} ({before[limit.Key] ?? "none"} in the genesis file)"));
     }
 
-    public ProtocolLimits Read(ParseResult arguments, ProtocolLimits present) =>
-        WithGiven(arguments, arguments.GetValue(_wide) ? Wide(present) : present);
+    public ProtocolLimits Read(ParseResult arguments, ProtocolLimits current) =>
+        WithGiven(arguments, arguments.GetValue(_wide) ? Wide(current) : current);
 
-    private ProtocolLimits WithGiven(ParseResult arguments, ProtocolLimits present) => present with
+    private ProtocolLimits WithGiven(ParseResult arguments, ProtocolLimits current) => current with
     {
-        MaxBlockCommands = arguments.GetValue(_batch) ?? present.MaxBlockCommands,
-        MaxBlockBytes = arguments.GetValue(_blockBytes) ?? present.MaxBlockBytes,
-        MaxCommandBytes = arguments.GetValue(_commandBytes) ?? present.MaxCommandBytes,
-        ClientWindow = arguments.GetValue(_window) ?? present.ClientWindow,
-        MaxSessions = arguments.GetValue(_sessions) ?? present.MaxSessions,
-        SnapshotBlocks = arguments.GetValue(_snapshotBlocks) ?? present.SnapshotBlocks,
-        SnapshotBytes = arguments.GetValue(_snapshotBytes) ?? present.SnapshotBytes,
-        PagedCheckpoints = ArePaged(arguments, _checkpoints) ?? present.PagedCheckpoints,
-        Authorities = PublicKeys.ReadAuthorities(_authorities.Name, arguments.GetValue(_authorities)) ?? present.Authorities,
+        MaxBlockCommands = arguments.GetValue(_batch) ?? current.MaxBlockCommands,
+        MaxBlockBytes = arguments.GetValue(_blockBytes) ?? current.MaxBlockBytes,
+        MaxCommandBytes = arguments.GetValue(_commandBytes) ?? current.MaxCommandBytes,
+        ClientWindow = arguments.GetValue(_window) ?? current.ClientWindow,
+        MaxSessions = arguments.GetValue(_sessions) ?? current.MaxSessions,
+        SnapshotBlocks = arguments.GetValue(_snapshotBlocks) ?? current.SnapshotBlocks,
+        SnapshotBytes = arguments.GetValue(_snapshotBytes) ?? current.SnapshotBytes,
+        PagedCheckpoints = ArePaged(arguments, _checkpoints) ?? current.PagedCheckpoints,
+        Authorities = PublicKeys.ReadAuthorities(_authorities.Name, arguments.GetValue(_authorities)) ?? current.Authorities,
     };
 }

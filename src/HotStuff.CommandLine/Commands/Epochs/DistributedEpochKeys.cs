@@ -7,46 +7,46 @@ namespace HotStuff.CommandLine;
 internal sealed class DistributedEpochKeys
 {
     private readonly string _file;
-    private readonly string? _presentKeyFile;
+    private readonly string? _currentKeyFile;
     private readonly string _keyFile;
     private readonly EpochPlan? _plan;
     private readonly ReplicaId _replica;
-    private readonly ReplicaKeys? _present;
+    private readonly ReplicaKeys? _current;
     private readonly CeremonyRounds _rounds;
 
     /// <summary>
     /// An existing replica passes its key file, and a new replica its id. The private <paramref name="directory"/> receives the ceremony
     /// state and a new replica's key.
     /// </summary>
-    public DistributedEpochKeys(string file, string? presentKeyFile, ReplicaId? replica, string exchange, string directory)
+    public DistributedEpochKeys(string file, string? currentKeyFile, ReplicaId? replica, string exchange, string directory)
     {
         _file = file;
-        _presentKeyFile = presentKeyFile;
+        _currentKeyFile = currentKeyFile;
         _plan = EpochPlan.Load(file);
-        if (presentKeyFile is not null)
+        if (currentKeyFile is not null)
         {
-            RenewedKeyFile.RequireFile(presentKeyFile);
-            _present = ReplicaKeyFile.Read(
-                presentKeyFile, _plan?.Terms.ChainId ?? NextEpoch.Load(file).Configuration.ChainId, CeremonyTerms.Signatures);
+            RenewedKeyFile.RequireFile(currentKeyFile);
+            _current = ReplicaKeyFile.Read(
+                currentKeyFile, _plan?.Terms.ChainId ?? NextEpoch.Load(file).Configuration.ChainId, CeremonyTerms.Signatures);
         }
 
-        _replica = replica ?? _present?.Replica
+        _replica = replica ?? _current?.Replica
             ?? throw ProblemException.Usage(
                 "--key is missing; --epoch needs the key file of a replica that stays, or --replica with the number of a new one");
-        if (_present is not null && _present.Replica != _replica)
+        if (_current is not null && _current.Replica != _replica)
             throw ProblemException.Usage(
-                $"--replica is '{_replica.Index}'; allowed with {presentKeyFile} is {_present.Replica.Index}, or no --replica");
-        _keyFile = presentKeyFile is null
+                $"--replica is '{_replica.Index}'; allowed with {currentKeyFile} is {_current.Replica.Index}, or no --replica");
+        _keyFile = currentKeyFile is null
             ? Path.Combine(directory, $"replica-{_replica.Index}.key")
-            : RenewedKeyFile.NameOf(presentKeyFile);
+            : RenewedKeyFile.NameOf(currentKeyFile);
         _rounds = new CeremonyRounds(_replica, exchange, directory);
     }
 
     /// <summary>Advances the ceremony; true once the keys are written.</summary>
-    public async Task<bool> RunAsync(IReadOnlyCollection<ReplicaId> leftOut, TimeSpan patience, CancellationToken cancellationToken)
+    public async Task<bool> RunAsync(IReadOnlyCollection<ReplicaId> leftOut, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var found = _rounds.Find();
-        if (_presentKeyFile is null && (found?.Terms.Next ?? _plan)?.Find(_replica).IdentityKey.Length > 0)
+        if (_currentKeyFile is null && (found?.Terms.Next ?? _plan)?.Find(_replica).IdentityKey.Length > 0)
             throw ProblemException.Usage(
                 $"--key is missing; {_replica} stays in the next epoch, and its new key file is written next to the current one");
         if (found is not { } state)
@@ -64,7 +64,7 @@ internal sealed class DistributedEpochKeys
             CeremonyTerms.Of(_plan).CheckAgainst(_file, state.Terms);
         }
 
-        if (await _rounds.RunAsync(state, leftOut, patience, cancellationToken) is not CeremonyStep.FinishEpoch finish)
+        if (await _rounds.RunAsync(state, leftOut, timeout, cancellationToken) is not CeremonyStep.FinishEpoch finish)
             return false;
         Save(finish);
         return true;
@@ -74,12 +74,12 @@ internal sealed class DistributedEpochKeys
     {
         if (File.Exists(_keyFile))
         {
-            throw ProblemException.Usage(_presentKeyFile is null
+            throw ProblemException.Usage(_currentKeyFile is null
                 ? $"{_keyFile} exists; --out DIR writes elsewhere"
                 : $"{_keyFile} exists; {RenewedKeyFile.WhatToDo}");
         }
 
-        return _rounds.Begin(() => CeremonyState.New(plan, _replica, _present));
+        return _rounds.Begin(() => CeremonyState.New(plan, _replica, _current));
     }
 
     private void Save(CeremonyStep.FinishEpoch finish)

@@ -7,7 +7,7 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff epoch draft</c>: writes the next epoch's file and new keys.</summary>
 internal sealed class EpochDraftCommand : HostCommand
 {
-    private readonly PresentReplicas _present = new();
+    private readonly CurrentReplicas _current = new();
     private readonly Option<string?> _replace = NewOption.OptionalText(
         "--replace", "The replicas to replace, by number; each replacement gets a new number and new keys", "I,J");
 
@@ -50,7 +50,7 @@ internal sealed class EpochDraftCommand : HostCommand
     public EpochDraftCommand()
         : base("draft", "Writes the next epoch to a file and generates any new keys. Does not change the chain.")
     {
-        _present.AddTo(this);
+        _current.AddTo(this);
         Option[] changes = [_replace, _add, _remove, _rotate, _hosts, _basePort, _protocol, _leaders, _version, _distributed, _refresh];
         foreach (var option in (Option[])[.. changes, .. _limits.All, _out])
             Add(option);
@@ -80,30 +80,30 @@ internal sealed class EpochDraftCommand : HostCommand
         };
         CheckChanges(arguments);
         changes.RequireNamedOnce();
-        var status = await _present.AskAsync(arguments, cancellationToken);
+        var status = await _current.AskAsync(arguments, cancellationToken);
         if (status.WhyUnconfirmed is { } doubt)
             throw new ProblemException($"{doubt}; start the others or check the connection to them, and try again");
-        var present = status.Configuration;
-        var file = DraftFile.NameOf(arguments, _out, present.Epoch.Next);
+        var current = status.Configuration;
+        var file = DraftFile.NameOf(arguments, _out, current.Epoch.Next);
 
         var distributed = arguments.GetValue(_distributed) || arguments.GetValue(_refresh);
-        if (distributed && !SignatureSuites.Get(present.Signatures).HasCommitments)
+        if (distributed && !SignatureSuites.Get(current.Signatures).HasCommitments)
         {
             throw ProblemException.Usage(
                 $"--distributed and --refresh require {CeremonyTerms.Signatures} signatures; "
-                + $"this chain uses {present.Signatures}, so use --rotate to give a replica new keys");
+                + $"this chain uses {current.Signatures}, so use --rotate to give a replica new keys");
         }
 
-        if (arguments.GetValue(_refresh) && present.Committee.Size == 1)
+        if (arguments.GetValue(_refresh) && current.Committee.Size == 1)
             throw ProblemException.Usage("--refresh needs at least two replicas: a single replica's share is the group key itself");
-        var drafted = changes.Make(present, renewsShares: arguments.GetValue(_distributed) && !arguments.GetValue(_refresh));
+        var drafted = changes.Make(current, renewsShares: arguments.GetValue(_distributed) && !arguments.GetValue(_refresh));
         var members = drafted.Keys;
         var next = NextEpoch.Draft(
-            present,
+            current,
             members?.Validators,
             arguments.GetValue(_protocol),
             arguments.GetValue(_leaders),
-            _limits.Read(arguments, present.Limits),
+            _limits.Read(arguments, current.Limits),
             arguments.GetValue(_version),
             members?.Commitments);
 

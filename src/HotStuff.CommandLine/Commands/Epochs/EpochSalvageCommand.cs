@@ -10,7 +10,7 @@ namespace HotStuff.CommandLine;
 /// </summary>
 internal sealed class EpochSalvageCommand : HostCommand
 {
-    private readonly PresentReplicas _present = new();
+    private readonly CurrentReplicas _current = new();
     private readonly Option<string?> _out = DraftFile.Option();
 
     public EpochSalvageCommand()
@@ -19,7 +19,7 @@ internal sealed class EpochSalvageCommand : HostCommand
             "Drafts an epoch that restarts the chain from the highest surviving certified block, "
             + "when too many replicas have lost their last writes to recover on their own.")
     {
-        _present.AddTo(this);
+        _current.AddTo(this);
         Add(_out);
     }
 
@@ -27,15 +27,15 @@ internal sealed class EpochSalvageCommand : HostCommand
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
-        var status = await _present.AskAsync(arguments, cancellationToken);
-        var present = status.Configuration;
-        var file = DraftFile.NameOf(arguments, _out, present.Epoch.Next);
-        var replicas = status.Replicas.OfType<NodeStatus>().Where(replica => replica.Epoch == present.Epoch).ToList();
-        var quorum = present.Committee.Quorum;
+        var status = await _current.AskAsync(arguments, cancellationToken);
+        var current = status.Configuration;
+        var file = DraftFile.NameOf(arguments, _out, current.Epoch.Next);
+        var replicas = status.Replicas.OfType<NodeStatus>().Where(replica => replica.Epoch == current.Epoch).ToList();
+        var quorum = current.Committee.Quorum;
         if (replicas.Count < quorum)
         {
             throw new ProblemException(
-                $"{replicas.Count} of {present.Committee.Size} replicas respond, "
+                $"{replicas.Count} of {current.Committee.Size} replicas respond, "
                 + $"but {quorum} are needed to find the highest surviving block: start the others");
         }
 
@@ -45,12 +45,12 @@ internal sealed class EpochSalvageCommand : HostCommand
             Console.Out.WriteLine("No replica reports lost votes. As long as commands are being committed, there is nothing to salvage.");
         }
 
-        var verifier = MessageVerifier.Create(present, status.Epochs?.End);
+        var verifier = MessageVerifier.Create(current, status.Epochs?.End);
         var from = replicas.Select(replica => replica.HighestCertified).OfType<QuorumCertificate>()
             .OrderByDescending(certificate => certificate.Step)
             .FirstOrDefault(certificate => verifier.Verify(new Unverified<QuorumCertificate>(certificate)).Value is not null)
             ?? throw new ProblemException("no replica has a certified block of this epoch");
-        var next = NextEpoch.Draft(present, salvage: new Salvage(Salvage.ViewAt(TimeProvider.System.GetUtcNow()), from));
+        var next = NextEpoch.Draft(current, salvage: new Salvage(Salvage.ViewAt(TimeProvider.System.GetUtcNow()), from));
         next.Save(file);
 
         foreach (var replica in replicas)

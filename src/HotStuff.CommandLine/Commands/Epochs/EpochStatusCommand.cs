@@ -10,7 +10,7 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff epoch status</c>: shows the current epoch and its current and former replicas.</summary>
 internal sealed class EpochStatusCommand : HostCommand
 {
-    private readonly PresentReplicas _present = new();
+    private readonly CurrentReplicas _current = new();
     private readonly Option<string?> _json = CommonOptions.Json();
     private readonly Option<string?> _out = NewOption.OptionalText(
         "--out", "Writes the current epoch to a file, which clients and operators pass as --epoch to find its replicas", "FILE");
@@ -18,7 +18,7 @@ internal sealed class EpochStatusCommand : HostCommand
     public EpochStatusCommand()
         : base("status", "Shows the current epoch, its replicas, and whether removed replicas may be switched off.")
     {
-        _present.AddTo(this);
+        _current.AddTo(this);
         Add(_json);
         Add(_out);
     }
@@ -28,8 +28,8 @@ internal sealed class EpochStatusCommand : HostCommand
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         CommonOptions.RequireWritable(arguments, _json);
-        var status = await _present.AskAsync(arguments, cancellationToken);
-        var first = _present.Read(arguments).Genesis.Limits;
+        var status = await _current.AskAsync(arguments, cancellationToken);
+        var first = _current.Read(arguments).Genesis.Limits;
         var report = ReportOf(status);
         if (arguments.GetValue(_out) is { } epochFile)
             status.Configuration.Save(epochFile);
@@ -74,7 +74,7 @@ internal sealed class EpochStatusCommand : HostCommand
                 : (FormattableString)$"{left} must stay for now: the others may need blocks that only they have.");
         }
 
-        if (_present.Read(arguments).EpochFile is { } named && !ConfigurationFile.IsPipe(named) && NextEpoch.Load(named) is var draft
+        if (_current.Read(arguments).EpochFile is { } named && !ConfigurationFile.IsPipe(named) && NextEpoch.Load(named) is var draft
             && status.Epochs?.Find(draft.Configuration.Epoch) is { } begun && !draft.Describes(begun))
         {
             Console.Error.WriteLine($"hotstuff: epoch {begun.Epoch.Number} has begun with a different change than the one in {named}");

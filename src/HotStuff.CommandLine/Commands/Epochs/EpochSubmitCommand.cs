@@ -8,7 +8,7 @@ namespace HotStuff.CommandLine;
 internal sealed class EpochSubmitCommand : HostCommand
 {
     private readonly Argument<string> _file = new("FILE") { Description = "The next epoch's file" };
-    private readonly PresentReplicas _present = new();
+    private readonly CurrentReplicas _current = new();
     private readonly Option<double> _wait = NewOption.Seconds("--wait", "How long to wait for the epoch to start", 60, 1, 3600);
 
     // Without this option, a lying replica could prevent every change of its keys.
@@ -21,7 +21,7 @@ internal sealed class EpochSubmitCommand : HostCommand
             "Starts the next epoch if enough replicas have approved it. With fewer approvals, lets the new replicas follow the chain.")
     {
         Add(_file);
-        _present.AddTo(this);
+        _current.AddTo(this);
         Add(_wait);
         Add(_force);
     }
@@ -32,44 +32,44 @@ internal sealed class EpochSubmitCommand : HostCommand
     {
         var file = arguments.GetRequiredValue(_file);
         var next = NextEpoch.Load(file);
-        var present = await _present.AskAsync(arguments, cancellationToken, file);
-        var (options, bound) = (_present.Read(arguments), TimeSpan.FromSeconds(arguments.GetValue(_wait)));
-        if (HasBegun(next, present))
+        var current = await _current.AskAsync(arguments, cancellationToken, file);
+        var (options, bound) = (_current.Read(arguments), TimeSpan.FromSeconds(arguments.GetValue(_wait)));
+        if (HasBegun(next, current))
         {
-            if (present.Configuration.Epoch <= next.Configuration.Epoch)
+            if (current.Configuration.Epoch <= next.Configuration.Epoch)
                 await FollowAsync(options with { EpochFile = options.EpochFile ?? file }, next, bound, cancellationToken);
             Console.Out.WriteLine($"epoch {next.Configuration.Epoch.Number} has begun already");
             return ExitCode.Ok;
         }
 
-        if (present.WhyNoEpoch is { } tooOld)
+        if (current.WhyNoEpoch is { } tooOld)
             throw new ProblemException(tooOld);
-        if (present.Behind is { } behind)
+        if (current.Behind is { } behind)
         {
             // The new replica may have started without an invitation, in which case the validators reject it.
-            var invitation = next.ToInvitation(present.Configuration);
-            await HotStuffClient.ProposeEpochAsync(options, invitation, PresentReplicas.AnswerBound, cancellationToken);
+            var invitation = next.ToInvitation(current.Configuration);
+            await HotStuffClient.ProposeEpochAsync(options, invitation, CurrentReplicas.AnswerBound, cancellationToken);
             throw new ProblemException(
-                $"{behind.Replica.Replica} has executed height {behind.Status!.Executed.Number} of {present.Height.Number}: "
+                $"{behind.Replica.Replica} has executed height {behind.Status!.Executed.Number} of {current.Height.Number}: "
                 + "submit again when it has caught up");
         }
 
-        if (!arguments.GetValue(_force) && next.Problem(present.Configuration) is null)
+        if (!arguments.GetValue(_force) && next.Problem(current.Configuration) is null)
         {
-            var why = present.WhyItWouldStop(next.Configuration)
-                ?? await NewKeysCheck.AskAsync(options, present.Configuration, next, PresentReplicas.AnswerBound, cancellationToken);
+            var why = current.WhyItWouldStop(next.Configuration)
+                ?? await NewKeysCheck.AskAsync(options, current.Configuration, next, CurrentReplicas.AnswerBound, cancellationToken);
             if (why is not null)
                 throw new ProblemException(why);
         }
 
-        var answers = await HotStuffClient.ProposeEpochAsync(options, next, PresentReplicas.AnswerBound, cancellationToken);
+        var answers = await HotStuffClient.ProposeEpochAsync(options, next, CurrentReplicas.AnswerBound, cancellationToken);
         foreach (var answer in answers.Where(answer => !answer.IsReached))
             Console.Out.WriteLine($"{answer.Replica} cannot be reached");
-        var invited = next.Configuration.Committee.Members.Except(present.Configuration.Committee.Members).ToList();
+        var invited = next.Configuration.Committee.Members.Except(current.Configuration.Committee.Members).ToList();
         if (answers.All(answer => !answer.IsReached || answer.Problem is not null))
         {
             var problem = answers.FirstOrDefault(answer => answer.IsReached)?.Problem ?? "no replica answers";
-            if (invited.Count > 0 && next.MayFollow(present.Configuration) && next.ApprovedBy(present.Configuration).Count > 0)
+            if (invited.Count > 0 && next.MayFollow(current.Configuration) && next.ApprovedBy(current.Configuration).Count > 0)
                 Console.Out.WriteLine(
                     $"{string.Join(", ", invited)} may follow the chain now: start {(invited.Count == 1 ? "it" : "them")} with this file");
             throw new ProblemException(problem);
@@ -102,7 +102,7 @@ internal sealed class EpochSubmitCommand : HostCommand
         {
             // The epoch change is in progress, so one poll without responses is not a failure.
             var status = await HotStuffClient.AskStatusAsync(
-                options, includeDigest: false, PresentReplicas.AnswerBound, cancellation: cancellationToken);
+                options, includeDigest: false, CurrentReplicas.AnswerBound, cancellation: cancellationToken);
             // The handover may arrive during a poll, while the responses still come from the old validators.
             if (HasBegun(next, status) && status.Configuration.Epoch >= next.Configuration.Epoch)
             {

@@ -65,10 +65,10 @@ internal sealed class GrantCommand : HostCommand
         return Task.FromResult(ExitCode.Ok);
     }
 
-    private static string Text(Option option, string text, int least, int most) =>
-        Encoding.UTF8.GetByteCount(text) is var bytes && bytes >= least && bytes <= most
+    private static string Text(Option option, string text, int min, int max) =>
+        Encoding.UTF8.GetByteCount(text) is var bytes && bytes >= min && bytes <= max
             ? text
-            : throw ProblemException.Usage($"{option.Name} has {bytes} bytes; allowed are {least} to {most}");
+            : throw ProblemException.Usage($"{option.Name} has {bytes} bytes; allowed are {min} to {max}");
 
     private static DateTimeOffset Expiry(string text)
     {

@@ -9,7 +9,7 @@ internal sealed class RevokeCommand : HostCommand
 {
     private readonly Argument<string> _client = new("KEY") { Description = "The client's public key, or its grant file" };
     private readonly CredentialOptions _credentials = new();
-    private readonly PresentReplicas _replicas = new();
+    private readonly CurrentReplicas _replicas = new();
 
     public RevokeCommand()
         : base("revoke", "Permanently revokes all rights of a client's key. Requires the administer right.")

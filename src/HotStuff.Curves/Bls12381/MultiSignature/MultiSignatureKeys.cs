@@ -68,12 +68,12 @@ public sealed class MultiSignatureKeys : ParticipantKeys
     private BlsPublicKey? SumOfKeys(ReadOnlySpan<int> participants)
     {
         var sum = _sumOfAll;
-        var present = 0;
+        var current = 0;
         for (var participant = 1; participant <= Participants; participant++)
         {
-            if (present < participants.Length && participants[present] == participant)
+            if (current < participants.Length && participants[current] == participant)
             {
-                present++;
+                current++;
                 continue;
             }
 

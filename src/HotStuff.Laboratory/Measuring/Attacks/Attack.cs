@@ -23,7 +23,7 @@ internal sealed class Attack(HostileConnection gateway, Genesis genesis, ClientS
     private const long LongLife = 1_000_000;
 
     // Gateways reject batches that are valid for no more blocks than this.
-    private const long ShortestLife = 10_000;
+    private const long MinLife = 10_000;
 
     // The maximum number of commands that an honest client puts into a batch.
     private const int MaxFloodCommands = 1024;
@@ -53,7 +53,7 @@ internal sealed class Attack(HostileConnection gateway, Genesis genesis, ClientS
             yield return make();
     }
 
-    private static long ShortLife() => (Random.Shared.Next(2) * ShortestLife) + Random.Shared.Next(8);
+    private static long ShortLife() => (Random.Shared.Next(2) * MinLife) + Random.Shared.Next(8);
 
     private IEnumerable<CommandSegment> SignedAgain()
     {
@@ -88,7 +88,7 @@ internal sealed class Attack(HostileConnection gateway, Genesis genesis, ClientS
         Random.Shared.NextBytes(payload);
         var count = Math.Min(Random.Shared.Next(1, MaxCommands + 1), genesis.Limits.MaxBlockCommands);
         var commands = Enumerable.Repeat<ReadOnlyMemory<byte>>(KeyValueCommand.Noop(payload), count);
-        return Sign(first, Random.Shared.NextInt64(2 * ShortestLife, LongLife), [.. commands]);
+        return Sign(first, Random.Shared.NextInt64(2 * MinLife, LongLife), [.. commands]);
     }
 
     private IEnumerable<CommandSegment> Flooding()

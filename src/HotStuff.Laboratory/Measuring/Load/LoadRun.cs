@@ -34,7 +34,7 @@ internal sealed class LoadRun(Sessions sessions, LoadSpec load, CommandHistory? 
         var options = new ClientOptions { Genesis = genesis, OverallTimeout = OverallTimeout, ConnectTimeout = ConnectTimeout };
         var sessions = await Sessions.ConnectAsync(
             load.Indexes.Count(),
-            i => options with { MaxOutstanding = load.MostOf(load.First + i), Credentials = load.Credentials?.Load() },
+            i => options with { MaxOutstanding = load.MaxInFlightOf(load.First + i), Credentials = load.Credentials?.Load() },
             cancellationToken);
         return new LoadRun(sessions, load, history);
     }
@@ -60,12 +60,12 @@ internal sealed class LoadRun(Sessions sessions, LoadSpec load, CommandHistory? 
         if (load.Typed)
         {
             var typed = new TypedClient(client);
-            return Task.WhenAll(Enumerable.Range(0, load.MostOf(index))
+            return Task.WhenAll(Enumerable.Range(0, load.MaxInFlightOf(index))
                 .Select(worker => AddAsync(typed, $"counter-{index}-{worker}", tally, cancellationToken)));
         }
 
         if (load.Rate is null)
-            return new ClosedLoopClient(client, load.MostOf(index), load.Command, tally).RunAsync(cancellationToken);
+            return new ClosedLoopClient(client, load.MaxInFlightOf(index), load.Command, tally).RunAsync(cancellationToken);
         var loop = new OpenLoopClient(
             (commands, sink) => client.SubmitManyAsync(commands, sink, cancellation: CancellationToken.None),
             ArrivalSchedule.Of(load, index, tally.Window.Start, Stopwatch.Frequency),
@@ -141,7 +141,7 @@ internal sealed class ClosedLoopClient(HotStuffClient client, int outstanding, R
 {
     private readonly ReadOnlyMemory<ReadOnlyMemory<byte>> _commands = Enumerable.Repeat(command, outstanding).ToArray();
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private long _underWay;
+    private long _inFlight;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -156,14 +156,14 @@ internal sealed class ClosedLoopClient(HotStuffClient client, int outstanding, R
         tally.Take(outcomes, now);
         if (now < tally.Window.To)
             Submit(outcomes.Length);
-        if (Interlocked.Add(ref _underWay, -outcomes.Length) == 0)
+        if (Interlocked.Add(ref _inFlight, -outcomes.Length) == 0)
             _drained.TrySetResult();
     }
 
     private void Submit(int count)
     {
         tally.Submit(count);
-        Interlocked.Add(ref _underWay, count);
+        Interlocked.Add(ref _inFlight, count);
         _ = _drained.FailWithAsync(client.SubmitManyAsync(_commands[..count], this, Stopwatch.GetTimestamp()));
     }
 }

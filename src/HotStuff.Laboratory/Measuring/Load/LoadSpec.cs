@@ -60,7 +60,7 @@ internal sealed record LoadSpec
         bytes == 0 ? default(ReadOnlyMemory<byte>) : KeyValueCommand.Noop(new byte[bytes - 1]);
 
     /// <summary>A client's maximum of commands in flight. Client 0 has the highest.</summary>
-    public int MostOf(int client) => Outstanding is { } all ? (all / Clients) + (client < all % Clients ? 1 : 0) : MaxOutstanding;
+    public int MaxInFlightOf(int client) => Outstanding is { } all ? (all / Clients) + (client < all % Clients ? 1 : 0) : MaxOutstanding;
 
     public LoadSpec PartOf(int process, int processes)
     {

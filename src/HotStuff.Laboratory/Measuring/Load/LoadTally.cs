@@ -11,8 +11,8 @@ internal sealed class LoadTally(LoadWindow window)
 {
     // 0.1 s slots resolve a view change. Long runs use longer slots to bound memory.
     private const double ShortSlot = 0.1;
-    private const int MostShortSlots = 1200;
-    private const int MostSlots = 3600;
+    private const int MaxShortSlots = 1200;
+    private const int MaxSlots = 3600;
 
     private readonly Lock _gate = new();
     private readonly double _slotSeconds = SlotSecondsOf(window);
@@ -128,7 +128,7 @@ internal sealed class LoadTally(LoadWindow window)
         Math.Min(_slots.Length - 1, (int)(Stopwatch.GetElapsedTime(window.From, timestamp).TotalSeconds / _slotSeconds));
 
     private static double SlotSecondsOf(LoadWindow window) =>
-        window.Duration.TotalSeconds <= ShortSlot * MostShortSlots ? ShortSlot : Math.Ceiling(window.Duration.TotalSeconds / MostSlots);
+        window.Duration.TotalSeconds <= ShortSlot * MaxShortSlots ? ShortSlot : Math.Ceiling(window.Duration.TotalSeconds / MaxSlots);
 
     private static int CountOf(LoadWindow window) =>
         Math.Max(1, (int)Math.Ceiling((window.Duration.TotalSeconds / SlotSecondsOf(window)) - 1e-6));

@@ -14,14 +14,14 @@ internal sealed class OpenLoopClient(
     SubmitMany submit, ArrivalSchedule schedule, ReadOnlyMemory<byte> command, int maxOutstanding, LoadTally tally, TimeProvider time)
 {
     // The timer resolution.
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(1);
 
     private readonly ReadOnlyMemory<ReadOnlyMemory<byte>> _commands = Enumerable.Repeat(command, maxOutstanding).ToArray();
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<long> _due = [];
 
     // Starts at 1 for the running schedule, so that draining cannot finish early.
-    private long _underWay = 1;
+    private long _inFlight = 1;
 
     /// <summary>Runs the schedule, then waits until every command has completed or failed.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -29,7 +29,7 @@ internal sealed class OpenLoopClient(
         while (!_drained.Task.IsCompleted && SubmitDue())
         {
             var pause = time.GetElapsedTime(time.GetTimestamp(), schedule.Next);
-            await Task.Delay(pause > ShortestPause ? pause : ShortestPause, time, cancellationToken);
+            await Task.Delay(pause > MinPause ? pause : MinPause, time, cancellationToken);
         }
 
         Finish(1);
@@ -41,7 +41,7 @@ internal sealed class OpenLoopClient(
     {
         var now = time.GetTimestamp();
         var dueBy = Math.Min(now, tally.Window.To - 1);
-        var room = maxOutstanding + 1 - Interlocked.Read(ref _underWay);
+        var room = maxOutstanding + 1 - Interlocked.Read(ref _inFlight);
         _due.Clear();
         while (schedule.Next <= dueBy && _due.Count < room)
             _due.Add(schedule.Take());
@@ -58,13 +58,13 @@ internal sealed class OpenLoopClient(
     {
         tally.Delay(due, now);
         tally.Submit(due.Length);
-        Interlocked.Add(ref _underWay, due.Length);
+        Interlocked.Add(ref _inFlight, due.Length);
         _ = _drained.FailWithAsync(submit(_commands[..due.Length], new Batch(this, due)));
     }
 
     private void Finish(int commands)
     {
-        if (Interlocked.Add(ref _underWay, -commands) == 0)
+        if (Interlocked.Add(ref _inFlight, -commands) == 0)
             _drained.TrySetResult();
     }
 

@@ -4,7 +4,7 @@ using HotStuff.Client;
 namespace HotStuff.CommandLine;
 
 /// <summary>Locates the current epoch's replicas from options, and queries them.</summary>
-internal sealed class PresentReplicas
+internal sealed class CurrentReplicas
 {
     /// <summary>The response timeout. A refused connection fails sooner.</summary>
     public static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);

@@ -4,7 +4,7 @@ using HotStuff.Web;
 namespace HotStuff.Hosting;
 
 /// <summary>Refreshes the meter periodically: the host's collectors read at any time and cannot wait for the replica.</summary>
-internal sealed class ReplicaFigures : IAsyncDisposable
+internal sealed class ReplicaMetrics : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
@@ -13,7 +13,7 @@ internal sealed class ReplicaFigures : IAsyncDisposable
     private readonly Task _refreshing;
 
     /// <summary>Reuses the HTTP port's instruments, if any.</summary>
-    public ReplicaFigures(HostedReplica replica, NodeObserver observer)
+    public ReplicaMetrics(HostedReplica replica, NodeObserver observer)
     {
         if (replica.Metrics is null)
             _own = new NodeMetrics(replica.Node, observer, () => 0);

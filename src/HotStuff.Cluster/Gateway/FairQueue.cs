@@ -4,7 +4,7 @@ namespace HotStuff.Cluster.Clients;
 /// Serves the client with the least cost so far (start-time fair queueing). A new client starts at the virtual time, so it has neither debt
 /// nor credit. Each client's items stay in order.
 /// </summary>
-internal sealed class FairTurns<TClient, TItem>
+internal sealed class FairQueue<TClient, TItem>
     where TClient : notnull
 {
     // An idle client is remembered until the other clients' accumulated cost reaches its own.

@@ -7,10 +7,10 @@ namespace HotStuff.Client.Sessions;
 /// <summary>
 /// Follows the epochs from the genesis file by fetching handovers. Handovers are certified, so any replica may supply them. Thread-safe.
 /// </summary>
-internal sealed class EpochFollower(EpochChain chain, Links links, TimeProvider time)
+internal sealed class EpochTracker(EpochChain chain, Links links, TimeProvider time)
 {
     // Delay before asking another replica.
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly Lock _lock = new();
     private volatile EpochChain _chain = chain;
@@ -38,7 +38,7 @@ internal sealed class EpochFollower(EpochChain chain, Links links, TimeProvider 
             return;
         try
         {
-            if (_asked is { IsAsked: true } && time.GetElapsedTime(_askedAt) < Patience)
+            if (_asked is { IsAsked: true } && time.GetElapsedTime(_askedAt) < RetryDelay)
                 return;
             var kept = links.Kept;
             for (var i = 0; i < kept.Length; i++)

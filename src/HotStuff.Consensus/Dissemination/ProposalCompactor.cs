@@ -5,7 +5,7 @@ namespace HotStuff.Consensus;
 /// <summary>
 /// Replaces the batches in this replica's proposals with references to lanes, and serves the batches that a peer turns out to lack.
 /// </summary>
-internal sealed class ProposalShortener(LaneContext context, Lanes lanes, Watermarks marks)
+internal sealed class ProposalCompactor(LaneContext context, Lanes lanes, Watermarks marks)
 {
     private const int KeptProposals = 4;
 
@@ -16,7 +16,7 @@ internal sealed class ProposalShortener(LaneContext context, Lanes lanes, Waterm
     private readonly List<(Block Block, HashSet<(ReplicaId, int)> Served)> _proposed = [];
 
     /// <summary>The compact form of this replica's proposal, for peers that read lanes; null if it would refer to no batch.</summary>
-    public ShortProposal? Shorten(Proposal proposal)
+    public CompactProposal? Compact(Proposal proposal)
     {
         if (lanes.IsEmpty)
             return null;
@@ -31,7 +31,7 @@ internal sealed class ProposalShortener(LaneContext context, Lanes lanes, Waterm
         foreach (var lane in entries.OfType<LaneEntry>().GroupBy(entry => entry.Lane))
         {
             var first = lane.Min(entry => entry.Number);
-            var near = lane.Where(entry => entry.Number - first <= BatchPlace.MostOffset).ToList();
+            var near = lane.Where(entry => entry.Number - first <= BatchPlace.MaxOffset).ToList();
             near.ForEach(entry => places[entry] = new BatchPlace(uses.Count, (int)(entry.Number - first)));
             uses.Add(new LaneUse(lane.Key.Position, first, UnfinishedProposal.TagOf(block.Id, near.Select(entry => entry.Segment))));
         }
@@ -44,7 +44,7 @@ internal sealed class ProposalShortener(LaneContext context, Lanes lanes, Waterm
             return null;
         _proposed.Add((block, []));
         _proposed.RemoveRange(0, Math.Max(0, _proposed.Count - KeptProposals));
-        return new ShortProposal(block.Head, uses.ToImmutable(), order.ToImmutableArray(), whole)
+        return new CompactProposal(block.Head, uses.ToImmutable(), order.ToImmutableArray(), whole)
         {
             EntryCertificate = proposal.EntryCertificate,
             Signature = proposal.Signature,

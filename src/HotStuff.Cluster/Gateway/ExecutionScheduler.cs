@@ -7,7 +7,7 @@ namespace HotStuff.Cluster.Clients;
 /// Consensus orders expensive commands much faster than they execute, and the order is final. So the replica submits little work at a time.
 /// It schedules clients by execution time, estimated from their latest commands. This is local policy: replicas need not agree on it.
 /// </remarks>
-internal sealed class ExecutionTurns(int replicas, TimeProvider time, Action<CommandSegment> order)
+internal sealed class ExecutionScheduler(int replicas, TimeProvider time, Action<CommandSegment> order)
 {
     // Limit of estimated work in flight, over all replicas. It exceeds the consensus latency, so execution never runs out of work.
     private static readonly TimeSpan MaxWorkInAll = TimeSpan.FromMilliseconds(250);
@@ -19,44 +19,44 @@ internal sealed class ExecutionTurns(int replicas, TimeProvider time, Action<Com
     private static readonly TimeSpan MaxCounted = TimeSpan.FromSeconds(5);
 
     private readonly TimeSpan _maxWork = MaxWorkInAll / replicas;
-    private readonly FairTurns<ClientId, Turn> _waiting = new();
+    private readonly FairQueue<ClientId, Ticket> _waiting = new();
     private readonly LinkedList<Submitted> _counted = [];
     private readonly Dictionary<ClientId, TimeSpan> _workOf = [];
     private TimeSpan _work;
 
     /// <summary>Schedules a batch. A batch that was already submitted is submitted again at once.</summary>
-    public void Order(Turn turn, CommandSegment segment)
+    public void Order(Ticket ticket, CommandSegment segment)
     {
-        var isNew = turn.Segment is null;
+        var isNew = ticket.Segment is null;
         // The same commands may come again with a signature that is valid for longer.
-        turn.Segment = segment;
-        if (turn.HasBegun)
+        ticket.Segment = segment;
+        if (ticket.HasBegun)
             order(segment);
-        else if (isNew && FitsShare(segment.Client, turn.Expected))
-            Begin(turn, segment);
+        else if (isNew && FitsShare(segment.Client, ticket.Expected))
+            Begin(ticket, segment);
         else if (isNew)
-            _waiting.Add(segment.Client, turn);
+            _waiting.Add(segment.Client, ticket);
     }
 
     /// <summary>Releases the scheduling slot of an executed or dropped batch.</summary>
-    public void End(Turn turn)
+    public void End(Ticket ticket)
     {
-        turn.IsOver = true;
-        turn.Segment = null;
-        if (turn.Counted is { List: not null } counted)
+        ticket.IsOver = true;
+        ticket.Segment = null;
+        if (ticket.Counted is { List: not null } counted)
             Uncount(counted);
     }
 
     /// <summary>Submits waiting batches while there is capacity.</summary>
-    public void GoOn()
+    public void SubmitWaiting()
     {
         while (_waiting.Count > 0 && _counted.First is { } oldest && time.GetElapsedTime(oldest.Value.At) >= MaxCounted)
             Uncount(oldest);
 
         while (_waiting.Count > 0 && _work < _maxWork)
         {
-            var (client, turn) = _waiting.Next();
-            _waiting.Charge(client, turn.IsOver ? TimeSpan.Zero : Begin(turn, turn.Segment!));
+            var (client, ticket) = _waiting.Next();
+            _waiting.Charge(client, ticket.IsOver ? TimeSpan.Zero : Begin(ticket, ticket.Segment!));
         }
     }
 
@@ -67,10 +67,10 @@ internal sealed class ExecutionTurns(int replicas, TimeProvider time, Action<Com
         return !_waiting.HasItemsOf(client) && (work <= MinShare || work <= _maxWork / (_workOf.Count + 1));
     }
 
-    private TimeSpan Begin(Turn turn, CommandSegment segment)
+    private TimeSpan Begin(Ticket ticket, CommandSegment segment)
     {
-        var work = turn.Expected;
-        turn.Counted = _counted.AddLast(new Submitted(segment.Client, work, time.GetTimestamp()));
+        var work = ticket.Expected;
+        ticket.Counted = _counted.AddLast(new Submitted(segment.Client, work, time.GetTimestamp()));
         AddWork(segment.Client, work);
         order(segment);
         return work;
@@ -110,7 +110,7 @@ internal sealed class ExecutionTurns(int replicas, TimeProvider time, Action<Com
     }
 
     /// <summary>Scheduling state of one client batch.</summary>
-    public sealed class Turn(Client client)
+    public sealed class Ticket(Client client)
     {
         /// <summary>The commands; null until they may be ordered, and after the batch was executed or dropped.</summary>
         public CommandSegment? Segment { get; set; }

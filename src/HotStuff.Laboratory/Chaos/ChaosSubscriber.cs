@@ -8,7 +8,7 @@ namespace HotStuff.Laboratory;
 /// <summary>
 /// Subscribes to the change feed during the faults, and checks that it sees each value of each counter exactly once, in order.
 /// </summary>
-internal sealed class ChaosFollower : IAsyncDisposable
+internal sealed class ChaosSubscriber : IAsyncDisposable
 {
     private static readonly byte[] Prefix = [.. "chaos/"u8];
 
@@ -22,7 +22,7 @@ internal sealed class ChaosFollower : IAsyncDisposable
     private int _excused;
 
     /// <summary>Must be created before the load starts.</summary>
-    public ChaosFollower(HotStuffClient client)
+    public ChaosSubscriber(HotStuffClient client)
     {
         _client = client;
         _following = FollowAsync();

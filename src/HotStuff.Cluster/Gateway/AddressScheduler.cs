@@ -9,7 +9,7 @@ namespace HotStuff.Cluster.Clients;
 /// The mempool orders a gateway's batches first come, first served, so a flood would delay every later batch. An address may therefore
 /// submit only enough to fill the consensus pipeline. Its other batches wait here, in a queue that is fair among its sessions.
 /// </remarks>
-internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit)
+internal sealed class AddressScheduler(TimeProvider time, Action<GatewayBatch> admit)
 {
     // The depth of the consensus pipeline. A gateway gets a fraction of it equal to its clients' fraction of the executed commands, and at
     // least one block.
@@ -93,7 +93,7 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
             sender.Count(oldest.Batch, oldest.Batch.IsOver ? 0 : oldest.Parts);
         }
 
-        while (sender.Waiting.Count > 0 && HasRoom(sender))
+        while (sender.Waiting.Count > 0 && HasCapacity(sender))
         {
             var (client, place) = sender.Waiting.Next();
             if (place.Value is not { } batch)
@@ -113,14 +113,14 @@ internal sealed class AddressTurns(TimeProvider time, Action<GatewayBatch> admit
         }
     }
 
-    private bool HasRoom(Sender sender) => sender.Batches < MaxBatches && (_senders.Count == 1 || sender.Parts < MaxParts);
+    private bool HasCapacity(Sender sender) => sender.Batches < MaxBatches && (_senders.Count == 1 || sender.Parts < MaxParts);
 
     private int PartsOf(CommandSegment segment) => (int)Math.Ceiling(
         PartsOfBlock * Math.Max((double)segment.Count / Limits.MaxBlockCommands, (double)segment.Encoded.Length / Limits.MaxBlockBytes));
 
     private sealed class Sender
     {
-        public FairTurns<ClientId, StrongBox<GatewayBatch?>> Waiting { get; } = new();
+        public FairQueue<ClientId, StrongBox<GatewayBatch?>> Waiting { get; } = new();
 
         /// <summary>Small batches that count as a signature, oldest first, with the parts that they take afterwards.</summary>
         public Queue<(GatewayBatch Batch, int Parts, long Since)> Verifying { get; } = [];

@@ -8,10 +8,10 @@ namespace HotStuff.Laboratory;
 /// Pins local replicas to separate CPUs as far as possible, to mimic separate machines. Many virtual machines hide the cache topology.
 /// Linux then wakes a message's receiver on the sender's CPU, even if another is idle.
 /// </summary>
-internal static partial class ProcessorShare
+internal static partial class CpuAffinity
 {
     // The capacity of cpu_set_t.
-    private const int MostProcessors = 1024;
+    private const int MaxCpus = 1024;
 
     // The unit of /proc/stat.
     private const double TicksPerSecond = 100;
@@ -78,7 +78,7 @@ internal static partial class ProcessorShare
 
     private static byte[]? Allowed()
     {
-        var all = new byte[MostProcessors / 8];
+        var all = new byte[MaxCpus / 8];
         return OperatingSystem.IsLinux() && GetAffinity(0, (nuint)all.Length, all) >= 0 ? all : null;
     }
 

@@ -38,7 +38,7 @@ internal sealed record RunStatuses(
 }
 
 /// <summary>Computes the metrics of each replica.</summary>
-internal static class NodeFigures
+internal static class ReplicaStatistics
 {
     private const double Mebibyte = 1024 * 1024;
 

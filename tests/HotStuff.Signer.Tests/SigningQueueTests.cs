@@ -4,24 +4,24 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Signer.Tests;
 
-public sealed class SigningDeskTests : IDisposable
+public sealed class SigningQueueTests : IDisposable
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
 
     private readonly TestDirectory _directory = new();
     private readonly TestChain _chain = TestChain.Of(4);
     private readonly SigningRecordFile _file;
-    private readonly SigningDesk _desk;
+    private readonly SigningQueue _queue;
 
-    public SigningDeskTests()
+    public SigningQueueTests()
     {
         _file = SigningRecordFile.Open(Path.GetDirectoryName(_directory.File("x"))!, new RecordOwner(_chain.Id, new ReplicaId(1)));
-        _desk = new SigningDesk(_chain.Id, _file, new CountedLog(_ => { }));
+        _queue = new SigningQueue(_chain.Id, _file, new CountedLog(_ => { }));
     }
 
     public void Dispose()
     {
-        _desk.Dispose();
+        _queue.Dispose();
         _directory.Dispose();
     }
 
@@ -31,7 +31,7 @@ public sealed class SigningDeskTests : IDisposable
         VoteStatement? written = null;
         using var node = new Node(() => written = _file.Record.LastVote);
 
-        _desk.Record(_desk.Take(Vote(id: 1, view: 5), node)!);
+        _queue.Record(_queue.Take(Vote(id: 1, view: 5), node)!);
 
         Assert.Equal(1u, node.Next());
         Assert.Equal(TestChain.Statement(view: 5), written);
@@ -48,19 +48,19 @@ public sealed class SigningDeskTests : IDisposable
             mayGoOn.Wait(Bound);
         });
         using var clients = new Node(() => { });
-        var first = Task.Run(() => _desk.Record(_desk.Take(Vote(id: 1, view: 1), node)!));
+        var first = Task.Run(() => _queue.Record(_queue.Take(Vote(id: 1, view: 1), node)!));
         Assert.True(isAnswering.Wait(Bound));
 
         for (var view = 2u; view <= 40; view++)
-            _desk.Record(_desk.Take(Vote(view, view), node)!);
+            _queue.Record(_queue.Take(Vote(view, view), node)!);
         var reply = SignedBytes.Reply(_chain.Id, new ReplicaId(1), default, default);
-        Assert.Null(_desk.Take(new SigningRequest(99, _chain.Signers[1], SigningKey.Identity, reply), clients));
+        Assert.Null(_queue.Take(new SigningRequest(99, _chain.Signers[1], SigningKey.Identity, reply), clients));
 
         Assert.Equal(99u, clients.Next());
         mayGoOn.Set();
         Assert.Equal(Enumerable.Range(1, 40).Select(id => (uint)id), Enumerable.Range(1, 40).Select(_ => node.Next()));
         await first.WaitAsync(Bound);
-        _desk.Dispose();
+        _queue.Dispose();
         // One write at opening, one for the first vote, and one for all the votes that waited.
         Assert.Equal(3, BinaryPrimitives.ReadInt64BigEndian(await File.ReadAllBytesAsync(_directory.File("signed.record"))));
     }
@@ -75,17 +75,17 @@ public sealed class SigningDeskTests : IDisposable
             isAnswering.Set();
             mayGoOn.Wait(Bound);
         });
-        var first = Task.Run(() => _desk.Record(_desk.Take(Vote(id: 0, view: 1), node)!));
+        var first = Task.Run(() => _queue.Record(_queue.Take(Vote(id: 0, view: 1), node)!));
         Assert.True(isAnswering.Wait(Bound));
-        for (var id = 1u; id <= SigningDesk.MostWaiting; id++)
-            _desk.Record(_desk.Take(Vote(id, view: 1), node)!);
+        for (var id = 1u; id <= SigningQueue.MaxWaiting; id++)
+            _queue.Record(_queue.Take(Vote(id, view: 1), node)!);
 
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var over = new Thread(() =>
         {
-            var one = _desk.Take(Vote(id: 9999, view: 1), node)!;
+            var one = _queue.Take(Vote(id: 9999, view: 1), node)!;
             begun.SetResult();
-            _desk.Record(one);
+            _queue.Record(one);
         });
         over.Start();
         await begun.Task.WaitAsync(Bound);
@@ -94,7 +94,7 @@ public sealed class SigningDeskTests : IDisposable
         mayGoOn.Set();
         Assert.True(over.Join(Bound));
         await first.WaitAsync(Bound);
-        uint[] answered = [.. Enumerable.Range(0, SigningDesk.MostWaiting + 2).Select(_ => node.Next())];
+        uint[] answered = [.. Enumerable.Range(0, SigningQueue.MaxWaiting + 2).Select(_ => node.Next())];
         Assert.Equal(9999u, answered[^1]);
     }
 

@@ -6,7 +6,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>Requests that bypass consensus, such as queries and status.</summary>
-internal sealed class Questions(ClientOptions options, Links links)
+internal sealed class QuerySender(ClientOptions options, Links links)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(5);
 
@@ -34,7 +34,7 @@ internal sealed class Questions(ClientOptions options, Links links)
             async timeout =>
             {
                 var request = new QueryRequest { Id = NextId(), Query = bytes, LeastHeight = (ulong)atLeast.Number };
-                var round = new QueryRound(links.Present, atLeast);
+                var round = new QueryRound(links.Current, atLeast);
                 result = await AskPatientlyAsync(round, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
                 return result is not null;
             },
@@ -56,11 +56,11 @@ internal sealed class Questions(ClientOptions options, Links links)
             async timeout =>
             {
                 var request = new QueryRequest { Id = NextId(), Query = bytes, Checkpoints = (uint)checkpoints };
-                var round = new ProofRound(links.Present, key, atLeast);
+                var round = new ProofRound(links.Current, key, atLeast);
                 proof = await AskPatientlyAsync(round, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
                 // The latest checkpoints differ, so request the previous ones too.
                 if (proof is null && round.IsProven())
-                    checkpoints = KeyProofValues.MostCheckpoints;
+                    checkpoints = KeyProofValues.MaxCheckpoints;
                 return proof is not null;
             },
             needed => $"the request timed out before {needed} replicas proved the key at the same checkpoint",
@@ -81,7 +81,7 @@ internal sealed class Questions(ClientOptions options, Links links)
     public Task AskHeightsAsync(Func<EpochLinks, IReadOnlyList<NodeStatus?>, bool> take) => RepeatAsync(
         async timeout =>
         {
-            var (replicas, request) = (links.Present, new StatusRequest { Id = NextId() });
+            var (replicas, request) = (links.Current, new StatusRequest { Id = NextId() });
             var round = new AnswerRound<NodeStatus>(replicas, enough: replicas.Committee.Quorum);
             await AskPatientlyAsync(round, FrameType.StatusRequest, request.Id, request, timeout, CancellationToken.None);
             return take(replicas, round.Answers());
@@ -127,7 +127,7 @@ internal sealed class Questions(ClientOptions options, Links links)
 
     private ByteString CheckSize(ReadOnlyMemory<byte> query)
     {
-        var allowed = MaxQueryBytes(links.Present.Configuration.Limits);
+        var allowed = MaxQueryBytes(links.Current.Configuration.Limits);
         if (query.Length > allowed)
             throw new HotStuffClientException(ClientFailure.CommandTooLarge, $"a query has {query.Length} bytes; {allowed} are allowed");
         return UnsafeByteOperations.UnsafeWrap(query);
@@ -211,7 +211,7 @@ internal sealed class Questions(ClientOptions options, Links links)
 
     private HotStuffClientException Unanswered(Func<int, string> problem)
     {
-        var (up, needed) = (links.Up, links.Present.Committee.OneHonest);
+        var (up, needed) = (links.Up, links.Current.Committee.OneHonest);
         return up < needed
             ? Failures.NoQuorum(up, needed, links.Problems)
             : new HotStuffClientException(ClientFailure.TimedOut, problem(needed));

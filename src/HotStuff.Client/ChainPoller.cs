@@ -6,11 +6,11 @@ namespace HotStuff.Client;
 /// Repeats a query as the chain grows. The query names the highest block that it covers, so all replicas that have executed that block give
 /// the same response. Replicas hold a query for the next block until they have executed it.
 /// </summary>
-internal sealed class BlockFollower(IHotStuffClient client)
+internal sealed class ChainPoller(IHotStuffClient client)
 {
     // A faulty replica among the f+1 can report the lowest allowed height, and so limit the reader to one block per query. After this many
     // single steps, the reader takes the height from a status request instead.
-    private const int MostSingleSteps = 32;
+    private const int MaxSingleSteps = 32;
 
     private static readonly TimeSpan StatusBound = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -53,7 +53,7 @@ internal sealed class BlockFollower(IHotStuffClient client)
     private async Task<Height> NextHeightAsync(Height reached, CancellationToken cancellation)
     {
         _singleSteps = reached > UpTo.Next ? 0 : _singleSteps + 1;
-        if (_singleSteps >= MostSingleSteps)
+        if (_singleSteps >= MaxSingleSteps)
         {
             _singleSteps = 0;
             var replicas = await client.StatusAsync(includeDigest: false, StatusBound, cancellation);

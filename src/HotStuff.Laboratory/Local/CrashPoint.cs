@@ -21,18 +21,18 @@ internal enum PersistencePoint
 }
 
 /// <summary>A crash point: the n-th time (counted from 1) that a replica reaches a persistence point after it starts.</summary>
-internal sealed record DeathPoint(PersistencePoint Point, int Number)
+internal sealed record CrashPoint(PersistencePoint Point, int Number)
 {
     public static IReadOnlyList<string> Names { get; } = [.. Enum.GetValues<PersistencePoint>().Select(NameOf)];
 
     /// <summary>Parses the format of <see cref="ToString"/>; null if invalid.</summary>
-    public static DeathPoint? TryParse(string text)
+    public static CrashPoint? TryParse(string text)
     {
         var parts = text.Split(':');
         var point = Names.ToList().IndexOf(parts[0]);
         return parts.Length == 2 && point >= 0
             && int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 0
-            ? new DeathPoint((PersistencePoint)point, number)
+            ? new CrashPoint((PersistencePoint)point, number)
             : null;
     }
 
@@ -56,9 +56,9 @@ internal sealed record DeathPoint(PersistencePoint Point, int Number)
 /// A store that kills its process at a chosen write. An external kill rarely lands between a write and the following message.
 /// <paramref name="die"/> must not return.
 /// </summary>
-internal sealed class MortalStore(IReplicaStore store, DeathPoint death, Action die) : IReplicaStore
+internal sealed class CrashingStore(IReplicaStore store, CrashPoint crash, Action die) : IReplicaStore
 {
-    private readonly Action<PersistencePoint> _pass = death.Watch(die);
+    private readonly Action<PersistencePoint> _pass = crash.Watch(die);
 
     public Height CommittedHeight => store.CommittedHeight;
 

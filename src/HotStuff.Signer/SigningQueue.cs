@@ -7,14 +7,14 @@ namespace HotStuff.Signer;
 /// Signs statements that are consistent with the signing record. The record is fsynced before a signature is sent, and waiting requests
 /// share one fsync. Owns the record file. Thread-safe.
 /// </summary>
-internal sealed class SigningDesk(ChainId chain, SigningRecordFile file, CountedLog log) : IDisposable
+internal sealed class SigningQueue(ChainId chain, SigningRecordFile file, CountedLog log) : IDisposable
 {
     /// <summary>Maximum number of requests waiting for an fsync, far above a node's number of signing threads.</summary>
-    internal const int MostWaiting = 1024;
+    internal const int MaxWaiting = 1024;
 
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly ManualResetEventSlim _hasRoom = new(initialState: true);
+    private readonly ManualResetEventSlim _hasCapacity = new(initialState: true);
     private List<Waiting> _waiting = [];
     private bool _isWriting;
 
@@ -52,14 +52,14 @@ internal sealed class SigningDesk(ChainId chain, SigningRecordFile file, Counted
     /// </summary>
     public void Record(Waiting waiting)
     {
-        _hasRoom.Wait();
+        _hasCapacity.Wait();
         lock (_lock)
         {
             if (_failed.Task.IsCompleted)
                 return;
             _waiting.Add(waiting);
-            if (_waiting.Count >= MostWaiting)
-                _hasRoom.Reset();
+            if (_waiting.Count >= MaxWaiting)
+                _hasCapacity.Reset();
             if (_isWriting)
                 return;
             _isWriting = true;
@@ -74,7 +74,7 @@ internal sealed class SigningDesk(ChainId chain, SigningRecordFile file, Counted
         {
             // Writing stops permanently, and the process exits.
             _failed.TrySetException(problem);
-            _hasRoom.Set();
+            _hasCapacity.Set();
         }
     }
 
@@ -82,7 +82,7 @@ internal sealed class SigningDesk(ChainId chain, SigningRecordFile file, Counted
     public void Dispose()
     {
         file.Dispose();
-        _hasRoom.Dispose();
+        _hasCapacity.Dispose();
     }
 
     private SigningRefusal? WhyNot(StatementKind? kind, SigningRequest request) =>
@@ -102,7 +102,7 @@ internal sealed class SigningDesk(ChainId chain, SigningRecordFile file, Counted
             if (!_isWriting)
                 return null;
             (var batch, _waiting) = (_waiting, []);
-            _hasRoom.Set();
+            _hasCapacity.Set();
             return batch;
         }
     }

@@ -1,7 +1,7 @@
 
 namespace HotStuff.Host.Tests;
 
-public class ProcessorShareTests
+public class CpuAffinityTests
 {
     [Theory]
     [InlineData(0b11, 4, "01 10 01 10")]
@@ -11,7 +11,7 @@ public class ProcessorShareTests
     [InlineData(0b11_1111, 4, "1 10 100 1000")]
     public void Replicas_get_equal_numbers_of_CPUs_with_as_little_sharing_as_possible(byte all, int replicas, string expected)
     {
-        var shares = Enumerable.Range(0, replicas).Select(index => ProcessorShare.ShareOf([all, 0], index, replicas)).ToList();
+        var shares = Enumerable.Range(0, replicas).Select(index => CpuAffinity.ShareOf([all, 0], index, replicas)).ToList();
 
         Assert.Equal(expected.Split(' ').Select(share => Convert.ToByte(share, 2)), shares.Select(share => share[0]));
         Assert.All(shares, share => Assert.Equal(0, share[1]));
@@ -32,6 +32,6 @@ public class ProcessorShareTests
             "ctxt 12345",
         ];
 
-        Assert.Equal(seconds, ProcessorShare.BusySeconds(lines, [allowed, 0]), precision: 6);
+        Assert.Equal(seconds, CpuAffinity.BusySeconds(lines, [allowed, 0]), precision: 6);
     }
 }

@@ -4,13 +4,13 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>How clients share execution time.</summary>
-public sealed class ExecutionTurnsTests
+public sealed class ExecutionSchedulerTests
 {
     private readonly ManualTime _time = new();
     private readonly List<CommandSegment> _ordered = [];
-    private readonly ExecutionTurns _turns;
+    private readonly ExecutionScheduler _scheduler;
 
-    public ExecutionTurnsTests() => _turns = new ExecutionTurns(replicas: 1, _time, _ordered.Add);
+    public ExecutionSchedulerTests() => _scheduler = new ExecutionScheduler(replicas: 1, _time, _ordered.Add);
 
     [Fact]
     public void Expensive_commands_are_ordered_no_faster_than_they_are_executed()
@@ -18,8 +18,8 @@ public sealed class ExecutionTurnsTests
         var turns = Submit(Client(cost: 100), id: 1, segments: 10);
         Assert.Equal(3, _ordered.Count);
 
-        _turns.End(turns[0]);
-        _turns.GoOn();
+        _scheduler.End(turns[0]);
+        _scheduler.SubmitWaiting();
         Assert.Equal([1L, 2L, 3L, 4L], _ordered.Select(segment => segment.FirstSequence));
     }
 
@@ -46,8 +46,8 @@ public sealed class ExecutionTurnsTests
         var all = expensive.Concat(cheap).ToList();
         while (_ordered.Count < 20)
         {
-            _turns.End(all.First(turn => turn is { HasBegun: true, IsOver: false }));
-            _turns.GoOn();
+            _scheduler.End(all.First(turn => turn is { HasBegun: true, IsOver: false }));
+            _scheduler.SubmitWaiting();
         }
 
         Assert.InRange(_ordered.Count(segment => segment.Client == new ClientId(2)), 14, 17);
@@ -58,9 +58,9 @@ public sealed class ExecutionTurnsTests
     {
         var turns = Submit(Client(cost: 300), id: 1, segments: 2);
         Assert.Single(_ordered);
-        _turns.Order(turns[1], turns[1].Segment!);
+        _scheduler.Order(turns[1], turns[1].Segment!);
         Assert.Single(_ordered);
-        _turns.Order(turns[0], turns[0].Segment!);
+        _scheduler.Order(turns[0], turns[0].Segment!);
         Assert.Equal([1L, 1L], _ordered.Select(segment => segment.FirstSequence));
     }
 
@@ -81,7 +81,7 @@ public sealed class ExecutionTurnsTests
         {
             Assert.False(waiting.HasBegun);
             _time.Advance(TimeSpan.FromSeconds(1));
-            _turns.End(Submit(Client(cost: 0.1), id: 3, segments: 1).Single());
+            _scheduler.End(Submit(Client(cost: 0.1), id: 3, segments: 1).Single());
         }
 
         Assert.True(waiting.HasBegun);
@@ -95,30 +95,30 @@ public sealed class ExecutionTurnsTests
         Assert.Single(_ordered);
 
         _time.Advance(TimeSpan.FromSeconds(5));
-        _turns.GoOn();
+        _scheduler.SubmitWaiting();
         Assert.Equal(2, _ordered.Count);
-        _turns.End(lost);
-        _turns.GoOn();
+        _scheduler.End(lost);
+        _scheduler.SubmitWaiting();
         Assert.Equal(2, _ordered.Count);
     }
 
     /// <summary>A client whose segments each take the given number of milliseconds to execute.</summary>
-    private static ExecutionTurns.Client Client(double cost)
+    private static ExecutionScheduler.Client Client(double cost)
     {
-        var client = new ExecutionTurns.Client();
+        var client = new ExecutionScheduler.Client();
         for (var i = 0; i < 100; i++)
             client.Measure(1, TimeSpan.FromMilliseconds(cost));
         return client;
     }
 
-    private List<ExecutionTurns.Turn> Submit(ExecutionTurns.Client client, int id, int segments)
+    private List<ExecutionScheduler.Ticket> Submit(ExecutionScheduler.Client client, int id, int segments)
     {
-        var turns = new List<ExecutionTurns.Turn>();
+        var turns = new List<ExecutionScheduler.Ticket>();
         for (var sequence = 1; sequence <= segments; sequence++)
         {
-            turns.Add(new ExecutionTurns.Turn(client));
-            _turns.Order(turns[^1], TestValidators.Segment((ulong)id, sequence, new byte[1]));
-            _turns.GoOn();
+            turns.Add(new ExecutionScheduler.Ticket(client));
+            _scheduler.Order(turns[^1], TestValidators.Segment((ulong)id, sequence, new byte[1]));
+            _scheduler.SubmitWaiting();
         }
 
         return turns;

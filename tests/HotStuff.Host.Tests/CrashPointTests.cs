@@ -3,7 +3,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Host.Tests;
 
-public sealed class DeathPointTests
+public sealed class CrashPointTests
 {
     private static readonly ChainId Chain = new(Digest.Of([1]));
 
@@ -14,8 +14,8 @@ public sealed class DeathPointTests
         {
             var deaths = new List<(bool Persisted, long Committed)>();
             using var inner = new MemoryStore(Chain);
-            using var store = new MortalStore(
-                inner, new DeathPoint(point, 2), () => deaths.Add((inner.LoadRecord()?.HighestComplaint.Number == 2, inner.CommittedHeight.Number)));
+            using var store = new CrashingStore(
+                inner, new CrashPoint(point, 2), () => deaths.Add((inner.LoadRecord()?.HighestComplaint.Number == 2, inner.CommittedHeight.Number)));
             var first = Child(Block.Genesis(Chain), 1);
             var second = Child(first, 2);
 

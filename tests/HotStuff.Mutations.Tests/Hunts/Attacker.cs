@@ -8,12 +8,12 @@ namespace HotStuff.Mutations.Tests;
 /// One Byzantine replica with a single attack, in a network that favours it: its messages in both directions arrive immediately, while the
 /// others' are delayed.
 /// </summary>
-internal sealed class Traitor : IBehaviour
+internal sealed class Attacker : IBehaviour
 {
-    private readonly Func<Traitor, ByzantineContext, Effect, IEnumerable<Effect>> _instead;
+    private readonly Func<Attacker, ByzantineContext, Effect, IEnumerable<Effect>> _instead;
     private readonly Dictionary<BlockId, Height> _heights = [];
 
-    private Traitor(Func<Traitor, ByzantineContext, Effect, IEnumerable<Effect>> instead) => _instead = instead;
+    private Attacker(Func<Attacker, ByzantineContext, Effect, IEnumerable<Effect>> instead) => _instead = instead;
 
     public long Acts => 0;
 
@@ -90,7 +90,7 @@ internal sealed class Traitor : IBehaviour
         return effects.SelectMany(effect => _instead(this, self, effect));
     }
 
-    private static void With(string protocol, int index, Func<Traitor, ByzantineContext, Effect, IEnumerable<Effect>> instead)
+    private static void With(string protocol, int index, Func<Attacker, ByzantineContext, Effect, IEnumerable<Effect>> instead)
     {
         var arena = Start(protocol, index, instead);
         for (var i = 0; i < 20; i++)
@@ -102,10 +102,10 @@ internal sealed class Traitor : IBehaviour
         arena.RequireCommit(20 * Arena.Second);
     }
 
-    private static Arena Start(string protocol, int index, Func<Traitor, ByzantineContext, Effect, IEnumerable<Effect>> instead)
+    private static Arena Start(string protocol, int index, Func<Attacker, ByzantineContext, Effect, IEnumerable<Effect>> instead)
     {
         var arena = new Arena(protocol);
-        arena.Cluster.Replicas[index].Behaviour = new Traitor(instead);
+        arena.Cluster.Replicas[index].Behaviour = new Attacker(instead);
         arena.Cluster.Latency = envelope => Arena.Ms(envelope.FromNode == index || envelope.ToNode == index ? 0.1 : 3);
         arena.Cluster.Start();
         return arena;

@@ -3,17 +3,17 @@ using HotStuff.Cluster.Clients;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Fair queueing, weighted by the cost of serving each client.</summary>
-public sealed class FairTurnsTests
+public sealed class FairQueueTests
 {
-    private readonly FairTurns<string, int> _turns = new();
+    private readonly FairQueue<string, int> _queue = new();
 
     [Fact]
     public void A_client_that_costs_three_times_as_much_is_served_a_third_as_often()
     {
         for (var item = 0; item < 100; item++)
         {
-            _turns.Add("expensive", item);
-            _turns.Add("cheap", item);
+            _queue.Add("expensive", item);
+            _queue.Add("cheap", item);
         }
 
         var served = Enumerable.Range(0, 80).Select(_ => Serve(client => client == "cheap" ? 1 : 3)).ToList();
@@ -24,12 +24,12 @@ public sealed class FairTurnsTests
     public void A_new_client_is_served_next_and_gets_no_credit_for_its_idle_time()
     {
         for (var item = 0; item < 10; item++)
-            _turns.Add("busy", item);
+            _queue.Add("busy", item);
         for (var turn = 0; turn < 5; turn++)
             Serve(_ => 1);
-        _turns.Add("new", 0);
-        _turns.Add("new", 1);
-        _turns.Add("new", 2);
+        _queue.Add("new", 0);
+        _queue.Add("new", 1);
+        _queue.Add("new", 2);
         Assert.Equal(["new", "busy", "new", "busy"], Enumerable.Range(0, 4).Select(_ => Serve(_ => 1)));
     }
 
@@ -37,15 +37,15 @@ public sealed class FairTurnsTests
     public void A_client_with_one_request_at_a_time_is_still_charged_its_cost()
     {
         for (var item = 0; item < 100; item++)
-            _turns.Add("cheap", item);
-        _turns.Add("expensive", 0);
+            _queue.Add("cheap", item);
+        _queue.Add("expensive", 0);
         var served = 0;
         for (var turn = 0; turn < 50; turn++)
         {
             if (Serve(client => client == "cheap" ? 1 : 9) != "expensive")
                 continue;
             served++;
-            _turns.Add("expensive", 0);
+            _queue.Add("expensive", 0);
         }
 
         Assert.InRange(served, 4, 6);
@@ -55,11 +55,11 @@ public sealed class FairTurnsTests
     public void A_stream_of_new_clients_does_not_starve_an_old_one()
     {
         for (var item = 0; item < 100; item++)
-            _turns.Add("old", item);
+            _queue.Add("old", item);
         var served = 0;
         for (var turn = 0; turn < 100; turn++)
         {
-            _turns.Add($"new {turn}", 0);
+            _queue.Add($"new {turn}", 0);
             served += Serve(_ => 1) == "old" ? 1 : 0;
         }
 
@@ -68,8 +68,8 @@ public sealed class FairTurnsTests
 
     private string Serve(Func<string, int> cost)
     {
-        var (client, _) = _turns.Next();
-        _turns.Charge(client, TimeSpan.FromSeconds(cost(client)));
+        var (client, _) = _queue.Next();
+        _queue.Charge(client, TimeSpan.FromSeconds(cost(client)));
         return client;
     }
 }

@@ -2,8 +2,8 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus;
 
-/// <summary>The first byte of a <see cref="SpreadMessage"/>.</summary>
-internal enum SpreadKind : byte
+/// <summary>The first byte of a <see cref="DisseminationMessage"/>.</summary>
+internal enum DisseminationKind : byte
 {
     Batch = 1,
     Marks = 2,
@@ -13,7 +13,7 @@ internal enum SpreadKind : byte
 }
 
 /// <summary>A dissemination message. It is authenticated only by its link; a reassembled proposal is verified like any other.</summary>
-internal abstract record SpreadMessage
+internal abstract record DisseminationMessage
 {
     private const int LaneBytes = 2 + 8 + 8;
     private const int PlaceBytes = 2 + 2;
@@ -24,28 +24,29 @@ internal abstract record SpreadMessage
     private (int FieldBytes, ImmutableArray<CommandSegment> Batches) Layout => this switch
     {
         LaneBatch batch => (8, [batch.Segment]),
-        LaneMarks marks => (4 + (8 * marks.Numbers.Length), []),
-        ShortProposal one => (12 + one.Header.Length + (LaneBytes * one.Lanes.Length) + (PlaceBytes * one.Order.Length), one.Whole),
+        LaneWatermarks marks => (4 + (8 * marks.Numbers.Length), []),
+        CompactProposal one => (12 + one.Header.Length + (LaneBytes * one.Lanes.Length) + (PlaceBytes * one.Order.Length), one.Whole),
         PartsRequest request => (Digest.Size + 4 + (4 * request.Positions.Length), []),
         _ => (Digest.Size + 4 + (4 * ((Parts)this).Positions.Length), ((Parts)this).Segments),
     };
 
     /// <summary>Decodes untrusted bytes; null if malformed. Batches are slices of the input.</summary>
-    public static SpreadMessage? TryDecode(ReadOnlyMemory<byte> bytes, ProtocolLimits limits)
+    public static DisseminationMessage? TryDecode(ReadOnlyMemory<byte> bytes, ProtocolLimits limits)
     {
         var reader = new CanonicalReader(bytes.Span);
-        var kind = (SpreadKind)reader.Byte();
-        SpreadMessage? message = kind switch
+        var kind = (DisseminationKind)reader.Byte();
+        DisseminationMessage? message = kind switch
         {
-            SpreadKind.Batch when reader.Int64() is > 0 and var number && Batches(ref reader) is [var one] => new LaneBatch(number, one),
-            SpreadKind.Marks => new LaneMarks(Several(ref reader, 8, Committee.MaxSize, static (ref from) => from.Int64())),
-            SpreadKind.Proposal => new ShortProposal(
+            DisseminationKind.Batch when reader.Int64() is > 0 and var number && Batches(ref reader) is [var one] =>
+                new LaneBatch(number, one),
+            DisseminationKind.Marks => new LaneWatermarks(Several(ref reader, 8, Committee.MaxSize, static (ref from) => from.Int64())),
+            DisseminationKind.Proposal => new CompactProposal(
                 reader.Take(reader.Int32()).ToArray(),
                 Several(ref reader, LaneBytes, Committee.MaxSize, static (ref r) => new LaneUse(r.UInt16(), r.Int64(), r.Int64())),
                 Several(ref reader, PlaceBytes, limits.MaxBlockCommands, static (ref from) => new BatchPlace(from.UInt16(), from.UInt16())),
                 Batches(ref reader)),
-            SpreadKind.PartsRequest => new PartsRequest(new BlockId(reader.Digest()), Positions(ref reader)),
-            SpreadKind.Parts => new Parts(new BlockId(reader.Digest()), Positions(ref reader), Batches(ref reader)),
+            DisseminationKind.PartsRequest => new PartsRequest(new BlockId(reader.Digest()), Positions(ref reader)),
+            DisseminationKind.Parts => new Parts(new BlockId(reader.Digest()), Positions(ref reader), Batches(ref reader)),
             _ => null,
         };
         return reader.AtEnd ? message : null;
@@ -81,7 +82,7 @@ internal abstract record SpreadMessage
         return bytes;
     }
 
-    private protected static void Write(ref CanonicalWriter writer, SpreadKind kind, BlockId block, ImmutableArray<int> positions)
+    private protected static void Write(ref CanonicalWriter writer, DisseminationKind kind, BlockId block, ImmutableArray<int> positions)
     {
         writer.Byte((byte)kind);
         writer.Digest(block.Hash);
@@ -92,10 +93,10 @@ internal abstract record SpreadMessage
 
     private protected abstract void WriteFields(ref CanonicalWriter writer);
 
-    private static ImmutableArray<T> Several<T>(ref CanonicalReader reader, int size, int most, ReadOne<T> read)
+    private static ImmutableArray<T> Several<T>(ref CanonicalReader reader, int size, int max, ReadOne<T> read)
     {
         var count = reader.Int32();
-        var items = new CanonicalReader(reader.Take(count >= 0 && count <= most ? count * size : -1));
+        var items = new CanonicalReader(reader.Take(count >= 0 && count <= max ? count * size : -1));
         var all = ImmutableArray.CreateBuilder<T>(items.Remaining / size);
         while (items.Remaining > 0)
             all.Add(read(ref items));
@@ -106,7 +107,7 @@ internal abstract record SpreadMessage
 }
 
 /// <summary>The next batch of the sender's lane.</summary>
-internal sealed record LaneBatch(long Number, CommandSegment Segment) : SpreadMessage
+internal sealed record LaneBatch(long Number, CommandSegment Segment) : DisseminationMessage
 {
     /// <summary>
     /// Sender only: whether the batch has been committed since it was queued. On a saturated link it would then only delay later batches.
@@ -115,7 +116,7 @@ internal sealed record LaneBatch(long Number, CommandSegment Segment) : SpreadMe
 
     private protected override void WriteFields(ref CanonicalWriter writer)
     {
-        writer.Byte((byte)SpreadKind.Batch);
+        writer.Byte((byte)DisseminationKind.Batch);
         writer.Int64(Number);
     }
 }
@@ -124,11 +125,11 @@ internal sealed record LaneBatch(long Number, CommandSegment Segment) : SpreadMe
 /// Watermarks: the last number that the sender has received in each lane, by committee position. Sent to the next leader just before the
 /// vote.
 /// </summary>
-internal sealed record LaneMarks(ImmutableArray<long> Numbers) : SpreadMessage
+internal sealed record LaneWatermarks(ImmutableArray<long> Numbers) : DisseminationMessage
 {
     private protected override void WriteFields(ref CanonicalWriter writer)
     {
-        writer.Byte((byte)SpreadKind.Marks);
+        writer.Byte((byte)DisseminationKind.Marks);
         writer.Int32(Numbers.Length);
         foreach (var number in Numbers)
             writer.Int64(number);
@@ -145,16 +146,16 @@ internal readonly record struct LaneUse(int Lane, long First, long Tag);
 /// </summary>
 internal readonly record struct BatchPlace(int Use, int Offset)
 {
-    public const int MostOffset = ushort.MaxValue;
+    public const int MaxOffset = ushort.MaxValue;
 
     /// <summary>Refers to the next batch that the proposal includes in full.</summary>
     public static BatchPlace Whole => new(ushort.MaxValue, 0);
 }
 
 /// <summary>A compact proposal: the block's encoding up to its payload, and references in place of batches.</summary>
-internal sealed record ShortProposal(
+internal sealed record CompactProposal(
     ReadOnlyMemory<byte> Header, ImmutableArray<LaneUse> Lanes, ImmutableArray<BatchPlace> Order, ImmutableArray<CommandSegment> Whole)
-    : SpreadMessage
+    : DisseminationMessage
 {
     /// <summary>Sent separately from the encoding, as for a full proposal.</summary>
     public TimeoutCertificate? EntryCertificate { get; init; }
@@ -164,7 +165,7 @@ internal sealed record ShortProposal(
 
     private protected override void WriteFields(ref CanonicalWriter writer)
     {
-        writer.Byte((byte)SpreadKind.Proposal);
+        writer.Byte((byte)DisseminationKind.Proposal);
         writer.Int32(Header.Length);
         writer.Bytes(Header.Span);
         writer.Int32(Lanes.Length);
@@ -185,13 +186,14 @@ internal sealed record ShortProposal(
 }
 
 /// <summary>Asks a proposer for the batches at these positions of its block.</summary>
-internal sealed record PartsRequest(BlockId Block, ImmutableArray<int> Positions) : SpreadMessage
+internal sealed record PartsRequest(BlockId Block, ImmutableArray<int> Positions) : DisseminationMessage
 {
-    private protected override void WriteFields(ref CanonicalWriter writer) => Write(ref writer, SpreadKind.PartsRequest, Block, Positions);
+    private protected override void WriteFields(ref CanonicalWriter writer) =>
+        Write(ref writer, DisseminationKind.PartsRequest, Block, Positions);
 }
 
 /// <summary>Batches of a block, with their positions.</summary>
-internal sealed record Parts(BlockId Block, ImmutableArray<int> Positions, ImmutableArray<CommandSegment> Segments) : SpreadMessage
+internal sealed record Parts(BlockId Block, ImmutableArray<int> Positions, ImmutableArray<CommandSegment> Segments) : DisseminationMessage
 {
-    private protected override void WriteFields(ref CanonicalWriter writer) => Write(ref writer, SpreadKind.Parts, Block, Positions);
+    private protected override void WriteFields(ref CanonicalWriter writer) => Write(ref writer, DisseminationKind.Parts, Block, Positions);
 }

@@ -6,12 +6,12 @@ using HotStuff.Consensus;
 namespace HotStuff.Client.Tests;
 
 /// <summary>The tests on a chain whose clients sign their commands.</summary>
-public sealed class SignedQuestionTests() : QuestionTests(isSigned: true);
+public sealed class SignedQueryTests() : QueryTests(isSigned: true);
 
 /// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>
-public sealed class UnsignedQuestionTests() : QuestionTests(isSigned: false);
+public sealed class UnsignedQueryTests() : QueryTests(isSigned: false);
 
-public abstract class QuestionTests(bool isSigned)
+public abstract class QueryTests(bool isSigned)
 {
     private static readonly byte[] Query = "get a"u8.ToArray();
     private static readonly TimeSpan ResendAfter = TimeSpan.FromSeconds(1);

@@ -8,16 +8,16 @@ namespace HotStuff.Network;
 /// Actor runs that the current thread executes itself to avoid wake-ups; see <see cref="ReaderRunsExecutor"/>,
 /// <see cref="PoolRunsExecutor"/> and <see cref="CallerRunsExecutor"/>.
 /// </summary>
-internal sealed class InlineTurns(int maxTurns)
+internal sealed class InlineRuns(int maxRuns)
 {
     /// <summary>Enough actor runs to answer a message. The pool runs the rest, so a busy actor cannot stall a connection.</summary>
-    private const int MaxReaderTurns = 12;
+    private const int MaxReaderRuns = 12;
 
     [ThreadStatic]
-    private static InlineTurns? _ofReader;
+    private static InlineRuns? _ofReader;
 
     [ThreadStatic]
-    private static InlineTurns? _ofCaller;
+    private static InlineRuns? _ofCaller;
 
     private readonly Queue<IRunnable> _waiting = new();
     private readonly Queue<IRunnable> _last = new();
@@ -25,7 +25,7 @@ internal sealed class InlineTurns(int maxTurns)
     private bool _takesLast;
 
     /// <summary>Delivers received messages, then executes the actor runs that they trigger.</summary>
-    public static void Read(Action deliver) => (_ofReader ??= new InlineTurns(MaxReaderTurns)).Run(deliver);
+    public static void Read(Action deliver) => (_ofReader ??= new InlineRuns(MaxReaderRuns)).Run(deliver);
 
     public static void RunOnReader(IRunnable turn)
     {
@@ -56,7 +56,7 @@ internal sealed class InlineTurns(int maxTurns)
 
     public static void RunOnCaller(IRunnable turn)
     {
-        var caller = _ofCaller ??= new InlineTurns(int.MaxValue);
+        var caller = _ofCaller ??= new InlineRuns(int.MaxValue);
         caller._waiting.Enqueue(turn);
         if (!caller._isRunning)
             caller.Run(first: null);
@@ -68,7 +68,7 @@ internal sealed class InlineTurns(int maxTurns)
         try
         {
             first?.Invoke();
-            for (var taken = 0; taken < maxTurns && TryTake(out var turn); taken++)
+            for (var taken = 0; taken < maxRuns && TryTake(out var turn); taken++)
                 turn.Run();
         }
         finally

@@ -4,7 +4,7 @@ using Akka.Dispatch;
 
 namespace HotStuff.Network.Tests;
 
-public sealed class InlineTurnsTests
+public sealed class InlineRunsTests
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
 
@@ -13,7 +13,7 @@ public sealed class InlineTurnsTests
     [Fact]
     public void A_reader_thread_executes_the_actor_runs_that_its_read_causes()
     {
-        InlineTurns.Read(() => InlineTurns.RunOnReader(Turn(2)));
+        InlineRuns.Read(() => InlineRuns.RunOnReader(Turn(2)));
 
         Assert.Equal([Environment.CurrentManagedThreadId, Environment.CurrentManagedThreadId], _threads);
     }
@@ -24,11 +24,11 @@ public sealed class InlineTurnsTests
         const int Turns = 40;
         using var all = new CountdownEvent(Turns);
 
-        InlineTurns.Read(() =>
+        InlineRuns.Read(() =>
         {
             for (var i = 0; i < Turns; i++)
             {
-                InlineTurns.RunOnReader(new ActionRunnable(() =>
+                InlineRuns.RunOnReader(new ActionRunnable(() =>
                 {
                     _threads.Enqueue(Environment.CurrentManagedThreadId);
                     all.Signal();
@@ -45,7 +45,7 @@ public sealed class InlineTurnsTests
     public void A_thread_that_is_not_reading_leaves_actor_runs_to_the_pool()
     {
         using var ran = new ManualResetEventSlim();
-        InlineTurns.RunOnReader(new ActionRunnable(() =>
+        InlineRuns.RunOnReader(new ActionRunnable(() =>
         {
             _threads.Enqueue(Environment.CurrentManagedThreadId);
             ran.Set();
@@ -59,12 +59,12 @@ public sealed class InlineTurnsTests
     public void An_actor_run_that_may_block_runs_last_on_the_reader()
     {
         var order = new ConcurrentQueue<string>();
-        var writer = new Scheduling(() => InlineTurns.RunOnPoolOrLast(new ActionRunnable(() => order.Enqueue("write"))));
+        var writer = new Scheduling(() => InlineRuns.RunOnPoolOrLast(new ActionRunnable(() => order.Enqueue("write"))));
 
-        InlineTurns.Read(() =>
+        InlineRuns.Read(() =>
         {
-            InlineTurns.TellLast(writer, "record");
-            InlineTurns.RunOnReader(new ActionRunnable(() => order.Enqueue("other")));
+            InlineRuns.TellLast(writer, "record");
+            InlineRuns.RunOnReader(new ActionRunnable(() => order.Enqueue("other")));
         });
 
         Assert.Equal(["other", "write"], order);
@@ -75,9 +75,9 @@ public sealed class InlineTurnsTests
     {
         using var ran = new ManualResetEventSlim();
 
-        InlineTurns.Read(() =>
+        InlineRuns.Read(() =>
         {
-            InlineTurns.RunOnPoolOrLast(new ActionRunnable(ran.Set));
+            InlineRuns.RunOnPoolOrLast(new ActionRunnable(ran.Set));
             Assert.True(ran.Wait(Bound));
         });
     }
@@ -87,7 +87,7 @@ public sealed class InlineTurnsTests
     {
         _threads.Enqueue(Environment.CurrentManagedThreadId);
         if (turns > 1)
-            InlineTurns.RunOnReader(Turn(turns - 1));
+            InlineRuns.RunOnReader(Turn(turns - 1));
     });
 
     private sealed class Scheduling(Action schedule) : MinimalActorRef

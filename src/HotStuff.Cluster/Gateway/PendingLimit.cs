@@ -10,7 +10,7 @@ namespace HotStuff.Cluster.Clients;
 /// The first half of the reserve is for sessions within an equal share of the limit. Sessions cost an attacker nothing, so the second half
 /// is only for addresses within an equal share.
 /// </remarks>
-internal sealed class PendingRoom(int maxCommands, long maxBytes)
+internal sealed class PendingLimit(int maxCommands, long maxBytes)
 {
     private readonly Dictionary<ClientId, Usage> _sessions = [];
     private readonly Dictionary<IPAddress, Usage> _addresses = [];
