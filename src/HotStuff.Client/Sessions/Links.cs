@@ -175,6 +175,9 @@ internal sealed class Links : IAsyncDisposable
         var next = proposer >= 0 ? proposer : _last + 1;
         var sticks = _options.Gateways == GatewayChoice.Sticky && avoid is null;
         var first = sticks ? _last : next;
+        // A stall of the chain must not move a client away from its nearby gateway permanently. This is decided before sending, because
+        // that gateway's reply to this very batch ends its period as a slow gateway.
+        var keepsGateway = sticks && IsSlow(all[_last % all.Length], now);
         var (order, sent, last) = (copies > 1 ? Shuffled(all.Length) : null, 0, -1);
         for (var i = 0; i < 2 * all.Length && sent < copies; i++)
         {
@@ -191,8 +194,7 @@ internal sealed class Links : IAsyncDisposable
         if (last < 0)
             return null;
 
-        // A stall of the chain must not move a client away from its nearby gateway permanently.
-        if (copies == 1 && !(sticks && IsSlow(all[_last % all.Length], now)))
+        if (copies == 1 && !keepsGateway)
             _last = last;
         return all[last];
     }
