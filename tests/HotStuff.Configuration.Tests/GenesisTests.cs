@@ -244,7 +244,7 @@ public sealed class GenesisTests : IDisposable
         root["validators"]![1]!["shareKey"] = root["validators"]![0]!["identityKey"]!.GetValue<string>();
 
         Assert.Contains("validators[1].shareKey is ", ProblemWith(root.ToJsonString()), StringComparison.Ordinal);
-        Assert.Contains("this is validators[0].identityKey already", ProblemWith(root.ToJsonString()), StringComparison.Ordinal);
+        Assert.Contains("already used by validators[0].identityKey", ProblemWith(root.ToJsonString()), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -93,7 +93,7 @@ public sealed class NextEpochTests
         Assert.Null(NextEpoch.TryRead(EpochChange.Create(new Epoch(1), System.Text.Encoding.UTF8.GetBytes(" " + other))));
         Assert.Null(NextEpoch.TryRead(EpochChange.Create(new Epoch(2), System.Text.Encoding.UTF8.GetBytes(other))));
         var longer = other.Replace("\"stateMachineVersion\":1", "\"stateMachineVersion\":2", StringComparison.Ordinal);
-        Assert.StartsWith("0 of 3 approvals", NextEpoch.TryRead(EpochChange.Create(new Epoch(1), System.Text.Encoding.UTF8.GetBytes(longer)))!.Problem(Current), StringComparison.Ordinal);
+        Assert.StartsWith("0 of 3 required approvals", NextEpoch.TryRead(EpochChange.Create(new Epoch(1), System.Text.Encoding.UTF8.GetBytes(longer)))!.Problem(Current), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -74,7 +74,7 @@ public sealed class CeremonyFileTests : IDisposable
         File.WriteAllText(file, content[..^20]);
         Refused($"{file}: the file is not JSON: ");
         File.WriteAllText(file, content + new string(' ', ExchangeDirectory.MaxFileBytes));
-        Refused($"{file}: the file is longer than {ExchangeDirectory.MaxFileBytes} bytes");
+        Refused($"{file}: the file is longer than the limit of {ExchangeDirectory.MaxFileBytes} bytes");
     }
 
     [Fact]
