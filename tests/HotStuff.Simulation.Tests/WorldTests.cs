@@ -95,10 +95,12 @@ public class WorldTests(ITestOutputHelper output)
         Assert.Null(World.Run(Planner.Draw((ulong)seed, new WorldSpec { Protocol = "fast", Replicas = replicas })).Violation);
 
     [Theory]
-    [InlineData(3576)] // Three honest and seven hostile sessions share blocks of four commands.
-    [InlineData(7762)] // The first gateway is Byzantine, and 90 views pass before the client's retry reaches an honest one.
-    public void Commands_are_committed_although_a_flooding_client_makes_many_views_pass(int seed) =>
-        Assert.Null(World.Run(Planner.Draw((ulong)seed, new WorldSpec())).Violation);
+    [Trait("Run", "long")]
+    [InlineData("basic", 8076)] // Honest and hostile sessions share blocks of four commands.
+    [InlineData("chained", 7762)] // The first gateway is Byzantine, and 90 views pass before the client's retry reaches an honest one.
+    [InlineData("basic", 6741)] // The attacker's backlog outlasts the run.
+    public void Commands_are_committed_although_a_flooding_client_makes_many_views_pass(string protocol, int seed) =>
+        Assert.Null(World.Run(Planner.Draw((ulong)seed, new WorldSpec { Protocol = protocol })).Violation);
 
     [Fact]
     public void Without_faults_nothing_goes_wrong()

@@ -18,6 +18,7 @@ public sealed class Liveness
 
     private readonly SimulatedCluster _cluster;
     private readonly List<Submission> _submissions = [];
+    private readonly Dictionary<ClientId, (long View, TimeSpan Time)> _lastCommit = [];
     private readonly List<long> _viewsBefore = [0];
     private (View First, long Before)? _salvaged;
     private bool _hasNoticedCuts;
@@ -52,6 +53,9 @@ public sealed class Liveness
     /// <summary>The time that a command may take even if more views pass than <see cref="ExecuteWithin"/> allows.</summary>
     internal TimeSpan Grace { get; init; }
 
+    /// <summary>Whether a Byzantine client takes a share of the blocks, and may leave a backlog of its commands.</summary>
+    internal bool HasByzantineClient { get; init; }
+
     /// <summary>Records the submission of a command. Each has its own deadline.</summary>
     public void Given(ClientId client, long sequence) =>
         _submissions.Add(new Submission(client, sequence) { SinceView = HighestView, Since = _cluster.Now });
@@ -80,9 +84,9 @@ public sealed class Liveness
         // Each recent Byzantine leader may have left out a replica, which catches up with the next command.
         if (ViewsApart() is not { } apart || apart > 1 + _cluster.Replicas.Count(replica => replica.Behaviour is not null))
             throw new InvariantBrokenException("ViewSync", $"the idle replicas are in {Views()}");
-        // A Byzantine leader may keep proposing its own commands, so heights may differ.
+        // An attacker's commands may still be committing, so heights may differ.
         var states = Honest().Select(replica => (replica.Id, replica.State.Height, Digest: replica.State.Digest())).ToList();
-        var isDisturbed = _cluster.Replicas.Any(replica => replica.Behaviour is not null);
+        var isDisturbed = HasByzantineClient || _cluster.Replicas.Any(replica => replica.Behaviour is not null);
         var together = states.GroupBy(state => isDisturbed ? state.Height : Height.Genesis);
         if (together.Any(group => group.DistinctBy(state => state.Digest).Skip(1).Any()))
         {
@@ -109,8 +113,10 @@ public sealed class Liveness
         HasChanged = true;
         foreach (var submission in block.IsEmpty ? [] : _submissions.Where(submission => submission.Height is null))
         {
-            if (block.Segments.Any(submission.IsIn))
-                submission.Height = block.Height;
+            if (!block.Segments.Any(submission.IsIn))
+                continue;
+            submission.Height = block.Height;
+            _lastCommit[submission.Client] = (HighestView, _cluster.Now);
         }
     }
 
@@ -130,10 +136,20 @@ public sealed class Liveness
         {
             var views = HighestView - submission.SinceView;
             MostViewsToExecute = Math.Max(MostViewsToExecute, views);
-            if (views > ExecuteWithin(_cluster.Replicas.Count) && _cluster.Now - submission.Since >= Grace)
+            if (IsOverdue(submission.SinceView, submission.Since) && !IsWaitingForItsShare(submission))
                 throw new InvariantBrokenException("EventualCommit", $"{views} views after GST or later {Unexecuted()}");
         }
     }
+
+    private bool IsOverdue(long sinceView, TimeSpan since) =>
+        HighestView - sinceView > ExecuteWithin(_cluster.Replicas.Count) && _cluster.Now - since >= Grace;
+
+    /// <summary>
+    /// Under a flood a client gets only a share of the blocks, so its commands wait for each other. It has a limited number in flight, so
+    /// a command that starves still misses its deadline.
+    /// </summary>
+    private bool IsWaitingForItsShare(Submission submission) =>
+        HasByzantineClient && _lastCommit.TryGetValue(submission.Client, out var last) && !IsOverdue(last.View, last.Time);
 
     /// <summary>Counts views across epochs, ignoring the numbers that a salvage skips.</summary>
     private long CountOf(View view, int epoch)

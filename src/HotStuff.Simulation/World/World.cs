@@ -46,7 +46,7 @@ public sealed class World
         Invariants = new Invariants(Cluster);
         var hasLanes = Cluster.Replicas.Any(replica => replica.Settings.SpreadAbove > 0);
         var hasAttacker = plan.Faults.Any(fault => fault is Fault.HostileClient);
-        Liveness = new Liveness(Cluster) { Grace = hasLanes || hasAttacker ? MaxWait : TimeSpan.Zero };
+        Liveness = new Liveness(Cluster) { Grace = hasLanes || hasAttacker ? MaxWait : TimeSpan.Zero, HasByzantineClient = hasAttacker };
         WorldSync.Attach(Cluster, plan);
         History = new History(Invariants.IsCommitted);
         Cluster.Doing += CountViewChanges;
