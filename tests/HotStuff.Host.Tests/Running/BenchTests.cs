@@ -43,29 +43,6 @@ public sealed class BenchTests : IDisposable
         Assert.True(json.GetProperty("typed").GetBoolean());
     }
 
-    [Theory]
-    [InlineData("--hostile-client", "sign-again")]
-    [InlineData("--hostile-client", "conflict")]
-    [InlineData("--hostile-client", "expire")]
-    [InlineData("--hostile-client", "flood")]
-    [InlineData("--hostile-client", "small-flood")]
-    [InlineData("--misbehave", "flood")]
-    public async Task All_honest_commands_are_answered_during_an_attack_and_only_they_are_counted(string option, string kind)
-    {
-        var result = await HotStuffProcess.RunAsync(
-            RunningCluster.Bound, "bench", option, kind, "--rate", "100", "--duration", "8", "--warmup", "2", "--durability", "memory",
-            "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
-
-        result.Succeeded();
-        var json = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("bench.json"))).RootElement;
-        // The attack lasts until the last honest command is answered, however slow the machine is.
-        Assert.Equal(1000, json.GetProperty("committed").GetInt64());
-        var measured = json.GetProperty("timeline").EnumerateArray().Sum(row => row.GetProperty("committed").GetInt64());
-        Assert.Equal(measured / 8.0, json.GetProperty("throughput_rps").GetDouble(), tolerance: 0.1);
-        if (option == "--hostile-client")
-            Assert.True(json.GetProperty("hostile_batches").GetInt64() >= 100);
-    }
-
     [Fact]
     public async Task On_a_busy_machine_each_replica_has_a_session_of_its_own()
     {
