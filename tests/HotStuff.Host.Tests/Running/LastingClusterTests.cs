@@ -28,9 +28,11 @@ public sealed class LastingClusterTests(PlainClusterUnderTest cluster) : IClassF
         var pid = await File.ReadAllTextAsync(path);
         File.Delete(path);
 
-        Assert.Contains("replica r3 runs, but", (await cluster.RunAsync("down")).FailedWith(1), StringComparison.Ordinal);
-
+        var down = await cluster.RunAsync("down");
+        // The other tests share this cluster, so the file is restored before an assertion can fail.
         await File.WriteAllTextAsync(path, pid);
+
+        Assert.Contains("replica r3 is running, but", down.FailedWith(1), StringComparison.Ordinal);
         Assert.Contains("1 of 4 replicas stopped", (await cluster.RunAsync("down")).Succeeded(), StringComparison.Ordinal);
     }
 
