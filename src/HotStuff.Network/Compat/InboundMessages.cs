@@ -4,8 +4,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// Wraps a message in the public type that <see cref="WireDecoder.TryDecode"/> returns to released programs. The node does not use the
-/// types in this file, so new messages get none.
+/// Wraps a message in the public type that <see cref="WireDecoder.TryDecode"/> returns. The types in this file exist only for API
+/// compatibility. The node does not use them, so new messages get none.
 /// </summary>
 internal static class InboundMessages
 {
