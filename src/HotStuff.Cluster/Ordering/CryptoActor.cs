@@ -14,9 +14,6 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 {
     private const int ParallelFrom = 4;
 
-    // Forwarded batches are verified in slices of about a millisecond.
-    private const int ForwardedSlice = 16;
-
     // Limits of one verification round: newly arrived frames wait for the whole round, whichever peer filled it.
     private const int MaxBatchFrames = 16;
     private const int MaxBatchBytesPerPeer = 64 * 1024;
@@ -114,11 +111,20 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
         if (_waiting.Count == MaxBatchFrames || bytesOfPeer >= MaxBatchBytesPerPeer)
             Check();
         _waiting.Add(frame);
-        if (_isCheckScheduled)
-            return;
-        _isCheckScheduled = true;
-        Self.Tell(CheckWaiting.Instance);
+        if (MayBeInterrupted(frame))
+        {
+            // Its rest must be back in the mailbox before the peer's next frame leaves it, or that frame would overtake it.
+            Check();
+        }
+        else if (!_isCheckScheduled)
+        {
+            _isCheckScheduled = true;
+            Self.Tell(CheckWaiting.Instance);
+        }
     }
+
+    private static bool MayBeInterrupted(InboundFrame frame) => frame.Size > BatchVerification.MaxBytesOfOneSlice
+        && frame.Manifest is Manifests.Proposal or Manifests.ForwardedProposal or Manifests.PassOn;
 
     private void Check(VerifyAssembled assembled)
     {
@@ -195,8 +201,9 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
         ProtocolMessage protocol => Checked(protocol.Message, frame),
         InboundCheckpointShare share => ForSnapshots(_setup.Verifier.Verify(share.Message), share.From),
         CheckpointNotice notice => ForSnapshots(_setup.Verifier.Verify(notice.Certificate), notice.From),
-        PassOn passOn => Checked(passOn, next: 0, authentic: [], frame),
-        DisseminationFrame { Message: LaneBatch batch } when !IsAuthentic(batch.Segment) => default,
+        PassOn passOn => Checked(new BatchVerification(_setup.Verifier, passOn.Segments), passOn.From, frame),
+        DisseminationFrame { Message: LaneBatch batch }
+            when _setup.Verifier.Verify(new Unverified<CommandSegment>(batch.Segment)).Reason is { } refusal => Outcome.Refused(refusal),
         DisseminationFrame dissemination =>
             ForConsensus(new ReplicaEvent.DisseminationReceived(dissemination.From, dissemination.Message), frame),
         _ => new Outcome(_setup.Sync, message),
@@ -225,18 +232,14 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
         return happened is null ? Outcome.Refused(refusal) : ForConsensus(happened, cause);
     }
 
-    private Outcome Checked(PassOn passOn, int next, List<CommandSegment> authentic, IOwnedTraffic cause)
+    private Outcome Checked(BatchVerification forwarded, ReplicaId from, IOwnedTraffic cause)
     {
-        var end = Math.Min(next + ForwardedSlice, passOn.Segments.Length);
-        for (var i = next; i < end; i++)
-        {
-            if (IsAuthentic(passOn.Segments[i]))
-                authentic.Add(passOn.Segments[i]);
-        }
-
-        if (end < passOn.Segments.Length)
-            return Interrupt(cause, () => Checked(passOn, end, authentic, cause));
-        var arrived = new ReplicaEvent.CommandsArrived([.. authentic], PassedOn: true) { ForwardedBy = passOn.From };
+        forwarded.VerifySlice();
+        if (!forwarded.IsComplete)
+            return Interrupt(cause, () => Checked(forwarded, from, cause));
+        foreach (var refusal in forwarded.Refusals)
+            _setup.Counters.Refused(refusal);
+        var arrived = new ReplicaEvent.CommandsArrived(forwarded.Authentic, PassedOn: true) { ForwardedBy = from };
         return new Outcome(_consensus, new ClientEvent(arrived) { Owner = cause.Owner });
     }
 
@@ -245,15 +248,6 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 
     private Outcome ForConsensus(ReplicaEvent happened, IOwnedTraffic cause) =>
         new(_consensus, new PeerEvent(happened) { Owner = cause.Owner ?? default, Bytes = cause.Bytes });
-
-    /// <summary>Verifies a forwarded batch. A failure is counted: the forwarding replica must have skipped this check.</summary>
-    private bool IsAuthentic(CommandSegment segment)
-    {
-        if (_setup.Verifier.Verify(new Unverified<CommandSegment>(segment)).Reason is not { } refusal)
-            return true;
-        _setup.Counters.Refused(refusal);
-        return false;
-    }
 
     private Outcome ForSnapshots<T>(Verification<T> verification, ReplicaId from)
         where T : class =>

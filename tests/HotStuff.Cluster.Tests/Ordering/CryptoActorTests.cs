@@ -18,6 +18,7 @@ public sealed class CryptoActorTests : ActorTests
         """;
 
     private static readonly TestValidators Validators = TestValidators.Four;
+    private static readonly ProtocolLimits SignedLimits = new() { SignedCommands = true };
 
     private readonly NodeCounters _counters = new();
     private readonly TestProbe _peers;
@@ -248,41 +249,43 @@ public sealed class CryptoActorTests : ActorTests
     public void A_vote_overtakes_another_peers_message_with_thousands_of_client_signatures(MessageWithBatches kind)
     {
         const int Batches = 3000;
-        var (genesis, limits) = (Validators.Genesis, new ProtocolLimits { SignedCommands = true });
-        using var client = ClientSigner.Create(genesis.ChainId, Height.Genesis);
-        CommandSegment[] batches =
-            [.. Enumerable.Range(1, Batches).Select(first => CommandSegment.Create(genesis.ChainId, client, first, new Height(100), [new byte[1]]))];
-        var large = kind switch
-        {
-            MessageWithBatches.Forward => WireEncoder.Encode(new PassOn(TokenOf(2), new ReplicaId(2), [.. batches]), limits).Single(),
-            MessageWithBatches.Proposal => WireEncoder.Encode(TimedProposal(batches)),
-            _ => Encoded(new ForwardedProposal(new ReplicaId(2), TimedProposal(batches))),
-        };
         using var system = ActorSystem.Create("flooded", FairMailbox);
-        var (keys, shares) = (new SlowClientKeys(), new ShareCache());
-        var verifier = new MessageVerifier(genesis.Committee, genesis.CreateScheme(shares), new IdentityKeys(genesis), shares, keys);
-        var setup = new CryptoActor.Setup(new WireDecoder(genesis.Committee, limits), verifier, _peers, _sync, TestActor, _counters) { Time = keys };
-        var actor = system.ActorOf(CryptoActor.Props(setup).WithMailbox("fair"));
-        Introduce(actor);
+        var keys = new SlowClientKeys();
+        var actor = StartWithFairMailbox(system, keys);
         var vote = new InboundFrame(Manifests.Vote, Encoded(Validators.Vote(1, _block)).Bytes) { Source = new RecordedSource { Peer = new(1) } };
         keys.OnFirst = () => actor.Tell(vote);
 
-        actor.Tell(new InboundFrame(large.Manifest, large.Bytes) { Source = new RecordedSource { Peer = new(2) } });
+        actor.Tell(FromPeer2(kind, Batches));
 
         Assert.IsType<ReplicaEvent.VoteReceived>(_consensus.ExpectMsg<PeerEvent>(Eventually.Deadline).Event);
-        var whole = _consensus.ExpectMsg<object>(Eventually.Deadline) switch
-        {
-            ClientEvent forward => forward.Event.Segments.Length,
-            PeerEvent { Event: ReplicaEvent.ProposalReceived proposal } => proposal.Proposal.Value.Block.Segments.Count,
-            _ => 0,
-        };
-        Assert.Equal((Batches, Batches), (whole, keys.Verified));
+        Assert.Equal((Batches, Batches), (BatchesInNextEvent(), keys.Verified));
+    }
+
+    [Theory]
+    [InlineData(MessageWithBatches.Forward)]
+    [InlineData(MessageWithBatches.Proposal)]
+    [InlineData(MessageWithBatches.ForwardedProposal)]
+    public void Messages_of_one_peer_keep_their_order_when_their_verification_is_interrupted(MessageWithBatches kind)
+    {
+        var slice = 8 * Environment.ProcessorCount;
+        int[] sizes = [slice + 1, 1, (3 * slice) + 1, (2 * slice) + 1, 2];
+        using var system = ActorSystem.Create("ordered", FairMailbox);
+        var keys = new SlowClientKeys();
+        var actor = StartWithFairMailbox(system, keys);
+        var frames = sizes.Select(size => FromPeer2(kind, size)).ToList();
+        // They arrive while the actor is busy, so that they wait together.
+        keys.OnFirst = () => frames.ForEach(frame => actor.Tell(frame));
+
+        actor.Tell(FromPeer2(kind, 3));
+
+        Assert.Equal(3, BatchesInNextEvent());
+        Assert.Equal(sizes, sizes.Select(_ => BatchesInNextEvent()).ToArray());
     }
 
     [Fact]
     public void A_forged_client_signature_at_the_end_of_a_large_proposal_rejects_it()
     {
-        var (genesis, limits) = (Validators.Genesis, new ProtocolLimits { SignedCommands = true });
+        var genesis = Validators.Genesis;
         using var client = ClientSigner.Create(genesis.ChainId, Height.Genesis);
         using var elsewhere = ClientSigner.Create(Samples.Chain, Height.Genesis);
         var batches = Enumerable.Range(1, 1000)
@@ -290,7 +293,7 @@ public sealed class CryptoActorTests : ActorTests
         var shares = new ShareCache();
         var verifier = new MessageVerifier(genesis.Committee, genesis.CreateScheme(shares), new IdentityKeys(genesis), shares, new ClientKeys());
         var actor = Sys.ActorOf(
-            CryptoActor.Props(new CryptoActor.Setup(new WireDecoder(genesis.Committee, limits), verifier, _peers, _sync, TestActor, _counters)));
+            CryptoActor.Props(new CryptoActor.Setup(new WireDecoder(genesis.Committee, SignedLimits), verifier, _peers, _sync, TestActor, _counters)));
         Introduce(actor);
 
         actor.Tell(WireEncoder.Encode(TimedProposal([.. batches])).Received());
@@ -365,6 +368,39 @@ public sealed class CryptoActorTests : ActorTests
         actor.Tell(new ConsensusReady(_consensus));
         actor.Tell(Changed(Proven(1, TestActor), Proven(2, TestActor), Proven(3, TestActor) with { Proven = false }));
     }
+
+    private IActorRef StartWithFairMailbox(ActorSystem system, SlowClientKeys keys)
+    {
+        var (genesis, shares) = (Validators.Genesis, new ShareCache());
+        var verifier = new MessageVerifier(genesis.Committee, genesis.CreateScheme(shares), new IdentityKeys(genesis), shares, keys);
+        var setup = new CryptoActor.Setup(new WireDecoder(genesis.Committee, SignedLimits), verifier, _peers, _sync, TestActor, _counters);
+        var actor = system.ActorOf(CryptoActor.Props(setup with { Time = keys }).WithMailbox("fair"));
+        Introduce(actor);
+        return actor;
+    }
+
+    /// <summary>A message with one-command batches of a new client.</summary>
+    private static InboundFrame FromPeer2(MessageWithBatches kind, int count)
+    {
+        var chain = Validators.Genesis.ChainId;
+        using var client = ClientSigner.Create(chain, Height.Genesis);
+        CommandSegment[] batches =
+            [.. Enumerable.Range(1, count).Select(first => CommandSegment.Create(chain, client, first, new Height(100), [new byte[1]]))];
+        var frame = kind switch
+        {
+            MessageWithBatches.Forward => WireEncoder.Encode(new PassOn(TokenOf(2), new ReplicaId(2), [.. batches]), SignedLimits).Single(),
+            MessageWithBatches.Proposal => WireEncoder.Encode(TimedProposal(batches)),
+            _ => Encoded(new ForwardedProposal(new ReplicaId(2), TimedProposal(batches))),
+        };
+        return new InboundFrame(frame.Manifest, frame.Bytes) { Source = new RecordedSource { Peer = new(2) } };
+    }
+
+    private int BatchesInNextEvent() => _consensus.ExpectMsg<object>(Eventually.Deadline) switch
+    {
+        ClientEvent forward => forward.Event.Segments.Length,
+        PeerEvent { Event: ReplicaEvent.ProposalReceived proposal } => proposal.Proposal.Value.Block.Segments.Count,
+        _ => 0,
+    };
 
     /// <summary>The first proposal of a chain on which clients sign, and whose blocks therefore have a time.</summary>
     private static Proposal TimedProposal(CommandSegment[] batches)
