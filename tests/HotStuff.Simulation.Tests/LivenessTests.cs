@@ -83,6 +83,36 @@ public class LivenessTests
     }
 
     [Fact]
+    public void EventualCommit_catches_a_replica_that_executes_nothing_while_a_flooded_client_makes_progress()
+    {
+        var liveness = new Liveness(_cluster) { HasFloodingClient = true };
+        liveness.BecomesSynchronous();
+        CutOff(3);
+
+        Broken("EventualCommit", () =>
+        {
+            for (var i = 1; i <= 100; i++)
+            {
+                liveness.Given(Client, i);
+                _cluster.Submit(new ReplicaId(0), Commands(client: 1, first: i));
+                _cluster.Run(Second);
+            }
+        });
+    }
+
+    [Fact]
+    public void SameState_catches_a_replica_at_a_height_of_its_own_after_a_flood()
+    {
+        var liveness = new Liveness(_cluster) { HasFloodingClient = true };
+        Give(1);
+        _cluster.Run(2 * Second);
+        var next = _cluster.Replicas[0].Committed[^1];
+        _cluster.Replicas[0].State.Execute(new Fabricated().Child(next, next.View.Number + 1, Commands(client: 1, first: 2)));
+
+        Broken("SameState", liveness.RequireRest);
+    }
+
+    [Fact]
     public void AcknowledgedIsKept()
     {
         Broken("AcknowledgedIsKept", () => new History((_, _) => false).Answered(Client, 1, Value(1), 0));

@@ -13,6 +13,8 @@ public sealed class Liveness
     /// <summary>Deadline for view synchronization after GST.</summary>
     public static readonly TimeSpan SyncWithin = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan MaxBacklog = TimeSpan.FromSeconds(20);
+
     // Far below the gap between two salvages, which number their views by microseconds.
     private const int MaxViews = 1000;
 
@@ -53,8 +55,8 @@ public sealed class Liveness
     /// <summary>The time that a command may take even if more views pass than <see cref="ExecuteWithin"/> allows.</summary>
     internal TimeSpan Grace { get; init; }
 
-    /// <summary>Whether a Byzantine client takes a share of the blocks, and may leave a backlog of its commands.</summary>
-    internal bool HasByzantineClient { get; init; }
+    /// <summary>Whether a flooding client takes a share of the blocks, and may leave a backlog of its commands.</summary>
+    internal bool HasFloodingClient { get; init; }
 
     /// <summary>Records the submission of a command. Each has its own deadline.</summary>
     public void Given(ClientId client, long sequence) =>
@@ -81,12 +83,15 @@ public sealed class Liveness
     /// <exception cref="InvariantBrokenException">They differ.</exception>
     public void RequireRest()
     {
+        // A Byzantine leader may keep proposing its own commands, so heights may differ.
+        var isDisturbed = _cluster.Replicas.Any(replica => replica.Behaviour is not null);
+        // A flood's backlog may still be committing.
+        if (HasFloodingClient && !isDisturbed)
+            _cluster.RunUntil(() => !Honest().DistinctBy(replica => replica.State.Height).Skip(1).Any(), MaxBacklog);
         // Each recent Byzantine leader may have left out a replica, which catches up with the next command.
         if (ViewsApart() is not { } apart || apart > 1 + _cluster.Replicas.Count(replica => replica.Behaviour is not null))
             throw new InvariantBrokenException("ViewSync", $"the idle replicas are in {Views()}");
-        // An attacker's commands may still be committing, so heights may differ.
         var states = Honest().Select(replica => (replica.Id, replica.State.Height, Digest: replica.State.Digest())).ToList();
-        var isDisturbed = HasByzantineClient || _cluster.Replicas.Any(replica => replica.Behaviour is not null);
         var together = states.GroupBy(state => isDisturbed ? state.Height : Height.Genesis);
         if (together.Any(group => group.DistinctBy(state => state.Digest).Skip(1).Any()))
         {
@@ -116,7 +121,7 @@ public sealed class Liveness
             if (!block.Segments.Any(submission.IsIn))
                 continue;
             submission.Height = block.Height;
-            _lastCommit[submission.Client] = (HighestView, _cluster.Now);
+            submission.Committed = _lastCommit[submission.Client] = (HighestView, _cluster.Now);
         }
     }
 
@@ -146,10 +151,13 @@ public sealed class Liveness
 
     /// <summary>
     /// Under a flood a client gets only a share of the blocks, so its commands wait for each other. It has a limited number in flight, so
-    /// a command that starves still misses its deadline.
+    /// a command that starves still misses its deadline. Once a command is committed, only that commit extends its deadline.
     /// </summary>
     private bool IsWaitingForItsShare(Submission submission) =>
-        HasByzantineClient && _lastCommit.TryGetValue(submission.Client, out var last) && !IsOverdue(last.View, last.Time);
+        HasFloodingClient
+        && _lastCommit.TryGetValue(submission.Client, out var last)
+        && (submission.Committed ?? last) is var (view, time)
+        && !IsOverdue(view, time);
 
     /// <summary>Counts views across epochs, ignoring the numbers that a salvage skips.</summary>
     private long CountOf(View view, int epoch)
@@ -231,6 +239,9 @@ public sealed class Liveness
 
         /// <summary>The first block that orders it; null while none is committed.</summary>
         public Height? Height { get; set; }
+
+        /// <summary>When the first replica executed that block.</summary>
+        public (long View, TimeSpan Time)? Committed { get; set; }
 
         public bool IsIn(CommandSegment segment) =>
             segment.Client == Client && Sequence >= segment.FirstSequence && Sequence < segment.FirstSequence + segment.Count;

@@ -45,8 +45,12 @@ public sealed class World
         watch?.Invoke(Cluster);
         Invariants = new Invariants(Cluster);
         var hasLanes = Cluster.Replicas.Any(replica => replica.Settings.SpreadAbove > 0);
-        var hasAttacker = plan.Faults.Any(fault => fault is Fault.HostileClient);
-        Liveness = new Liveness(Cluster) { Grace = hasLanes || hasAttacker ? MaxWait : TimeSpan.Zero, HasByzantineClient = hasAttacker };
+        var tactics = plan.Faults.OfType<Fault.HostileClient>().SelectMany(client => client.Tactics).ToList();
+        Liveness = new Liveness(Cluster)
+        {
+            Grace = hasLanes || tactics.Count > 0 ? MaxWait : TimeSpan.Zero,
+            HasFloodingClient = tactics.Contains(ClientTactic.Flood),
+        };
         WorldSync.Attach(Cluster, plan);
         History = new History(Invariants.IsCommitted);
         Cluster.Doing += CountViewChanges;
