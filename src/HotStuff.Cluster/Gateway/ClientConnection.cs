@@ -3,33 +3,35 @@ using System.ComponentModel;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
+using HotStuff.Client;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
+using HotStuff.StateMachine;
+using Signature = HotStuff.Consensus.Signature;
 
 namespace HotStuff.Cluster.Clients;
 
 /// <summary>One client's connection. Sending is thread-safe and never blocks.</summary>
+/// <remarks>
+/// The connection reads frames and decides when it ends. <see cref="RequestDispatcher"/> handles the frames, and <see cref="ClientOutbox"/>
+/// sends the responses.
+/// </remarks>
 #pragma warning disable CA1001 // No resources to free, and any thread may still cancel the source after the close.
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class ClientConnection
+public sealed class ClientConnection
 #pragma warning restore CA1001
 {
     private readonly ClientListenerOptions _options;
-    private readonly IClientHandler _handler;
-    private readonly bool _isRefused;
     private readonly Traffic _traffic;
-    private readonly Action _checkBacklog;
-    private readonly FrameSender _sender;
     private readonly ReadingCredit _credit;
     private readonly OverheadThrottle _throttle;
+    private readonly ClientOutbox _outbox;
+    private readonly ClientHandshake _handshake;
+    private readonly RequestDispatcher _requests;
     private readonly CancellationTokenSource _ending = new();
     private int _reason = -1;
-    private bool _isWelcome;
-    private bool _isEncrypted;
     private bool _needsBytes;
-    private long _activeAt;
-    private long _takenAt;
-    private long _taken;
+    private long _receivedAt;
 
     /// <summary>With <paramref name="isRefused"/>, the connection only tells the client that the connection limit is reached.</summary>
     internal ClientConnection(
@@ -43,11 +45,8 @@ public sealed partial class ClientConnection
         Action checkBacklog)
     {
         _options = options;
-        _handler = handler;
-        _isRefused = isRefused;
         _traffic = traffic;
-        _checkBacklog = checkBacklog;
-        _activeAt = options.TimeProvider.GetTimestamp();
+        _receivedAt = options.TimeProvider.GetTimestamp();
         Remote = remote;
         Address = (remote as IPEndPoint)?.Address ?? IPAddress.None;
         _credit = new ReadingCredit(
@@ -58,7 +57,9 @@ public sealed partial class ClientConnection
             shared,
             Address);
         _throttle = new OverheadThrottle(overhead, Address, options.TimeProvider);
-        _sender = new FrameSender(options.MaxQueuedBytes, traffic, _credit.Update);
+        _outbox = new ClientOutbox(options, traffic, _credit, _throttle, checkBacklog, End);
+        _handshake = new ClientHandshake(options, _outbox, isRefused);
+        _requests = new RequestDispatcher(options, _handshake, _outbox, _credit, _throttle, handler, this);
     }
 
     /// <summary>
@@ -69,7 +70,7 @@ public sealed partial class ClientConnection
     /// <summary>
     /// The client session, known from <see cref="IClientHandler.Connected"/> on. It is authenticated only if clients sign their commands.
     /// </summary>
-    public ClientId ClientId { get; private set; }
+    public ClientId ClientId => _requests.Client;
 
     /// <summary>The client's endpoint.</summary>
     public EndPoint? Remote { get; }
@@ -79,20 +80,60 @@ public sealed partial class ClientConnection
     /// </summary>
     internal IPAddress Address { get; }
 
-    internal long QueuedBytes => _sender.QueuedBytes;
-
-    /// <summary>The sending side. Simulations use it and <see cref="HandleAll"/> in place of <see cref="RunAsync"/>.</summary>
-    internal FrameSender Sender => _sender;
+    internal long QueuedBytes => _outbox.QueuedBytes;
 
     internal bool IsEnding => Volatile.Read(ref _reason) != -1;
 
     /// <summary>Whether a request is unanswered or a reply is unsent.</summary>
-    internal bool IsBusy => _credit.IsUsed || _sender.QueuedBytes > 0;
+    internal bool IsBusy => _credit.IsUsed || _outbox.QueuedBytes > 0;
 
     /// <summary>Time since the last frame in either direction.</summary>
-    internal TimeSpan Idle => _options.TimeProvider.GetElapsedTime(Volatile.Read(ref _activeAt));
+    internal TimeSpan Idle => _options.TimeProvider.GetElapsedTime(Math.Max(Volatile.Read(ref _receivedAt), _outbox.SentAt));
 
     private bool MayRead => !_throttle.IsExhausted && _credit.MayRead;
+
+    /// <summary>Sends signed results.</summary>
+    /// <param name="batch">The results.</param>
+    /// <param name="signature">
+    /// This replica's signature over <see cref="SignedBytes.Reply(ChainId, ReplicaId, ClientId, Digest)"/> with
+    /// <see cref="SegmentResults.DigestOf"/>. With signed commands, it covers
+    /// <see cref="SignedBytes.Reply(ChainId, Epoch, ReplicaId, ClientId, Digest)"/> with <see cref="SegmentResults.ReceiptsOf"/>.
+    /// </param>
+    /// <param name="next">The expected next proposer, or null.</param>
+    /// <returns>False if the connection is closed, the client is not reading, or the batch exceeds <see cref="MaxRepliesBytes"/>.</returns>
+    public bool TrySendReplies(IReadOnlyList<SegmentResults> batch, Signature signature, ReplicaId? next)
+    {
+        ArgumentNullException.ThrowIfNull(batch);
+        return TrySendResults(batch, Epoch.Genesis, signature, next);
+    }
+
+    /// <summary>
+    /// Rejects a batch with a one-line text, but does not <see cref="Release"/> its credit. <paramref name="retryAfter"/> applies to
+    /// <see cref="RejectReason.Overloaded"/> and <see cref="RejectReason.WindowFull"/>.
+    /// </summary>
+    public bool TrySendRejected(CommandSegment segment, RejectReason reason, string text, TimeSpan retryAfter)
+    {
+        ArgumentNullException.ThrowIfNull(segment);
+        return _outbox.TrySendRejected(segment, reason, text, retryAfter);
+    }
+
+    /// <summary>Answers a query with the state machine's result at <paramref name="height"/>.</summary>
+    public bool TrySendQueryReply(long id, Height height, ReadOnlyMemory<byte> result) =>
+        TrySendQueryReply(id, height, result, QueryOutcome.Answered);
+
+    /// <summary>
+    /// Answers a query or reports its failure. Clients that do not sign their commands cannot parse failure replies, so they are not sent
+    /// any.
+    /// </summary>
+    public bool TrySendQueryReply(long id, Height height, ReadOnlyMemory<byte> result, QueryOutcome outcome) =>
+        _outbox.TrySendQueryReply(id, height, result, outcome);
+
+    /// <summary>Answers a status request.</summary>
+    public bool TrySendStatus(long id, NodeStatus status)
+    {
+        ArgumentNullException.ThrowIfNull(status);
+        return _outbox.TrySendStatus(id, status);
+    }
 
     /// <summary>Returns the reading credit of an answered or abandoned batch from <see cref="IClientHandler.Submitted"/>.</summary>
     public void Release(CommandSegment segment)
@@ -107,6 +148,14 @@ public sealed partial class ClientConnection
     /// <inheritdoc/>
     public override string ToString() => $"{ClientId} at {Remote}";
 
+    internal bool TrySendResults(IReadOnlyList<SegmentResults> batch, Epoch epoch, Signature signature, ReplicaId? next) =>
+        _outbox.TrySendResults(batch, epoch, signature, next);
+
+    internal void RejectAsExpired(CommandSegment segment) => _outbox.RejectAsExpired(segment);
+
+    /// <inheritdoc cref="ClientOutbox.TellEpoch"/>
+    internal void TellEpoch(Epoch current) => _outbox.TellEpoch(current);
+
     /// <summary>Charges the connection for a request that adds no commands; see <see cref="OverheadThrottle"/>.</summary>
     internal void ChargeOverhead(long bytes) => _throttle.Charge(bytes);
 
@@ -117,10 +166,7 @@ public sealed partial class ClientConnection
     /// </summary>
     internal void CheckReading()
     {
-        var taken = _sender.TakenBytes;
-        if (_sender.QueuedBytes == 0 || taken != _taken || _takenAt == 0)
-            (_taken, _takenAt) = (taken, _options.TimeProvider.GetTimestamp());
-        else if (_options.TimeProvider.GetElapsedTime(_takenAt) >= _options.ReadTimeout)
+        if (_outbox.IsStalled())
             End(ClientDisconnect.SlowReader);
         _credit.Update();
     }
@@ -137,11 +183,11 @@ public sealed partial class ClientConnection
             return (ClientDisconnect)_reason;
         }
 
-        var sending = _sender.RunAsync(stream, _ending.Token);
+        var sending = WriteAsync(stream, _ending.Token);
         try
         {
             End(await ReadAsync(stream), atOnce: false);
-            _sender.Complete();
+            _outbox.Complete();
             await FinishAsync(socket, sending);
         }
         finally
@@ -153,17 +199,19 @@ public sealed partial class ClientConnection
         }
 
         var reason = (ClientDisconnect)_reason;
-        if (_hasSession)
-            _handler.Disconnected(this, reason);
+        _requests.EndSession(reason);
         return reason;
     }
+
+    /// <summary>Writes the queued frames. Simulations call this and <see cref="HandleAll"/> in place of <see cref="RunAsync"/>.</summary>
+    internal Task WriteAsync(Stream stream, CancellationToken cancellation) => _outbox.RunAsync(stream, cancellation);
 
     // The first reason wins. atOnce discards queued frames. Cancellation callbacks do not run on the caller's thread.
     private void End(ClientDisconnect reason, bool atOnce)
     {
         if (Interlocked.CompareExchange(ref _reason, (int)reason, -1) != -1 || !atOnce)
             return;
-        _sender.Drop();
+        _outbox.Drop();
         _ = _ending.CancelAsync();
     }
 
@@ -189,7 +237,8 @@ public sealed partial class ClientConnection
         using var hello = CancellationTokenSource.CreateLinkedTokenSource(_ending.Token, timeout.Token);
         try
         {
-            (var stream, _isEncrypted) = await tls.AcceptAsync(connection, hello.Token);
+            var (stream, isEncrypted) = await tls.AcceptAsync(connection, hello.Token);
+            _handshake.IsEncrypted = isEncrypted;
             return (stream, stream is null ? ClientDisconnect.Handshake : null);
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException)
@@ -212,7 +261,7 @@ public sealed partial class ClientConnection
         {
             while (true)
             {
-                var read = await reader.ReadAsync(_isWelcome ? _ending.Token : hello.Token);
+                var read = await reader.ReadAsync(_handshake.IsWelcome ? _ending.Token : hello.Token);
                 var buffer = read.Buffer;
                 var unread = buffer.Length;
                 ClientDisconnect? ended = null;
@@ -234,7 +283,7 @@ public sealed partial class ClientConnection
         }
         catch (OperationCanceledException)
         {
-            return helloTimeout.IsCancellationRequested && !_isWelcome ? ClientDisconnect.NoHello : ClientDisconnect.Closed;
+            return helloTimeout.IsCancellationRequested && !_handshake.IsWelcome ? ClientDisconnect.NoHello : ClientDisconnect.Closed;
         }
         finally
         {
@@ -248,7 +297,9 @@ public sealed partial class ClientConnection
         _needsBytes = false;
         while (MayRead)
         {
-            switch (Frame.TryRead(ref buffer, MaxFrameBytes, out var type, out var message, FrameType.ProposeEpoch, MaxProposalBytes))
+            var read = Frame.TryRead(
+                ref buffer, _requests.MaxFrameBytes, out var type, out var message, FrameType.ProposeEpoch, _requests.MaxProposalBytes);
+            switch (read)
             {
                 case FrameRead.Incomplete:
                     _needsBytes = true;
@@ -256,10 +307,8 @@ public sealed partial class ClientConnection
                 case FrameRead.BadLength:
                     return ClientDisconnect.BadFrame;
                 default:
-                    Volatile.Write(ref _activeAt, _options.TimeProvider.GetTimestamp());
-                    if (type is not (FrameType.Submit or FrameType.QueryRequest))
-                        ChargeOverhead(message.Length);
-                    if (Handle(type, message) is { } reason)
+                    Volatile.Write(ref _receivedAt, _options.TimeProvider.GetTimestamp());
+                    if (_requests.Dispatch(type, message) is { } reason)
                         return reason;
                     break;
             }

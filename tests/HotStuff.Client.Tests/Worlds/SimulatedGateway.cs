@@ -40,7 +40,7 @@ internal sealed class SimulatedGateway(ClientWorld world, SimulatedReplica repli
         var connection = new ClientConnection(
             null, options, this, false, traffic, new SharedCredit(int.MaxValue), new(options.MaxOverheadRate), () => { });
         _open.Add(connection, pipe);
-        _ = connection.Sender.RunAsync(End(Stream.Null, bytes => pipe.Writer.AsStream().Write(bytes)), CancellationToken.None);
+        _ = connection.WriteAsync(End(Stream.Null, bytes => pipe.Writer.AsStream().Write(bytes)), CancellationToken.None);
         return End(pipe.Reader.AsStream(), bytes =>
         {
             var frames = new ReadOnlySequence<byte>(bytes);

@@ -1,0 +1,109 @@
+using Google.Protobuf;
+using HotStuff.ClientProtocol;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+
+namespace HotStuff.Cluster.Clients;
+
+/// <summary>
+/// Answers a client's Hello, and authenticates the sessions that the client opens afterwards. Only the connection's reader uses it.
+/// </summary>
+/// <param name="options">The listener's options.</param>
+/// <param name="outbox">Sends the Welcome or the refusal.</param>
+/// <param name="isRefused">Whether the connection limit is reached, so that even a valid Hello is refused.</param>
+internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbox outbox, bool isRefused)
+{
+    // A client rarely opens another session: mainly after a pause, when replicas may have forgotten the previous one.
+    private const int MaxSessionsInARow = 100;
+    private static readonly TimeSpan SessionPause = TimeSpan.FromSeconds(1);
+
+    private ByteString _nonce = ByteString.Empty;
+    private int _sessionsInARow;
+    private long _openedAt;
+
+    /// <summary>Whether the connection uses TLS. Set before the first frame is read.</summary>
+    public bool IsEncrypted { get; set; }
+
+    /// <summary>Whether the client's Hello was accepted.</summary>
+    public bool IsWelcome { get; private set; }
+
+    /// <summary>Welcomes or refuses the client. Returns the reason to end the connection, or null.</summary>
+    public ClientDisconnect? Greet(HotStuff.ClientProtocol.Hello hello)
+    {
+        var version = Frame.VersionOf(options.Limits);
+        if (hello.ProtocolVersion != version)
+        {
+            var text = $"this replica speaks version {version} of the client protocol";
+            return Refuse(Refused.Types.Reason.WrongVersion, ClientDisconnect.WrongVersion, text);
+        }
+
+        if (WireValues.Digest(hello.ChainId) is not { } chain)
+            return ClientDisconnect.BadMessage;
+        var client = WireValues.Client(hello.ClientId);
+        if (options.Signatures is not null ? hello.Nonce.Length != ConnectionStatements.NonceSize : client is null)
+            return ClientDisconnect.BadMessage;
+        if (chain != options.Committee.Chain.Hash)
+            return Refuse(
+                Refused.Types.Reason.WrongChain, ClientDisconnect.WrongChain, $"this replica serves chain {options.Committee.Chain}");
+        if (options.Tls is { IsRequired: true } && !IsEncrypted)
+            return Refuse(Refused.Types.Reason.TlsRequired, ClientDisconnect.Plain, "this replica requires TLS");
+        if (isRefused)
+        {
+            var text = $"this replica has too many connections (limit {options.MaxConnections})";
+            return Refuse(Refused.Types.Reason.TooManyConnections, ClientDisconnect.TooManyConnections, text);
+        }
+
+        IsWelcome = true;
+        SendWelcome(hello);
+        return null;
+    }
+
+    /// <summary>Checks that the client has the key of the session. Returns the reason to end the connection, or null.</summary>
+    public ClientDisconnect? Authenticate(ClientId client, OpenSession open, IClientKeys keys)
+    {
+        if (options.TimeProvider.GetElapsedTime(_openedAt) >= SessionPause)
+            _sessionsInARow = 0;
+        _openedAt = options.TimeProvider.GetTimestamp();
+        if (++_sessionsInARow > MaxSessionsInARow || open.SessionKey.Length != SegmentProof.KeySize)
+            return ClientDisconnect.BadMessage;
+
+        var statement = ConnectionStatements.OpenSession(options.Committee.Chain, options.Replica, client, _nonce);
+        var hasKey = client == ClientId.Of(options.Committee.Chain, client.Birth, open.SessionKey.Span)
+            && keys.Verify(open.SessionKey.Span, statement, open.Signature.Span);
+        return hasKey ? null : ClientDisconnect.BadSignature;
+    }
+
+    private void SendWelcome(HotStuff.ClientProtocol.Hello hello)
+    {
+        var committee = options.Epochs?.Current.Committee ?? options.Committee;
+        outbox.SetFirstEpoch(committee.Epoch, hello.FollowsEpochs);
+        var welcome = new Welcome
+        {
+            Replica = (uint)options.Replica.Index,
+            Epoch = (ulong)committee.Epoch.Number,
+            N = (uint)committee.Size,
+            F = (uint)committee.MaxFaulty,
+            MaxCommandBytes = (uint)options.CurrentLimits.MaxCommandBytes,
+            Window = (uint)options.CurrentLimits.ClientWindow,
+            MaxSegmentCommands = (uint)options.SegmentCommands,
+            MaxSegmentBytes = (uint)options.SegmentBytes,
+            Version = options.Version,
+            KnowsAddresses = options.Addresses is not null,
+        };
+        if (options.Signatures is { } signatures)
+        {
+            outbox.ClientNonce = hello.Nonce;
+            _nonce = ConnectionStatements.NewNonce();
+            welcome.Height = (ulong)signatures.Height().Number;
+            welcome.Nonce = _nonce;
+        }
+
+        outbox.TrySendSigned(FrameType.Welcome, welcome);
+    }
+
+    private ClientDisconnect Refuse(Refused.Types.Reason reason, ClientDisconnect disconnect, string text)
+    {
+        outbox.SendLast(FrameType.Refused, new Refused { Reason = reason, Text = text });
+        return disconnect;
+    }
+}

@@ -1,0 +1,178 @@
+using Google.Protobuf;
+using HotStuff.Client;
+using HotStuff.ClientProtocol;
+using HotStuff.Consensus;
+using HotStuff.StateMachine;
+using Signature = HotStuff.Consensus.Signature;
+
+namespace HotStuff.Cluster.Clients;
+
+/// <summary>
+/// The sending side of a <see cref="ClientConnection"/>: it encodes, signs and queues the messages to the client. Any thread may send, and
+/// sending never blocks.
+/// </summary>
+/// <param name="options">The listener's options.</param>
+/// <param name="traffic">The byte counters of all connections.</param>
+/// <param name="credit">Unsent bytes count against this credit, and answered queries release it.</param>
+/// <param name="throttle">Is charged for rejections.</param>
+/// <param name="checkBacklog">Called when all connections together have too many unsent bytes.</param>
+/// <param name="disconnect">Called when a message cannot be queued or signed.</param>
+internal sealed class ClientOutbox(
+    ClientListenerOptions options,
+    Traffic traffic,
+    ReadingCredit credit,
+    OverheadThrottle throttle,
+    Action checkBacklog,
+    Action<ClientDisconnect> disconnect)
+{
+    private readonly FrameSender _sender = new(options.MaxQueuedBytes, traffic, credit.Update);
+    private long _sentAt = options.TimeProvider.GetTimestamp();
+
+    private readonly Lock _announcing = new();
+    private bool _followsEpochs;
+    private Epoch _announced;
+
+    // The client's reading progress at the last IsStalled call that saw any.
+    private long _taken;
+    private long _takenAt;
+
+    /// <summary>Signatures cover this nonce. The handshake sets it before the first signed message.</summary>
+    public ByteString ClientNonce { get; set; } = ByteString.Empty;
+
+    public long QueuedBytes => _sender.QueuedBytes;
+
+    /// <summary>Timestamp of the last queued message.</summary>
+    public long SentAt => Volatile.Read(ref _sentAt);
+
+    /// <summary>Writes queued messages until <see cref="Complete"/>, cancellation or a connection failure.</summary>
+    public Task RunAsync(Stream stream, CancellationToken cancellation) => _sender.RunAsync(stream, cancellation);
+
+    /// <summary>Accepts no more messages, but still writes the queued ones.</summary>
+    public void Complete() => _sender.Complete();
+
+    /// <summary>Accepts no more messages, and discards the queued ones.</summary>
+    public void Drop() => _sender.Drop();
+
+    /// <summary>Whether the client has read nothing for too long. Called periodically, by one thread at a time.</summary>
+    public bool IsStalled()
+    {
+        var taken = _sender.TakenBytes;
+        if (_sender.QueuedBytes != 0 && taken == _taken && _takenAt != 0)
+            return options.TimeProvider.GetElapsedTime(_takenAt) >= options.ReadTimeout;
+        _taken = taken;
+        _takenAt = options.TimeProvider.GetTimestamp();
+        return false;
+    }
+
+    public bool TrySendResults(IReadOnlyList<SegmentResults> batch, Epoch epoch, Signature signature, ReplicaId? next)
+    {
+        var replies = WireValues.ToWire(options.Replica, epoch, batch, signature, next);
+        return replies.CalculateSize() < Frame.MaxReplyBytes && TrySend(FrameType.Replies, replies);
+    }
+
+    public bool TrySendRejected(CommandSegment segment, RejectReason reason, string text, TimeSpan retryAfter)
+    {
+        throttle.Charge(segment.Encoded.Length);
+        var rejected = new Rejected
+        {
+            FirstSequence = (ulong)segment.FirstSequence,
+            Count = (uint)segment.Count,
+            Reason = (Rejected.Types.Reason)reason,
+            Text = text,
+            RetryAfterMs = (uint)Math.Clamp(retryAfter.TotalMilliseconds, 0, int.MaxValue),
+        };
+        if (rejected.IsPostponement())
+            return TrySend(FrameType.Rejected, rejected);
+        if (options.Signatures is { } signatures)
+        {
+            rejected.Height = (ulong)signatures.Height().Number;
+            rejected.Commands = WireValues.ToWire(segment.BodyDigest);
+        }
+
+        return TrySendSigned(FrameType.Rejected, rejected);
+    }
+
+    public void RejectAsExpired(CommandSegment segment) =>
+        TrySendRejected(segment, RejectReason.Expired, "the chain has passed the last height for these commands", TimeSpan.Zero);
+
+    public bool TrySendQueryReply(long id, Height height, ReadOnlyMemory<byte> result, QueryOutcome outcome)
+    {
+        credit.ReleaseQuery();
+        if (result.Length >= ClientConnection.MaxRepliesBytes)
+        {
+            result = default;
+            outcome = QueryOutcome.Failed;
+        }
+
+        // Clients that do not sign their commands cannot parse a failure.
+        if (options.Signatures is null && outcome != QueryOutcome.Answered)
+            return false;
+        return TrySendSigned(FrameType.QueryReply, new QueryReply
+        {
+            Id = (ulong)id,
+            Height = (ulong)height.Number,
+            Result = UnsafeByteOperations.UnsafeWrap(result),
+            Outcome = (QueryReply.Types.Outcome)outcome,
+        });
+    }
+
+    public bool TrySendStatus(long id, NodeStatus status)
+    {
+        credit.ReleaseQuery();
+        return TrySendSigned(FrameType.StatusReply, WireValues.ToWire(id, status));
+    }
+
+    /// <summary>Records whether the client supports epochs, and which epoch its Welcome names.</summary>
+    public void SetFirstEpoch(Epoch epoch, bool followsEpochs)
+    {
+        lock (_announcing)
+        {
+            _followsEpochs = followsEpochs;
+            _announced = epoch;
+        }
+    }
+
+    /// <summary>Announces a new epoch once, if the client supports epochs.</summary>
+    public void TellEpoch(Epoch current)
+    {
+        lock (_announcing)
+        {
+            if (!_followsEpochs || current <= _announced)
+                return;
+            _announced = current;
+        }
+
+        TrySend(FrameType.EpochBegan, new EpochBegan { Epoch = (ulong)current.Number });
+    }
+
+    /// <summary>Sends a message with this replica's signature where clients expect one.</summary>
+    public bool TrySendSigned(FrameType type, IMessage message)
+    {
+        if (options.Signatures is not { } signatures)
+            return TrySend(type, message);
+        var signed = ConnectionStatements.Sign(signatures.Signer, options.Committee.Chain, ClientNonce, type, message);
+        if (!signed.Signature.IsEmpty)
+            return TrySend(FrameType.Signed, signed);
+        // The signer is unavailable. The client will reconnect or try another replica.
+        disconnect(ClientDisconnect.Closed);
+        return false;
+    }
+
+    public bool TrySend(FrameType type, IMessage message)
+    {
+        if (!_sender.TrySend(type, message))
+        {
+            disconnect(ClientDisconnect.SlowReader);
+            return false;
+        }
+
+        Volatile.Write(ref _sentAt, options.TimeProvider.GetTimestamp());
+        credit.Update();
+        if (traffic.Queued > options.MaxQueuedBytesInAll)
+            checkBacklog();
+        return true;
+    }
+
+    /// <summary>Tells the client why it is about to be disconnected. A full queue does not change that reason.</summary>
+    public void SendLast(FrameType type, IMessage message) => _sender.TrySend(type, message);
+}

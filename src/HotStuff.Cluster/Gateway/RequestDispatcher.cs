@@ -1,0 +1,204 @@
+using System.Buffers;
+using Google.Protobuf;
+using HotStuff.Client;
+using HotStuff.ClientProtocol;
+using HotStuff.Consensus;
+
+namespace HotStuff.Cluster.Clients;
+
+/// <summary>
+/// Parses and checks the requests of one connection. It passes batches, queries and status requests to the <see cref="IClientHandler"/>,
+/// and answers the other requests itself. Only the connection's reader uses it, but any thread may read <see cref="Client"/>.
+/// </summary>
+/// <remarks>
+/// Each request's method returns the reason to end the connection, or null. <paramref name="connection"/> only tells the handler where a
+/// request came from.
+/// </remarks>
+internal sealed class RequestDispatcher(
+    ClientListenerOptions options,
+    ClientHandshake handshake,
+    ClientOutbox outbox,
+    ReadingCredit credit,
+    OverheadThrottle throttle,
+    IClientHandler handler,
+    ClientConnection connection)
+{
+    // Minimum remaining validity of commands, in blocks. That is at least a few seconds, enough for a leader to order them.
+    private const long MinLife = 10_000;
+
+    private const int MaxNotices = 4 * Committee.MaxSize;
+
+    // Operators propose epochs rarely.
+    private const int MaxProposals = 16;
+
+    private bool _hasSession;
+    private int _notices;
+    private int _proposals;
+
+    /// <summary>The connection's latest session.</summary>
+    public ClientId Client { get; private set; }
+
+    /// <summary>The size limit of the next frame, unless it proposes an epoch.</summary>
+    public int MaxFrameBytes => handshake.IsWelcome ? options.MaxMessageBytes + Frame.Overhead : Frame.MaxHelloBytes;
+
+    /// <summary>The size limit of the next frame if it proposes an epoch.</summary>
+    public int MaxProposalBytes =>
+        handshake.IsWelcome && options.Epochs is not null && _proposals < MaxProposals ? Frame.MaxProposalBytes : 0;
+
+    private string TooLargeText =>
+        $"allowed are {options.CurrentLimits.MaxCommandBytes} bytes a command, " +
+        $"{options.SegmentCommands} commands and {options.SegmentBytes} bytes a segment";
+
+    public ClientDisconnect? Dispatch(FrameType type, ReadOnlySequence<byte> message)
+    {
+        if (type is not (FrameType.Submit or FrameType.QueryRequest))
+            throttle.Charge(message.Length);
+        return (type, handshake.IsWelcome) switch
+        {
+            (FrameType.Hello, false) when Frame.TryParse(Parsers.Hello, message, out var hello) => OnHello(hello),
+            (FrameType.OpenSession, true)
+                when options.Signatures is { } signatures && Frame.TryParse(Parsers.OpenSession, message, out var open) =>
+                OnOpenSession(open, signatures),
+            (FrameType.Submit, true) when Frame.TryParse(Parsers.Submit, message, out var submit) => OnSubmit(submit),
+            (FrameType.QueryRequest, true) when Frame.TryParse(Parsers.QueryRequest, message, out var query) => OnQuery(query),
+            (FrameType.StatusRequest, true) when Frame.TryParse(Parsers.StatusRequest, message, out var status) => OnStatus(status),
+            (FrameType.AddressNotices, true)
+                when options.Addresses is { } addresses && Frame.TryParse(Parsers.AddressNotices, message, out var notices) =>
+                OnAddressNotices(notices, addresses),
+            (FrameType.HandoversRequest, true)
+                when options.Epochs is { } epochs && Frame.TryParse(Parsers.HandoversRequest, message, out var request) =>
+                Reply(FrameType.Handovers, epochs.Since(WireValues.Epoch(request.Since))),
+            (FrameType.ProposeEpoch, true)
+                when options.Epochs is { } epochs && Frame.TryParse(Parsers.ProposeEpoch, message, out var proposal) =>
+                OnProposeEpoch(proposal, epochs),
+            _ => ClientDisconnect.BadMessage,
+        };
+    }
+
+    /// <summary>Tells the handler that the session has ended, if there is one.</summary>
+    public void EndSession(ClientDisconnect reason)
+    {
+        if (_hasSession)
+            handler.Disconnected(connection, reason);
+    }
+
+    private void BeginSession(ClientId client)
+    {
+        EndSession(ClientDisconnect.Closed);
+        Client = client;
+        _hasSession = true;
+        handler.Connected(connection);
+    }
+
+    private ClientDisconnect? OnHello(HotStuff.ClientProtocol.Hello hello)
+    {
+        if (handshake.Greet(hello) is { } reason)
+            return reason;
+        // A client that does not sign its commands has no key to prove, so its Hello opens the session.
+        if (options.Signatures is null && WireValues.Client(hello.ClientId) is { } client)
+            BeginSession(client);
+        return null;
+    }
+
+    private ClientDisconnect? OnOpenSession(OpenSession open, ClientSignatures signatures)
+    {
+        if (WireValues.Client(open.ClientId) is not { } client)
+            return ClientDisconnect.BadMessage;
+        if (handshake.Authenticate(client, open, signatures.Keys) is { } reason)
+            return reason;
+        if (!_hasSession || client != Client)
+            BeginSession(client);
+        return null;
+    }
+
+    private ClientDisconnect? OnSubmit(Submit submit)
+    {
+        var rest = submit.Segment.Memory;
+        var isTooLarge = rest.Length > options.SegmentBytes;
+        var segment = CommandSegment.TryRead(ref rest, options.CurrentLimits.MaxCommandBytes);
+        if (segment is null)
+        {
+            // Parse without the limit, so the rejection can name an oversized batch. Any other failure is a protocol violation.
+            isTooLarge = true;
+            segment = CommandSegment.TryRead(ref rest, int.MaxValue);
+        }
+
+        if (segment is null || !rest.IsEmpty || segment.IsSigned != options.Limits.SignedCommands
+            || !_hasSession || segment.Client != Client)
+        {
+            const string Text = "not a segment of this client's commands";
+            outbox.SendLast(FrameType.Rejected, new Rejected { Reason = Rejected.Types.Reason.BadSegment, Text = Text });
+            return ClientDisconnect.BadSegment;
+        }
+
+        if (isTooLarge || segment.Count > options.SegmentCommands)
+        {
+            outbox.TrySendRejected(segment, RejectReason.TooLarge, TooLargeText, TimeSpan.Zero);
+            return null;
+        }
+
+        if (options.Signatures is { } signatures)
+        {
+            // Each client's signatures are verified on its connection's thread, not in a shared actor.
+            if (signatures.Verifier.Verify(new Unverified<CommandSegment>(segment)).Value is null)
+                return ClientDisconnect.BadSignature;
+            if (segment.ValidUntil.Number - signatures.Height().Number <= MinLife)
+            {
+                outbox.RejectAsExpired(segment);
+                return null;
+            }
+        }
+
+        credit.Take(segment.Count, segment.Encoded.Length);
+        if (submit.Retry)
+            handler.Retried(connection, segment);
+        else
+            handler.Submitted(connection, segment);
+        return null;
+    }
+
+    private ClientDisconnect? OnQuery(QueryRequest request)
+    {
+        if (request.Query.Length > options.MaxQueryBytes)
+            return ClientDisconnect.BadMessage;
+
+        credit.TakeQuery();
+        var id = (long)request.Id;
+        var query = request.Query.Memory;
+        if (request.Checkpoints > 0)
+            handler.ProofAsked(connection, id, query, (int)Math.Min(request.Checkpoints, KeyProofValues.MaxCheckpoints));
+        else
+            handler.Queried(connection, id, query, options.Signatures is null ? Height.Genesis : WireValues.Height(request.LeastHeight));
+        return null;
+    }
+
+    private ClientDisconnect? OnStatus(StatusRequest request)
+    {
+        credit.TakeQuery();
+        handler.StatusAsked(connection, (long)request.Id, request.IncludeDigest, request.IncludeEvidence);
+        return null;
+    }
+
+    private ClientDisconnect? OnAddressNotices(AddressNotices notices, NodeAddresses addresses)
+    {
+        // Each notice costs a signature verification.
+        _notices += notices.Encoded.Count;
+        return _notices > MaxNotices ? ClientDisconnect.BadMessage : Reply(FrameType.AddressNotices, addresses.Exchange(notices));
+    }
+
+    private ClientDisconnect? OnProposeEpoch(ProposeEpoch proposal, ClientEpochs epochs)
+    {
+        if (++_proposals > MaxProposals)
+            return ClientDisconnect.BadMessage;
+        var problem = epochs.Propose(proposal.Change.Memory);
+        outbox.TrySendSigned(FrameType.EpochProposed, new EpochProposed { Id = proposal.Id, Problem = problem ?? "" });
+        return null;
+    }
+
+    private ClientDisconnect? Reply(FrameType type, IMessage message)
+    {
+        throttle.Charge(message.CalculateSize());
+        outbox.TrySend(type, message);
+        return null;
+    }
+}
