@@ -3,7 +3,6 @@ using Akka.Actor;
 using HotStuff.Client;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster;
 
@@ -11,33 +10,30 @@ namespace HotStuff.Cluster;
 /// Serves this replica's clients. It accepts commands up to a limit and rejects the rest. It sends results with one signature per client
 /// and reply frame.
 /// </summary>
+/// <remarks>
+/// The actor only routes messages. <see cref="ConnectedClients"/> knows the sessions, <see cref="BatchAdmission"/> their unanswered
+/// batches, and <see cref="ResultSender"/> signs the results.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class GatewayActor : UntypedActor
+public sealed class GatewayActor : UntypedActor
 {
-    /// <summary>Frame bytes per client batch, in addition to its results.</summary>
-    private const int ReplyOverhead = 80;
-
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
 
-    private Setup _setup;
-    private readonly KeyValuePair<string, object?> _tag;
-    private readonly PendingLimit _pendingLimit;
-    private readonly BatchScheduler _scheduler;
-    private readonly RecentBatches _committed = new();
+    private readonly Func<StatusInquiry, NodeStatus> _describeNode;
+    private readonly ConnectedClients _clients;
+    private readonly BatchAdmission _batches;
+    private readonly ResultSender _results;
     private readonly ITimer _sweeping;
     private IActorRef _executor = ActorRefs.Nobody;
-    private IActorRef _consensus = ActorRefs.Nobody;
     private IActorRef _proofs = ActorRefs.Nobody;
-    private ReplicaId? _nextProposer;
 
     /// <summary>Created by <see cref="Props"/>.</summary>
     public GatewayActor(Setup setup)
     {
-        _setup = setup;
-        _tag = NodeInstruments.Tag(setup.Signer.Replica);
-        _pendingLimit = new PendingLimit(setup.MaxPendingCommands, setup.MaxPendingBytes);
-        _scheduler = new BatchScheduler(setup.Replicas, setup.Time, Order);
-        _scheduler.Addresses.Limits = setup.Limits;
+        _describeNode = setup.DescribeNode;
+        _clients = new ConnectedClients(setup.Format.AuthenticatesConnections, id => _executor.Tell(new ExecutorActor.HighestOf(id)));
+        _batches = new BatchAdmission(setup, _clients, segment => _executor.Tell(new ExecutorActor.Repeated(segment)));
+        _results = new ResultSender(setup.Chain, setup.Format, setup.Signer, setup.Epoch, setup.Traces);
         var self = Self;
         _sweeping = setup.Time.CreateTimer(_ => self.Tell(new Sweep(), ActorRefs.NoSender), null, SweepInterval, SweepInterval);
     }
@@ -93,10 +89,48 @@ public sealed partial class GatewayActor : UntypedActor
         internal bool IsSpreading { get; init; }
     }
 
+    /// <summary>Turns listener callbacks into actor messages.</summary>
+    public sealed class Handler(IActorRef gateway) : IClientHandler
+    {
+        void IClientHandler.Connected(ClientConnection connection) => gateway.Tell(new Connected(connection, connection.ClientId));
+
+        void IClientHandler.Submitted(ClientConnection connection, CommandSegment segment) =>
+            gateway.Tell(new Submitted(connection, segment, IsRetry: false));
+
+        void IClientHandler.Retried(ClientConnection connection, CommandSegment segment) =>
+            gateway.Tell(new Submitted(connection, segment, IsRetry: true));
+
+        void IClientHandler.Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query) =>
+            gateway.Tell(new ExecutorActor.Ask(connection, id, query) { Client = connection.ClientId });
+
+        void IClientHandler.Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast) =>
+            gateway.Tell(new ExecutorActor.Ask(connection, id, query) { Client = connection.ClientId, AtLeast = atLeast });
+
+        void IClientHandler.ProofAsked(ClientConnection connection, long id, ReadOnlyMemory<byte> key, int checkpoints) =>
+            gateway.Tell(new ProofActor.Ask(connection, id, key, checkpoints));
+
+        void IClientHandler.StatusAsked(ClientConnection connection, long id, bool includeDigest, bool includeEvidence) =>
+            gateway.Tell(new StatusAsked(new StatusInquiry(connection, id, includeDigest, includeEvidence)));
+
+        void IClientHandler.Disconnected(ClientConnection connection, ClientDisconnect reason) =>
+            gateway.Tell(new Disconnected(connection, connection.ClientId));
+    }
+
+    // Carries the client id, because the connection may change sessions before the actor handles this.
+    private sealed record Connected(ClientConnection Connection, ClientId Client);
+
+    private sealed record Submitted(ClientConnection Connection, CommandSegment Segment, bool IsRetry);
+
+    private sealed record Sweep;
+
+    private sealed record StatusAsked(StatusInquiry Inquiry);
+
+    private sealed record Disconnected(ClientConnection Connection, ClientId Client);
+
     /// <summary>
     /// The first actor that a <see cref="StatusInquiry"/> is sent to. The consensus actor does not exist yet during start-up.
     /// </summary>
-    private IActorRef StatusSource => _consensus.IsNobody() ? _executor : _consensus;
+    private IActorRef StatusSource => _batches.Consensus.IsNobody() ? _executor : _batches.Consensus;
 
     /// <summary>Props of the actor.</summary>
     public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new GatewayActor(setup));
@@ -110,28 +144,26 @@ public sealed partial class GatewayActor : UntypedActor
         switch (message)
         {
             case Submitted submitted:
-                OnSubmitted(submitted);
+                _batches.OnSubmitted(submitted.Connection, submitted.Segment, submitted.IsRetry);
                 break;
             case Proposes next:
-                _nextProposer = next.IsSpreading ? null : next.Replica;
+                _results.NextProposer = next.IsSpreading ? null : next.Replica;
                 break;
             case ExecutorActor.Executed executed:
-                NoteExecution(executed);
-                OnExecuted(executed.Results);
+                OnExecuted(executed);
                 break;
             case ExecutorActor.Repeated notExecuted:
-                OnNotExecuted(notExecuted.Segment.Key);
+                _batches.OnNotExecuted(notExecuted.Segment.Key);
                 break;
             case Sweep:
-                OnSweep();
+                _batches.Sweep();
                 break;
             case Effect.RefuseCommands refused:
                 foreach (var segment in refused.Segments)
-                    OnRefused(segment);
+                    _batches.OnRefused(segment);
                 break;
             case ExecutorActor.Highest highest:
-                if (_clients.TryGetValue(highest.Client, out var known))
-                    known.HighestExecuted = highest.Sequence;
+                _clients.Find(highest.Client)?.HighestExecuted = highest.Sequence;
                 break;
             case ExecutorActor.Ask query:
                 _executor.Tell(query);
@@ -146,7 +178,7 @@ public sealed partial class GatewayActor : UntypedActor
                 StatusSource.Tell(asked.Inquiry);
                 break;
             case StatusInquiry { Asker: ClientConnection connection } answered:
-                connection.TrySendStatus(answered.Id, _setup.DescribeNode(answered));
+                connection.TrySendStatus(answered.Id, _describeNode(answered));
                 break;
             case StatusInquiry ofOperator:
                 // The inquiry passes through the gateway, so that a stuck gateway shows up as a timeout. The executor replies to the
@@ -154,7 +186,8 @@ public sealed partial class GatewayActor : UntypedActor
                 StatusSource.Forward(ofOperator);
                 break;
             case Connected connected:
-                OnConnected(connected.Connection, connected.Client);
+                connected.Connection.TellEpoch(_results.Epoch);
+                _clients.Connect(connected.Client, connected.Connection);
                 break;
             case Disconnected disconnected:
                 OnDisconnected(disconnected.Connection, disconnected.Client);
@@ -163,72 +196,47 @@ public sealed partial class GatewayActor : UntypedActor
                 OnEpoch(current);
                 break;
             case ConsensusReady ready:
-                _consensus = ready.Consensus;
+                _batches.Consensus = ready.Consensus;
                 break;
             case ExecutorReady ready:
-                (_executor, _proofs) = (ready.Executor, ready.Proofs);
+                _executor = ready.Executor;
+                _proofs = ready.Proofs;
                 break;
             default:
                 Unhandled(message);
                 break;
         }
 
-        _scheduler.SubmitWaiting();
+        _batches.SubmitWaiting();
     }
 
-    private void OnExecuted(IReadOnlyList<SegmentResults> executed)
+    private void OnExecuted(ExecutorActor.Executed executed)
     {
-        foreach (var batch in executed.GroupBy(results => results.Client))
+        _batches.RecordExecution(executed);
+        foreach (var ofClient in executed.Results.GroupBy(results => results.Client))
         {
-            if (!_clients.TryGetValue(batch.Key, out var client))
+            if (_clients.Find(ofClient.Key) is not { } client)
                 continue;
-            var replies = batch.ToList();
-            var to = client.Connections;
-            foreach (var results in replies)
-            {
-                if (client.HighestExecuted is { } highest)
-                    client.HighestExecuted = Math.Max(highest, results.LastSequence);
-                if (!client.Pending.TryGetValue(new SegmentKey(results.Client, results.FirstSequence, results.Count), out var answered))
-                    continue;
-                RemovePending(answered);
-                RecordLatency(answered);
-                if (answered.Connection is { } connection && !to.Contains(connection))
-                    to = [.. to, connection];
-            }
-
-            if (to.Count > 0)
-                Reply(batch.Key, to, replies);
-            ForgetIfIdle(batch.Key, client);
+            var results = ofClient.ToList();
+            var recipients = _batches.Complete(client, results);
+            if (recipients.Count > 0)
+                _results.Send(client.Id, results, recipients);
+            _clients.ForgetIfIdle(client);
         }
     }
 
-    /// <summary>Sends results with one signature per frame.</summary>
-    private void Reply(ClientId client, List<ClientConnection> to, List<SegmentResults> replies)
+    private void OnDisconnected(ClientConnection connection, ClientId id)
     {
-        for (var first = 0; first < replies.Count;)
-        {
-            var room = ClientConnection.MaxRepliesBytes;
-            var batch = replies.Skip(first)
-                .TakeWhile((results, i) => (room -= results.Encoded.Length + ReplyOverhead) >= 0 || i == 0)
-                .ToList();
-            first += batch.Count;
-            var statement = _setup.Format.HasReceipts
-                ? SignedBytes.Reply(_setup.Chain, _setup.Epoch, _setup.Signer.Replica, client, SegmentResults.ReceiptsOf(batch))
-                : SignedBytes.Reply(_setup.Chain, _setup.Signer.Replica, client, SegmentResults.DigestOf(batch));
-            var signature = _setup.Signer.Sign(statement);
-            if (signature == Signature.None)
-                return;
-            foreach (var connection in to)
-                connection.TrySendResults(batch, _setup.Epoch, signature, _nextProposer);
-            _setup.Traces?.Replied(batch);
-        }
+        if (_clients.Find(id) is not { } client)
+            return;
+        _batches.OnDisconnected(client, connection);
+        _clients.Disconnect(client, connection);
     }
 
-    private void RecordLatency(GatewayBatch answered)
+    private void OnEpoch(CurrentEpoch current)
     {
-        var took = _setup.Time.GetElapsedTime(answered.ArrivedAt);
-        if (NodeInstruments.CommitLatency.Enabled && _setup.RecordsMetrics)
-            NodeInstruments.CommitLatency.Record(took.TotalSeconds, _tag);
-        _setup.Traces?.Received(answered.Segment, took);
+        _results.BeginEpoch(current.Configuration.Epoch, current.Signer);
+        _batches.SetLimits(current.Configuration.Limits);
+        _clients.AnnounceEpoch(current.Configuration.Epoch);
     }
 }

@@ -1,0 +1,66 @@
+using HotStuff.Consensus;
+
+namespace HotStuff.Cluster.Clients;
+
+/// <summary>The client sessions that have a connection or an unanswered batch at a gateway. Only the gateway actor uses it.</summary>
+/// <param name="areAuthenticated">Whether a connection has to prove which session it belongs to.</param>
+/// <param name="added">Called for each session that enters the table.</param>
+internal sealed class ConnectedClients(bool areAuthenticated, Action<ClientId> added)
+{
+    // A client needs one connection, but dead ones may go unnoticed for a while.
+    private const int MaxConnections = 8;
+
+    private readonly Dictionary<ClientId, GatewayClient> _clients = [];
+
+    /// <summary>All clients. Calling <see cref="ForgetIfIdle"/> during an enumeration is allowed.</summary>
+    public IEnumerable<GatewayClient> All => _clients.Values;
+
+    public GatewayClient? Find(ClientId id) => _clients.GetValueOrDefault(id);
+
+    public GatewayClient GetOrAdd(ClientId id)
+    {
+        if (_clients.TryGetValue(id, out var client))
+            return client;
+        client = new GatewayClient(id);
+        _clients.Add(id, client);
+        added(id);
+        return client;
+    }
+
+    /// <summary>
+    /// Subscribes one more connection to the client's results, so an impostor cannot displace an existing one. At the limit, an
+    /// authenticated client loses its oldest subscription. Without authentication, the new connection then gets only the results of its own
+    /// commands.
+    /// </summary>
+    public void Connect(ClientId id, ClientConnection connection)
+    {
+        var connections = GetOrAdd(id).Connections;
+        if (connections.Count == MaxConnections)
+        {
+            if (!areAuthenticated)
+                return;
+            connections.RemoveAt(0);
+        }
+
+        connections.Add(connection);
+    }
+
+    public void Disconnect(GatewayClient client, ClientConnection connection)
+    {
+        client.Connections.Remove(connection);
+        ForgetIfIdle(client);
+    }
+
+    /// <summary>Notifies idle clients too, because the replicas they know may be gone by their next request.</summary>
+    public void AnnounceEpoch(Epoch epoch)
+    {
+        foreach (var connection in _clients.Values.SelectMany(client => client.Connections))
+            connection.TellEpoch(epoch);
+    }
+
+    public void ForgetIfIdle(GatewayClient client)
+    {
+        if (client.Connections.Count == 0 && client.Pending.Count == 0)
+            _clients.Remove(client.Id);
+    }
+}
