@@ -5,15 +5,6 @@ namespace HotStuff.Consensus;
 /// <content>Certificates, locks, commits and fetching (paper, algorithm 3, lines 16-27).</content>
 public sealed partial class Replica
 {
-    // Highest QC of a block that is not in the tree.
-    private QuorumCertificate? _missing;
-
-    private bool _fetchTimerRuns;
-
-    // Bytes of orphans stored since the root reached this height.
-    private (Height Root, long Bytes) _storedOrphans;
-    private ImmutableSortedSet<Height> _storedHeights = [];
-
     private void OnCertificateFormed(QuorumCertificate certificate)
     {
         if (certificate.Step <= _safety.HighQc.Step)

@@ -5,11 +5,6 @@ namespace HotStuff.Consensus;
 /// <content>Admitting commands and selecting them for a block.</content>
 public sealed partial class Replica
 {
-    private Disseminator? _lanes;
-
-    // Whether the last selection of commands left out a batch that is still in flight to the other replicas.
-    private bool _awaitsLanes;
-
     /// <summary>Starts dissemination for this validator. The <see cref="ReplicaDriver"/> passes it the peers' messages.</summary>
     internal Disseminator Disseminate(LaneContext context, long firstNumber) =>
         _lanes = _forwarding.Lanes = new Disseminator(context, _options, _mempool, firstNumber);

@@ -3,20 +3,6 @@ namespace HotStuff.Consensus;
 /// <content>The end of an epoch (docs/recovery-and-epochs.md, "Epochs").</content>
 public sealed partial class Replica
 {
-    private readonly ShareCollector<EndStatement> _ends;
-
-    // Pending epoch change, and whether it was submitted locally.
-    private CommandSegment? _change;
-    private bool _isOwnChange;
-
-    // End statement signed by at least f+1 replicas.
-    private EndStatement? _executedByPeers;
-
-    private EndCertificate? _endCertificate;
-
-    // Whether the epoch has ended; further events are ignored.
-    private bool _isOver;
-
     /// <summary>Whether the replica may sign. Non-validators only follow the state.</summary>
     internal bool IsValidator => _committee.Contains(_self);
 

@@ -3,30 +3,6 @@ namespace HotStuff.Consensus;
 /// <content>Proposals (paper, algorithm 3, lines 2-12).</content>
 public sealed partial class Replica
 {
-    private readonly Orphans _orphans = new();
-
-    // Each proposer's first proposal in view _latestProposalView.
-    private readonly Dictionary<ReplicaId, Proposal> _latestProposals = [];
-
-    // Last block proposed or received in its own view; possibly not in the tree.
-    private Block? _lastSeen;
-
-    // Highest view of any replica's proposal.
-    private View _latestProposalView;
-
-    // Last view in which this replica built a block.
-    private View _lastProposedView;
-
-    // Last view in which this replica went idle as leader and announced its QC.
-    private View _idleAnnouncedView;
-
-    // Views in which the Delta timer last started and expired.
-    private View _deltaStartedView;
-    private View _deltaExpiredView;
-
-    // Number of blocks that this replica has proposed.
-    private long _proposalCount;
-
     /// <summary>As leader, extends the highest certified block, unless nothing needs ordering or committing (paper: onBeat).</summary>
     private void TryPropose()
     {

@@ -6,12 +6,6 @@ public sealed partial class Replica
     // Timer starts per view: for leader, deputy and next leader. Flapping peers cannot extend a view further.
     private const int MaxStarts = 3;
 
-    // Disconnected peers.
-    private readonly HashSet<ReplicaId> _disconnected = [];
-
-    // The running view timer; default when stopped.
-    private (View View, bool IsShort, int Starts) _viewTimer;
-
     // A disconnected leader's block may have reached only some replicas. With takeover, the next leader also counts once votes go to it.
     private bool IsLeaderDisconnected =>
         _disconnected.Count > 0 && (_disconnected.Contains(Leader) || (_leaders.AllowsTakeover && _disconnected.Contains(NextProposer)));

@@ -6,9 +6,6 @@ public sealed partial class Replica
     // Timeout divisor: the certificate timer is short, but longer than a healthy view.
     private const int CertificatesInTimeout = 10;
 
-    // Last view in which the vote also went to the proposer.
-    private View _votedToProposerView;
-
     private void VoteFor(Block block)
     {
         // A certified block needs only later-phase votes (VoteForCertified).

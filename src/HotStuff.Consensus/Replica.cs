@@ -8,7 +8,8 @@ namespace HotStuff.Consensus;
 /// effects. Uses no I/O, clock or randomness. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// Each Replica.*.cs file covers one part of the protocol. Parts with private state are objects that share the outbox.
+/// Each Replica.*.cs file covers one part of the protocol, and this file declares the fields of all of them. Parts with private state are
+/// objects that share the outbox.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class Replica
@@ -21,15 +22,74 @@ public sealed partial class Replica
     private readonly SafetyRules _safety;
     private readonly Pacemaker _pacemaker;
     private readonly BlockTree _tree;
+    private readonly Orphans _orphans = new();
     private readonly Mempool _mempool;
     private readonly ShareCollector<VoteStatement> _votes;
     private readonly ShareCollector<ComplaintStatement> _complaints;
+    private readonly ShareCollector<EndStatement> _ends;
     private readonly Outbox _outbox;
     private readonly BlockClock _clock;
     private readonly Forwarding _forwarding;
     private readonly SalvageRules _salvage;
     private readonly Recovery _recovery;
     private readonly OneRoundViewChange _oneRound;
+
+    // Each proposer's first proposal in view _latestProposalView.
+    private readonly Dictionary<ReplicaId, Proposal> _latestProposals = [];
+
+    // Last block proposed or received in its own view; possibly not in the tree.
+    private Block? _lastSeen;
+
+    // Highest view of any replica's proposal.
+    private View _latestProposalView;
+
+    // Last view in which this replica built a block.
+    private View _lastProposedView;
+
+    // Last view in which this replica went idle as leader and announced its QC.
+    private View _idleAnnouncedView;
+
+    // Views in which the Delta timer last started and expired.
+    private View _deltaStartedView;
+    private View _deltaExpiredView;
+
+    // Number of blocks that this replica has proposed.
+    private long _proposalCount;
+
+    // Last view in which the vote also went to the proposer.
+    private View _votedToProposerView;
+
+    // Highest QC of a block that is not in the tree.
+    private QuorumCertificate? _missing;
+    private bool _fetchTimerRuns;
+
+    // Bytes of orphans stored since the root reached this height.
+    private (Height Root, long Bytes) _storedOrphans;
+    private ImmutableSortedSet<Height> _storedHeights = [];
+
+    // Null without dissemination.
+    private Disseminator? _lanes;
+
+    // Whether the last selection of commands left out a batch that is still in flight to the other replicas.
+    private bool _awaitsLanes;
+
+    // Disconnected peers.
+    private readonly HashSet<ReplicaId> _disconnected = [];
+
+    // The running view timer; default when stopped.
+    private (View View, bool IsShort, int Starts) _viewTimer;
+
+    // Pending epoch change, and whether it was submitted locally.
+    private CommandSegment? _change;
+    private bool _isOwnChange;
+
+    // End statement signed by at least f+1 replicas.
+    private EndStatement? _executedByPeers;
+
+    private EndCertificate? _endCertificate;
+
+    // Whether the epoch has ended; further events are ignored.
+    private bool _isOver;
 
     /// <summary>Restores a replica. Send <see cref="ReplicaEvent.Started"/> first.</summary>
     public Replica(

@@ -5,12 +5,6 @@ namespace HotStuff.Simulation;
 /// <content>The two queues of a node: verified messages wait in its mailbox, and effects wait for its disk.</content>
 public sealed partial class SimulatedReplica
 {
-    private GroupCommit _group = new();
-    private bool _isWriteDurable;
-
-    /// <summary>Draws the durations of fsyncs and mailbox waits; null while both take no time.</summary>
-    internal (Func<TimeSpan> Flush, Func<TimeSpan> Mailbox)? Stall { get; set; }
-
     /// <summary>The epoch may change between the verification of a message and its handling.</summary>
     private void Enqueue(ReplicaEvent verified)
     {

@@ -29,6 +29,8 @@ public sealed partial class SimulatedReplica
     private long _timer;
     private int? _effectsToCrash;
     private bool _crashesUnflushed;
+    private GroupCommit _group = new();
+    private bool _isWriteDurable;
 
     internal SimulatedReplica(SimulatedCluster cluster, ReplicaId id, int node)
     {
@@ -58,6 +60,9 @@ public sealed partial class SimulatedReplica
 
     /// <summary>Clock rate in milliseconds per second, at least 1. Faster clocks shorten timers.</summary>
     public int Clock { get; set; } = RightClock;
+
+    /// <summary>Draws the durations of fsyncs and mailbox waits; null while both take no time.</summary>
+    internal (Func<TimeSpan> Flush, Func<TimeSpan> Mailbox)? Stall { get; set; }
 
     /// <summary>Converts a local duration to virtual time.</summary>
     internal TimeSpan Lasting(TimeSpan duration) => new(duration.Ticks * RightClock / Clock);

@@ -20,6 +20,15 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     private readonly EntryStore _store = new(KeyValueFormat.Instance);
     private readonly Requests _requests;
 
+    // A copy of the stored counters, read at the start of each request.
+    private Clock _clock;
+    private CommandContext _context;
+    private int _ids;
+
+    // Read by the host's thread. Version 0 means unknown.
+    private volatile int _lastVersion;
+    private long _nextTimer = Clock.Never;
+
     /// <summary>Finds the methods and tables.</summary>
     /// <exception cref="InvalidOperationException">A method, field or record cannot be replicated; the message names it.</exception>
     protected TypedStateMachine()
@@ -39,6 +48,13 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     internal Declarations Declarations { get; }
 
     internal int RulesVersion => Math.Max(1, _clock.Version);
+
+    /// <summary>Called with the name and the exception of each request that fails.</summary>
+    internal Action<string, Exception>? Failed { get; set; }
+
+    Exception? IExplainedMachine.LastFailure => LastFailure;
+
+    private Exception? LastFailure { get; set; }
 
     /// <summary>The time of the command's block, with millisecond precision. In a query it is the time of the last command.</summary>
     protected DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(_clock.Time);

@@ -7,8 +7,6 @@ namespace HotStuff.Cluster;
 /// <content>Replaces the replica when the epoch changes.</content>
 public sealed partial class ConsensusActor
 {
-    private ReplicaEvent? _checkpointAfterWrite;
-
     private void EnterFrom(ReplicaEvent.CheckpointFetched checkpoint, ReplicaEpochs epochs)
     {
         // A write in flight would overwrite the new epoch's safety record with the old one.

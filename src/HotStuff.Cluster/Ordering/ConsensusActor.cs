@@ -25,11 +25,12 @@ public sealed partial class ConsensusActor : UntypedActor
     private static readonly long Started = TimeProvider.System.GetTimestamp();
 
     private readonly ReplicaDriver _driver;
-    private Setup _setup;
-    private EffectInterpreter _interpreter;
     private readonly GroupCommit? _group;
     private readonly EffectShares? _shares;
     private readonly OperatedReplica _operated;
+    private Setup _setup;
+    private EffectInterpreter _interpreter;
+    private ReplicaEvent? _checkpointAfterWrite;
     private bool _isInStep;
 
     /// <summary>Created by <see cref="Props"/>.</summary>

@@ -6,10 +6,6 @@ namespace HotStuff.Crypto;
 /// <summary>Collects and authenticates messages, and detects equivocation.</summary>
 public sealed partial class Ceremony
 {
-    private readonly Dictionary<CeremonyRound, SortedDictionary<ReplicaId, CeremonyMessage>> _messages = [];
-    private readonly Dictionary<(CeremonyRound Round, ReplicaId From), string> _digests = [];
-    private Roster? _roster;
-
     private Roster Roster => _roster!;
 
     /// <summary>Returns a replica's message of a completed round.</summary>

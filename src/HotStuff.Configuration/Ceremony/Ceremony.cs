@@ -23,6 +23,9 @@ namespace HotStuff.Crypto;
 public sealed partial class Ceremony(CeremonyState state, ICeremonyBoard board)
 {
     private readonly SortedDictionary<ReplicaId, string> _disqualified = [];
+    private readonly Dictionary<CeremonyRound, SortedDictionary<ReplicaId, CeremonyMessage>> _messages = [];
+    private readonly Dictionary<(CeremonyRound Round, ReplicaId From), string> _digests = [];
+    private Roster? _roster;
 
     private ReplicaId Me => state.Replica;
 

@@ -6,8 +6,6 @@ namespace HotStuff.Consensus;
 /// </content>
 public sealed partial class SafetyRules
 {
-    private View? _reserved;
-
     /// <summary>The record without its unused reservation; null if none.</summary>
     internal SafetyRecord? WithoutReservation =>
         _reserved is { } view ? Record with { LastProposal = Reservation(view.Previous) } : null;

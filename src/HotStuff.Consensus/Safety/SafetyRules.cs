@@ -24,6 +24,9 @@ public sealed partial class SafetyRules(Committee committee, IProtocolRules rule
 {
     private View? _lowestJustifyView;
 
+    // The view that an earlier write reserved for this replica's next proposal.
+    private View? _reserved;
+
     /// <summary>State to persist before sending signatures.</summary>
     public SafetyRecord Record { get; private set; } = record;
 

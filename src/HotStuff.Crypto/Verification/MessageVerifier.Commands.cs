@@ -5,12 +5,6 @@ namespace HotStuff.Crypto;
 /// <content>Client commands. Each replica authenticates them once, when it first sees them.</content>
 public sealed partial class MessageVerifier
 {
-    // Covers all batches that can be pending: gateways and leaders verify them before their block arrives.
-    private const int MaxSegments = 65_536;
-
-    private readonly DigestCache _segments = new(MaxSegments);
-    private readonly IClientKeys? _clients;
-
     /// <summary>
     /// Also verifies client signatures, unless <paramref name="clients"/> is null. Pass the share cache that the scheme uses.
     /// </summary>

@@ -5,8 +5,6 @@ namespace HotStuff.Crypto;
 /// <content>Epoch changes and end certificates.</content>
 public sealed partial class MessageVerifier
 {
-    private readonly IEpochChanges? _changes;
-
     /// <summary>Creates a verifier for one epoch with a given scheme.</summary>
     /// <param name="committee">The validators.</param>
     /// <param name="scheme">Their quorum signature scheme.</param>

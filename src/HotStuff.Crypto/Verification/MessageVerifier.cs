@@ -17,6 +17,9 @@ public sealed partial class MessageVerifier
 {
     private const int MaxCertificates = 1_024;
 
+    // Covers all batches that can be pending: gateways and leaders verify them before their block arrives.
+    private const int MaxSegments = 65_536;
+
     // Above any real view or height, with headroom against overflow.
     private const long MaxNumber = long.MaxValue / 2;
 
@@ -24,8 +27,11 @@ public sealed partial class MessageVerifier
     private readonly IQuorumScheme _scheme;
     private readonly IIdentityKeys _identities;
     private readonly IShareCache _shares;
+    private readonly IClientKeys? _clients;
+    private readonly IEpochChanges? _changes;
     private readonly QuorumCertificate _opening;
     private readonly DigestCache _certificates = new(MaxCertificates);
+    private readonly DigestCache _segments = new(MaxSegments);
     private long _certificateHits;
     private long _certificateVerifications;
 

@@ -6,8 +6,6 @@ namespace HotStuff.Storage;
 /// <content>Downloading snapshots.</content>
 internal sealed partial class SnapshotFiles
 {
-    private PartialFile? _fetching;
-
     public IPartialSnapshot Fetch(SnapshotManifest manifest, CheckpointCertificate certificate) => Try("written", () =>
     {
         var wanted = new StoredSnapshot(manifest, certificate);

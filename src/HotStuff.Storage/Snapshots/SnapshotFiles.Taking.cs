@@ -7,10 +7,6 @@ namespace HotStuff.Storage;
 /// <content>Writing local snapshots.</content>
 internal sealed partial class SnapshotFiles
 {
-    private const string Taken = "taken";
-
-    private TakenFile? _taking;
-
     public StoredSnapshot Write(SnapshotManifest manifest, ReadOnlySequence<byte> contents)
     {
         using var file = Begin(_ => manifest, manifest.ChunkBytes);

@@ -11,6 +11,7 @@ namespace HotStuff.Storage;
 internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
 {
     private const string Partial = "fetch";
+    private const string Taken = "taken";
     private const string Head = ".head";
     private const string Data = ".data";
     private const string New = ".new";
@@ -20,6 +21,8 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
     private readonly ChainId _chain;
     private readonly bool _flushes;
     private readonly SortedDictionary<Height, StoredSnapshot> _all = [];
+    private TakenFile? _taking;
+    private PartialFile? _fetching;
 
     /// <exception cref="StoreException">The directory cannot be used, or a newer version wrote to it.</exception>
     public SnapshotFiles(string directory, ChainId chain, bool flushes)

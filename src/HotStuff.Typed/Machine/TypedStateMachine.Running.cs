@@ -15,22 +15,6 @@ public abstract partial class TypedStateMachine
     // A call and its response share one journal entry.
     private const int MaxCallBytes = 8 * 1024 * 1024;
 
-    // A copy of the stored counters, read at the start of each request.
-    private Clock _clock;
-    private CommandContext _context;
-    private int _ids;
-
-    // Read by the host's thread. Version 0 means unknown.
-    private volatile int _lastVersion;
-    private long _nextTimer = Clock.Never;
-
-    /// <summary>Called with the name and the exception of each request that fails.</summary>
-    internal Action<string, Exception>? Failed { get; set; }
-
-    Exception? IExplainedMachine.LastFailure => LastFailure;
-
-    private Exception? LastFailure { get; set; }
-
     void IStateMachine.Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result)
     {
         (_clock, _context, _ids, Caller) = (Clock.Read(_store), context, 0, null);
