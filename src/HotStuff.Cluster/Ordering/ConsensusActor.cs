@@ -3,6 +3,7 @@ using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
@@ -20,7 +21,7 @@ public delegate IEnumerable<Effect> EffectFilter(ReplicaEvent happened, Immutabl
 /// trusted.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class ConsensusActor : UntypedActor
+public sealed class ConsensusActor : UntypedActor
 {
     private static readonly long Started = TimeProvider.System.GetTimestamp();
 
@@ -242,5 +243,102 @@ public sealed partial class ConsensusActor : UntypedActor
             return;
         foreach (var peer in _interpreter.Peers.Lost.Except(except.Lost))
             Step(new ReplicaEvent.PeerLost(peer));
+    }
+
+    private void EnterFrom(ReplicaEvent.CheckpointFetched checkpoint, ReplicaEpochs epochs)
+    {
+        // A write in flight would overwrite the new epoch's safety record with the old one.
+        if (_group is { IsEmpty: false })
+        {
+            _checkpointAfterWrite = checkpoint;
+            return;
+        }
+
+        var next = epochs.EnterAtCheckpoint(checkpoint.Root.Value);
+        EnterEpoch(next, _driver.JoinEpoch(next.Replica, Now));
+        DrainFollowUps();
+    }
+
+    private void EnterFromDeferredCheckpoint()
+    {
+        if (_checkpointAfterWrite is not { } checkpoint)
+            return;
+        _checkpointAfterWrite = null;
+        OnLocalEvent(checkpoint, sender: null);
+    }
+
+    /// <summary>Switches to the next epoch's replica if this epoch has ended.</summary>
+    private void BeginNextEpoch()
+    {
+        if (_interpreter.NextEpoch is not { } begin)
+            return;
+        var epochs = _setup.Epochs ?? throw new InvalidOperationException("the epoch ended, but this actor was set up without epochs");
+        var next = epochs.Begin(begin);
+        EnterEpoch(next, _driver.BeginEpoch(next.Replica, begin, Now));
+    }
+
+    private void EnterEpoch((Replica Replica, Effect Executed) next, IReadOnlyList<ReplicaEvent> firstInputs)
+    {
+        _setup.Executor.Tell(next.Executed);
+        _setup = _setup with
+        {
+            Replica = next.Replica,
+            Verifier = _setup.Epochs!.Verifier,
+            Filter = _setup.Misbehave?.Invoke(next.Replica)
+        };
+        _interpreter = new EffectInterpreter(_setup, _driver, Context.GetLogger()) { Peers = _interpreter.Peers };
+        _operated.Enter(_setup);
+        foreach (var input in firstInputs)
+            Step(input);
+    }
+
+    /// <summary>The actor's dependencies.</summary>
+    /// <param name="Replica">The protocol, recovered and not started.</param>
+    /// <param name="Store">Holds the safety record and the blocks.</param>
+    /// <param name="Peers">The peers actor.</param>
+    /// <param name="Crypto">Combines shares of slow schemes.</param>
+    /// <param name="Verifier">Combines shares of fast schemes.</param>
+    /// <param name="Pacemaker">Runs timers.</param>
+    /// <param name="Executor">Executes committed blocks.</param>
+    /// <param name="Sync">Fetches blocks.</param>
+    /// <param name="Gateway">Talks to this replica's clients.</param>
+    /// <param name="Counters">Counts rejected inputs and fsyncs.</param>
+    /// <param name="Writer">The <see cref="WriterActor"/> for writes that need an fsync; null to write inline.</param>
+    /// <param name="Filter">Deliberate Byzantine behaviour; null for an honest replica.</param>
+    /// <param name="Traces">Optional command tracing.</param>
+    public sealed record Setup(
+        Replica Replica,
+        IReplicaStore Store,
+        IActorRef Peers,
+        IActorRef Crypto,
+        MessageVerifier Verifier,
+        IActorRef Pacemaker,
+        IActorRef Executor,
+        IActorRef Sync,
+        IActorRef Gateway,
+        NodeCounters Counters,
+        IActorRef? Writer = null,
+        EffectFilter? Filter = null,
+        CommandTraces? Traces = null)
+    {
+        /// <summary>Handles epoch changes; null with a single epoch.</summary>
+        internal ReplicaEpochs? Epochs { get; init; }
+
+        /// <summary>Creates <see cref="Filter"/> for the replica of a later epoch; null for an honest one.</summary>
+        internal Func<Replica, EffectFilter>? Misbehave { get; init; }
+
+        internal DriverSettings Driver { get; init; }
+
+        /// <summary>
+        /// Whether all commands are known to execute quickly. Only then may they run on a thread that reads a peer's messages.
+        /// </summary>
+        internal bool ExecutesQuickly { get; init; }
+
+        internal StepRecorder? Recorder { get; init; }
+
+        internal bool RecordsMetrics { get; init; } = true;
+
+        /// <summary>Prefetches the state keys that a block needs while the block is being voted on.</summary>
+        internal StateStore.StoredState? Stored { get; init; }
     }
 }

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
+using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
@@ -16,7 +17,7 @@ namespace HotStuff.Cluster;
 /// disconnected (<see cref="IFrameSource"/>).
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class PeersActor : UntypedActor, IWithTimers
+public sealed class PeersActor : UntypedActor, IWithTimers
 {
     /// <summary>Retry interval of unanswered challenges.</summary>
     public static readonly TimeSpan HelloInterval = TimeSpan.FromMilliseconds(500);
@@ -229,4 +230,49 @@ public sealed partial class PeersActor : UntypedActor, IWithTimers
     }
 
     private PeersSnapshot Snapshot() => new(_links.Values.Select(link => link.Describe()));
+
+    /// <summary>The actor's dependencies.</summary>
+    /// <param name="Committee">The validators.</param>
+    /// <param name="Signer">This replica's keys.</param>
+    /// <param name="Verify">Verifies an identity signature. Must never throw.</param>
+    /// <param name="Peers">All other replicas.</param>
+    /// <param name="Resolve">Resolves a peer's entry actor.</param>
+    /// <param name="Evidence">Stores evidence of shared keys.</param>
+    /// <param name="Counters">Counts rejections.</param>
+    public sealed record Setup(
+        Committee Committee,
+        IReplicaSigner Signer,
+        Func<ReplicaId, ReadOnlyMemory<byte>, Signature, bool> Verify,
+        IReadOnlyList<PeerAddress> Peers,
+        Func<PeerAddress, IActorRef> Resolve,
+        IEvidenceStore Evidence,
+        LinkCounters Counters)
+    {
+        /// <summary>Whether a peer is connected.</summary>
+        public Func<IActorRef, bool> IsConnected { get; init; } = _ => true;
+
+        /// <summary>Whether a peer has yet to use its new key; it is challenged until then.</summary>
+        internal Func<ReplicaId, bool> HasOldKey { get; init; } = _ => false;
+
+        internal LinkFeatures Features { get; init; }
+    }
+
+    /// <summary>Subscribes to <see cref="PeersChanged"/>, starting with the current state.</summary>
+    /// <param name="Subscriber">The recipient.</param>
+    public sealed record Subscribe(IActorRef Subscriber);
+
+    /// <summary>Replaces the peer set, keeping unchanged links. Renewed peers have new keys.</summary>
+    internal sealed record Know(
+        IReadOnlyList<PeerAddress> Peers,
+        IReadOnlyCollection<ReplicaId> Renewed,
+        IReplicaSigner Signer,
+        Func<ReplicaId, ReadOnlyMemory<byte>, Signature, bool> Verify);
+
+    /// <summary>Reports a disconnect.</summary>
+    internal sealed record ConnectionEnded(ReplicaId Peer);
+
+    private sealed class Tick
+    {
+        public static readonly Tick Instance = new();
+    }
 }
