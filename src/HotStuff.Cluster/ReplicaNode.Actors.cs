@@ -57,21 +57,31 @@ public sealed partial class ReplicaNode
             Features = LinkFeatures.Fragments | (settings.SpreadAbove > 0 ? LinkFeatures.Lanes : LinkFeatures.None),
         }).WithDispatcher(ConsensusSystem.ConsensusDispatcher).WithMailbox(ConsensusSystem.Mailbox));
         ConsensusSystem.WhenConnectionEnds(_system, peer => peers.Tell(new PeersActor.ConnectionEnded(peer)));
-        var snapshots = Start("snapshots", SnapshotActor.Props(new SnapshotActor.Setup(
-            committee, current.Signer, verifier, _store, genesis.Limits, peers)
+        var snapshots = Start("snapshots", SnapshotActor.Props(new SnapshotSetup
         {
+            Committee = committee,
+            Signer = current.Signer,
+            Verifier = verifier,
             LimitsIn = _epochs.Known.LimitsIn,
+            Store = _store,
             Stored = _stored,
             Served = served,
+            Peers = peers,
         }).WithDispatcher(ConsensusSystem.WriterDispatcher).WithMailbox(ConsensusSystem.Mailbox));
-        var executor = Start("executor", ExecutorActor.Props(new ExecutorActor.Setup(
-            state, genesis.ChainId, _store, gateway, snapshots, traces)
+        var executor = Start("executor", ExecutorActor.Props(new ExecutorSetup
         {
-            Counters = _counters,
-            HasPeers = committee.Size > 1,
-            StoreKeepsBlocks = settings.Durability != Durability.Memory,
-            Height = _executed,
+            Chain = genesis.ChainId,
+            State = state,
             Stored = _stored,
+            Height = _executed,
+            Store = _store,
+            StoreKeepsBlocks = settings.Durability != Durability.Memory,
+            HasPeers = committee.Size > 1,
+            Gateway = gateway,
+            Snapshots = snapshots,
+            Counters = _counters,
+            Traces = traces,
+            Time = TimeProvider.System,
         }).WithDispatcher(settings.State.IsOnDisk ? ConsensusSystem.DiskExecutorDispatcher : ConsensusSystem.ExecutorDispatcher));
         var proofs = Start("proofs", ProofActor.Props(new ProofActor.Setup(
             stateMachine as IProvableState, genesis.ChainId, committee.Epoch, current.Signer, _store.Snapshots, _epochs.Known.LimitsIn)
@@ -80,10 +90,14 @@ public sealed partial class ReplicaNode
         }).WithDispatcher(ConsensusSystem.WriterDispatcher));
         gateway.Tell(new GatewayActor.ExecutorReady(executor) { Proofs = proofs });
         var pacemaker = Start("pacemaker", PacemakerActor.Props().WithDispatcher(ConsensusSystem.ConsensusDispatcher));
-        var sync = Start("sync", SyncActor.Props(new SyncActor.Setup(
-            _self, genesis.ChainId, _store, verifier, genesis.Limits, settings.Sync.FitTo(settings.SpreadAbove, committee.Size), peers,
-            _counters)
+        var sync = Start("sync", SyncActor.Props(new SyncSetup
         {
+            Self = _self,
+            Chain = genesis.ChainId,
+            Settings = settings.Sync.FitTo(settings.SpreadAbove, committee.Size),
+            Store = _store,
+            Peers = peers,
+            Counters = _counters,
             VerifierOf = _epochs.Known.VerifierOf,
             LimitsIn = _epochs.Known.LimitsIn,
             Checkpoints = _stored?.Checkpoints,
@@ -107,10 +121,21 @@ public sealed partial class ReplicaNode
             ? Start("writer", WriterActor.Props(_store).WithDispatcher(ConsensusSystem.WriterDispatcher))
             : null;
         _recorder?.Log = _system.Log;
-        var consensus = Start("consensus", ConsensusActor.Props(new ConsensusActor.Setup(
-            replica, _store, peers, crypto, verifier, pacemaker, executor, sync, gateway, _counters, writer,
-            misbehave?.Invoke(replica), traces)
+        var consensus = Start("consensus", ConsensusActor.Props(new ConsensusSetup
         {
+            Replica = replica,
+            Verifier = verifier,
+            Store = _store,
+            Peers = peers,
+            Crypto = crypto,
+            Pacemaker = pacemaker,
+            Executor = executor,
+            Sync = sync,
+            Gateway = gateway,
+            Writer = writer,
+            Filter = misbehave?.Invoke(replica),
+            Counters = _counters,
+            Traces = traces,
             Epochs = new ReplicaEpochs(
                 _epochs.Factory,
                 _store,

@@ -3,7 +3,6 @@ using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
@@ -14,7 +13,7 @@ namespace HotStuff.Cluster;
 /// different snapshot, this replica's state is wrong and the node stops.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotActor : UntypedActor, IWithTimers
+public sealed partial class SnapshotActor : UntypedActor, IWithTimers
 {
     /// <summary>Limit of uncertified snapshots. They could pile up, because Byzantine replicas may withhold shares.</summary>
     public const int MostUncertified = 2;
@@ -23,7 +22,7 @@ public sealed class SnapshotActor : UntypedActor, IWithTimers
     public static readonly TimeSpan Repetition = TimeSpan.FromSeconds(2);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private Setup _setup;
+    private SnapshotSetup _setup;
     private CheckpointShares _shares;
     private PeersSnapshot _peers = PeersSnapshot.Empty;
     private CheckpointShare? _own;
@@ -31,8 +30,7 @@ public sealed class SnapshotActor : UntypedActor, IWithTimers
     private readonly Dictionary<Height, int> _differing = [];
     private readonly SnapshotPieces _pieces;
 
-    /// <summary>Created by <see cref="Props"/>.</summary>
-    public SnapshotActor(Setup setup)
+    private SnapshotActor(SnapshotSetup setup)
     {
         _setup = setup;
         _shares = new CheckpointShares(setup.Committee.Quorum);
@@ -47,8 +45,7 @@ public sealed class SnapshotActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>Props of the actor.</summary>
-    public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new SnapshotActor(setup));
+    internal static Props Props(SnapshotSetup setup) => ActorProps.Of(() => new SnapshotActor(setup));
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
@@ -241,23 +238,6 @@ public sealed class SnapshotActor : UntypedActor, IWithTimers
         $"the state of this replica at height {height.Number} is not the one that a quorum has: its disk or memory is damaged, "
         + "or its state machine is not deterministic (hotstuff rehearse finds the command); "
         + "remove its data directory and start it again, and it fetches the right state");
-
-    /// <summary>The actor's dependencies.</summary>
-    /// <param name="Committee">The validators.</param>
-    /// <param name="Signer">This replica's keys.</param>
-    /// <param name="Verifier">Combines shares.</param>
-    /// <param name="Store">Holds blocks and snapshots.</param>
-    /// <param name="Limits">The limits of epoch 0.</param>
-    /// <param name="Peers">The peers actor.</param>
-    public sealed record Setup(
-        Committee Committee, IReplicaSigner Signer, MessageVerifier Verifier, IReplicaStore Store, ProtocolLimits Limits, IActorRef Peers)
-    {
-        internal Func<Epoch, ProtocolLimits> LimitsIn { get; init; } = _ => Limits;
-
-        internal StateStore.StoredState? Stored { get; init; }
-
-        internal Sync.ServedCheckpoints? Served { get; init; }
-    }
 
     /// <summary>
     /// The next bytes of the snapshot taken after a block; answered with <see cref="PieceTaken"/>. A piece for another block aborts the

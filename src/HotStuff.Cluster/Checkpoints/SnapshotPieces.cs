@@ -29,7 +29,7 @@ internal sealed class SnapshotInProgress
     private int _pieces;
     private bool _isOver;
 
-    public SnapshotInProgress(Block block, ExecutorActor.Setup setup)
+    public SnapshotInProgress(Block block, ExecutorSetup setup)
     {
         Block = block;
         _target = setup.Snapshots;

@@ -11,7 +11,7 @@ namespace HotStuff.Cluster;
 /// the blocks from the store, a few per actor run. <paramref name="takeTurn"/> schedules <see cref="Continue"/> through the executor's
 /// mailbox.
 /// </remarks>
-internal sealed class BlockQueue(ExecutorActor.Setup setup, ResultBacklog backlog, Action<Block> takeSnapshot, Action takeTurn)
+internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Action<Block> takeSnapshot, Action takeTurn)
 {
     // Size in bytes at which the collected results are sent to the gateway.
     private const long LongResults = 1024 * 1024;
@@ -89,7 +89,7 @@ internal sealed class BlockQueue(ExecutorActor.Setup setup, ResultBacklog backlo
             setup.Stored?.AfterBlock(block);
         }
 
-        setup.Height?.Value = setup.State.Height;
+        setup.Height.Value = setup.State.Height;
         if (results.Count == 0)
             return;
         setup.Gateway.Tell(new ExecutorActor.Executed(results) { Took = took });

@@ -7,7 +7,7 @@ namespace HotStuff.Cluster;
 /// Computes state digests on the executor's thread. Any client can request this pass over the whole state, so passes get at most a quarter
 /// of the time. One pass answers all waiting requests. A large state on disk has no digest.
 /// </summary>
-internal sealed class DigestScheduler(ExecutorActor.Setup setup, Action<TimeSpan> callLater)
+internal sealed class DigestScheduler(ExecutorSetup setup, Action<TimeSpan> callLater)
 {
     // The pause after a pass, as a multiple of its duration.
     private const int PauseFactor = 3;

@@ -5,16 +5,15 @@ using Akka.Event;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
-using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
 /// <summary>Executes committed blocks in order and sends the results to the gateway. At start it replays stored blocks.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ExecutorActor : UntypedActor, IWithTimers
+public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly Setup _setup;
+    private readonly ExecutorSetup _setup;
     private readonly Height _committed;
     private readonly QueryScheduler _queries;
     private readonly DigestScheduler _digests;
@@ -25,13 +24,13 @@ public sealed class ExecutorActor : UntypedActor, IWithTimers
     private SnapshotInProgress? _snapshot;
     private bool _isWatchingQueries;
 
-    /// <summary>Created by <see cref="Props"/>.</summary>
-    public ExecutorActor(Setup setup, Height committed)
+    private ExecutorActor(ExecutorSetup setup, Height committed)
     {
         _setup = setup;
         _committed = committed;
         _recovery = new StateRecovery(setup, _log);
-        var (self, turn) = (Self, new AnswerQuery());
+        var self = Self;
+        var turn = new AnswerQuery();
         _blocks = new BlockQueue(setup, _backlog, TakeSnapshot, () => self.Tell(new ExecuteMore()));
         setup.Stored?.Failed = () => self.Tell(new StateFailed());
         _queries = new QueryScheduler(setup.State, _log, setup.Counters, _backlog, () => self.Tell(turn)) { Time = setup.Time };
@@ -48,10 +47,10 @@ public sealed class ExecutorActor : UntypedActor, IWithTimers
     /// Creates the props. Call it before the consensus actor starts: blocks committed so far are replayed, and later ones arrive as
     /// <see cref="Effect.Commit"/>.
     /// </summary>
-    public static Props Props(Setup setup)
+    internal static Props Props(ExecutorSetup setup)
     {
         var committed = setup.Store.CommittedHeight;
-        return Akka.Actor.Props.Create(() => new ExecutorActor(setup, committed));
+        return ActorProps.Of(() => new ExecutorActor(setup, committed));
     }
 
     /// <inheritdoc/>
@@ -168,7 +167,7 @@ public sealed class ExecutorActor : UntypedActor, IWithTimers
         Timers.StartSingleTimer(nameof(ExpireQueries), new ExpireQueries(), QueryScheduler.MaxWait / 2);
     }
 
-    private void PublishHeight() => _setup.Height?.Value = State.Height;
+    private void PublishHeight() => _setup.Height.Value = State.Height;
 
     private void TakeSnapshot(Block block)
     {
@@ -209,33 +208,6 @@ public sealed class ExecutorActor : UntypedActor, IWithTimers
             return;
         StateRecovery.RequestSnapshot(_sync);
         Timers.StartSingleTimer(nameof(AskAgain), new AskAgain(), StateRecovery.Repetition);
-    }
-
-    /// <summary>The actor's dependencies.</summary>
-    /// <param name="State">The initial state.</param>
-    /// <param name="Chain">The chain.</param>
-    /// <param name="Store">Holds blocks and snapshots.</param>
-    /// <param name="Gateway">Receives results.</param>
-    /// <param name="Snapshots">Receives snapshots.</param>
-    /// <param name="Traces">Optional command tracing.</param>
-    public sealed record Setup(
-        ReplicatedState State, ChainId Chain, IReplicaStore Store, IActorRef Gateway, IActorRef Snapshots, CommandTraces? Traces = null)
-    {
-        /// <summary>Optional counter of failed queries.</summary>
-        public NodeCounters? Counters { get; init; }
-
-        /// <summary>Whether peers can supply the state. If so, <see cref="SyncReady"/> must be sent.</summary>
-        internal bool HasPeers { get; init; }
-
-        /// <summary>Whether blocks stay in the store until they are executed. An in-memory store drops them when it is full.</summary>
-        internal bool StoreKeepsBlocks { get; init; }
-
-        internal ExecutedHeight? Height { get; init; }
-
-        /// <summary>Null unless the state machine keeps its state in entries.</summary>
-        internal StateStore.StoredState? Stored { get; init; }
-
-        internal TimeProvider Time { get; init; } = TimeProvider.System;
     }
 
     /// <summary>Introduces the sync actor, which fetches snapshots.</summary>

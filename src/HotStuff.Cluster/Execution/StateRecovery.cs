@@ -9,7 +9,7 @@ namespace HotStuff.Cluster;
 /// Rebuilds the state from a snapshot and later blocks, on the executor's thread. If the store lacks them, it fetches a snapshot from
 /// peers. Consensus continues meanwhile, and committed blocks wait in the store.
 /// </summary>
-internal sealed class StateRecovery(ExecutorActor.Setup setup, ILoggingAdapter log)
+internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
 {
     /// <summary>Retry interval for requesting a snapshot. A retry does not start a second fetch while one is running.</summary>
     public static readonly TimeSpan Repetition = TimeSpan.FromSeconds(2);

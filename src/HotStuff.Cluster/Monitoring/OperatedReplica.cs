@@ -8,11 +8,11 @@ namespace HotStuff.Cluster;
 /// Observes and pauses the replica, on the thread of the <see cref="ConsensusActor"/>. A pause drops peer and client messages, like a
 /// partition. Local events (timers, fetches, combined shares) are held, or the protocol would wait for them forever.
 /// </summary>
-internal sealed class OperatedReplica(ConsensusActor.Setup setup, TimeProvider time)
+internal sealed class OperatedReplica(ConsensusSetup setup, TimeProvider time)
 {
     private readonly FeedRecorder _recorder = new(setup.Replica.Self);
     private readonly Queue<(ReplicaEvent Event, IActorRef? Sender)> _held = [];
-    private ConsensusActor.Setup _setup = setup;
+    private ConsensusSetup _setup = setup;
     private bool _watched;
 
     public bool Paused { get; private set; }
@@ -30,7 +30,7 @@ internal sealed class OperatedReplica(ConsensusActor.Setup setup, TimeProvider t
         return effects;
     }
 
-    public void Enter(ConsensusActor.Setup next)
+    public void Enter(ConsensusSetup next)
     {
         _setup = next;
         next.Recorder?.Start(next.Replica);

@@ -3,7 +3,6 @@ using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
@@ -21,7 +20,7 @@ public delegate IEnumerable<Effect> EffectFilter(ReplicaEvent happened, Immutabl
 /// trusted.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ConsensusActor : UntypedActor
+public sealed partial class ConsensusActor : UntypedActor
 {
     private static readonly long Started = TimeProvider.System.GetTimestamp();
 
@@ -29,13 +28,12 @@ public sealed class ConsensusActor : UntypedActor
     private readonly GroupCommit? _group;
     private readonly EffectShares? _shares;
     private readonly OperatedReplica _operated;
-    private Setup _setup;
+    private ConsensusSetup _setup;
     private EffectInterpreter _interpreter;
     private ReplicaEvent? _checkpointAfterWrite;
     private bool _isInStep;
 
-    /// <summary>Created by <see cref="Props"/>.</summary>
-    public ConsensusActor(Setup setup)
+    private ConsensusActor(ConsensusSetup setup)
     {
         _setup = setup;
         _operated = new OperatedReplica(setup, TimeProvider.System);
@@ -47,8 +45,7 @@ public sealed class ConsensusActor : UntypedActor
 
     private static ClockReading Now => new(TimeProvider.System.GetElapsedTime(Started), TimeProvider.System.GetUtcNow());
 
-    /// <summary>Props of the actor.</summary>
-    public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new ConsensusActor(setup));
+    internal static Props Props(ConsensusSetup setup) => ActorProps.Of(() => new ConsensusActor(setup));
 
     /// <inheritdoc/>
     protected override void PreStart()
@@ -290,55 +287,5 @@ public sealed class ConsensusActor : UntypedActor
         _operated.Enter(_setup);
         foreach (var input in firstInputs)
             Step(input);
-    }
-
-    /// <summary>The actor's dependencies.</summary>
-    /// <param name="Replica">The protocol, recovered and not started.</param>
-    /// <param name="Store">Holds the safety record and the blocks.</param>
-    /// <param name="Peers">The peers actor.</param>
-    /// <param name="Crypto">Combines shares of slow schemes.</param>
-    /// <param name="Verifier">Combines shares of fast schemes.</param>
-    /// <param name="Pacemaker">Runs timers.</param>
-    /// <param name="Executor">Executes committed blocks.</param>
-    /// <param name="Sync">Fetches blocks.</param>
-    /// <param name="Gateway">Talks to this replica's clients.</param>
-    /// <param name="Counters">Counts rejected inputs and fsyncs.</param>
-    /// <param name="Writer">The <see cref="WriterActor"/> for writes that need an fsync; null to write inline.</param>
-    /// <param name="Filter">Deliberate Byzantine behaviour; null for an honest replica.</param>
-    /// <param name="Traces">Optional command tracing.</param>
-    public sealed record Setup(
-        Replica Replica,
-        IReplicaStore Store,
-        IActorRef Peers,
-        IActorRef Crypto,
-        MessageVerifier Verifier,
-        IActorRef Pacemaker,
-        IActorRef Executor,
-        IActorRef Sync,
-        IActorRef Gateway,
-        NodeCounters Counters,
-        IActorRef? Writer = null,
-        EffectFilter? Filter = null,
-        CommandTraces? Traces = null)
-    {
-        /// <summary>Handles epoch changes; null with a single epoch.</summary>
-        internal ReplicaEpochs? Epochs { get; init; }
-
-        /// <summary>Creates <see cref="Filter"/> for the replica of a later epoch; null for an honest one.</summary>
-        internal Func<Replica, EffectFilter>? Misbehave { get; init; }
-
-        internal DriverSettings Driver { get; init; }
-
-        /// <summary>
-        /// Whether all commands are known to execute quickly. Only then may they run on a thread that reads a peer's messages.
-        /// </summary>
-        internal bool ExecutesQuickly { get; init; }
-
-        internal StepRecorder? Recorder { get; init; }
-
-        internal bool RecordsMetrics { get; init; } = true;
-
-        /// <summary>Prefetches the state keys that a block needs while the block is being voted on.</summary>
-        internal StateStore.StoredState? Stored { get; init; }
     }
 }

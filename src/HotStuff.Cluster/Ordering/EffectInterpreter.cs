@@ -6,7 +6,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster;
 
 /// <summary>Runs the protocol's effects on the thread of the <see cref="ConsensusActor"/>.</summary>
-internal sealed class EffectInterpreter(ConsensusActor.Setup setup, ReplicaDriver driver, ILoggingAdapter log)
+internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driver, ILoggingAdapter log)
 {
     private readonly KeyValuePair<string, object?> _tag = NodeInstruments.Tag(setup.Replica.Self);
 

@@ -7,7 +7,7 @@ namespace HotStuff.Cluster;
 
 /// <summary>Serves blocks and snapshot pieces to peers, at a limited rate for each peer.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BlockServerActor : UntypedActor, IWithTimers
+public sealed partial class BlockServerActor : UntypedActor, IWithTimers
 {
     /// <summary>How many requests of one peer are answered in an <see cref="Interval"/>.</summary>
     public const int AnswersPerInterval = RequestQueues<Serve>.ServedPerInterval;
@@ -18,12 +18,11 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
     /// <summary>See <see cref="AnswersPerInterval"/>.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
-    private readonly SyncActor.Setup _setup;
+    private readonly SyncSetup _setup;
     private readonly SyncServer _server;
     private readonly RequestQueues<Serve> _queues;
 
-    /// <summary>Created by <see cref="Props"/>.</summary>
-    public BlockServerActor(SyncActor.Setup setup)
+    private BlockServerActor(SyncSetup setup)
     {
         _setup = setup;
         _server = new SyncServer(new SyncStore(setup.Store, setup.Checkpoints, setup.Chain), setup.LimitsIn, MaxBytesIn, setup.Served);
@@ -41,8 +40,7 @@ public sealed class BlockServerActor : UntypedActor, IWithTimers
         int IOwnedTraffic.Bytes => ((IOwnedTraffic)Request).Bytes;
     }
 
-    /// <summary>Props of the actor.</summary>
-    public static Props Props(SyncActor.Setup setup) => Akka.Actor.Props.Create(() => new BlockServerActor(setup));
+    internal static Props Props(SyncSetup setup) => ActorProps.Of(() => new BlockServerActor(setup));
 
     /// <inheritdoc/>
     protected override void OnReceive(object message)

@@ -2,8 +2,6 @@ using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
-using HotStuff.Storage;
 using HotStuff.Sync;
 
 namespace HotStuff.Cluster;
@@ -12,9 +10,9 @@ namespace HotStuff.Cluster;
 [System.Diagnostics.CodeAnalysis.SuppressMessage(
     "Design", "CA1001:Types that own disposable fields should be disposable", Justification = "PostStop disposes them.")]
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SyncActor : UntypedActor, IWithTimers
+public sealed partial class SyncActor : UntypedActor, IWithTimers
 {
-    private readonly Setup _setup;
+    private readonly SyncSetup _setup;
     private readonly IActorRef _server;
     private readonly CatchUp _catchUp;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -24,8 +22,7 @@ public sealed class SyncActor : UntypedActor, IWithTimers
     private DateTimeOffset _clock = Context.System.Scheduler.Now;
     private TimeSpan _now;
 
-    /// <summary>Created by <see cref="Props"/>.</summary>
-    public SyncActor(Setup setup)
+    private SyncActor(SyncSetup setup)
     {
         _setup = setup;
         _server = Context.ActorOf(
@@ -34,7 +31,7 @@ public sealed class SyncActor : UntypedActor, IWithTimers
         {
             Self = setup.Self,
             Store = new SyncStore(setup.Store, setup.Checkpoints, setup.Chain),
-            VerifierOf = setup.VerifierOf ?? (_ => setup.Verifier),
+            VerifierOf = setup.VerifierOf,
             LimitsIn = setup.LimitsIn,
             MaxResponseBytes = setup.Settings.MaxResponseBytes,
             RequestTimeout = setup.Settings.RequestTimeout,
@@ -43,38 +40,7 @@ public sealed class SyncActor : UntypedActor, IWithTimers
         });
     }
 
-    /// <summary>The actor's dependencies.</summary>
-    /// <param name="Self">This replica's id.</param>
-    /// <param name="Chain">The chain.</param>
-    /// <param name="Store">Holds blocks and snapshots.</param>
-    /// <param name="Verifier">Verifies fetched certificates.</param>
-    /// <param name="Limits">The limits of epoch 0.</param>
-    /// <param name="Settings">Limits for fetching and serving.</param>
-    /// <param name="Peers">The peers actor.</param>
-    /// <param name="Counters">Counts rejections and fetches.</param>
-    public sealed record Setup(
-        ReplicaId Self,
-        ChainId Chain,
-        IReplicaStore Store,
-        MessageVerifier Verifier,
-        ProtocolLimits Limits,
-        SyncSettings Settings,
-        IActorRef Peers,
-        NodeCounters Counters)
-    {
-        /// <summary>Finds the verifier of any known epoch; returns null for others.</summary>
-        public Func<Epoch, MessageVerifier?>? VerifierOf { get; init; }
-
-        internal Func<Epoch, ProtocolLimits> LimitsIn { get; init; } = _ => Limits;
-
-        /// <summary>Null unless the state machine keeps its state in entries.</summary>
-        internal StateStore.Checkpoints? Checkpoints { get; init; }
-
-        internal ServedCheckpoints? Served { get; init; }
-    }
-
-    /// <summary>Props of the actor.</summary>
-    public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new SyncActor(setup));
+    internal static Props Props(SyncSetup setup) => ActorProps.Of(() => new SyncActor(setup));
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;

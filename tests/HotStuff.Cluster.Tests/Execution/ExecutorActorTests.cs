@@ -250,7 +250,7 @@ public sealed class ExecutorActorTests : ActorTests
     private IActorRef Start() => ActorOfAsTestActorRef<ExecutorActor>(Props());
 
     private Props Props() => ExecutorActor.Props(new ExecutorActor.Setup(
-        new ReplicatedState(new KeyValueStore(), _limits), TestValidators.Four.Genesis.ChainId, _store, TestActor, _snapshots)
+        new ReplicatedState(new KeyValueStore(), _limits), TestValidators.Four.Genesis.ChainId, _store, TestActor, _snapshots).Convert() with
     {
         HasPeers = _hasPeers,
         StoreKeepsBlocks = _storeKeepsBlocks,

@@ -142,10 +142,10 @@ public sealed class ExecutorQueryTests : ActorTests
     private IActorRef Start() =>
         ActorOfAsTestActorRef<ExecutorActor>(ExecutorActor.Props(Setup(new ReplicatedState(new Fragile(), Samples.Limits))));
 
-    private ExecutorActor.Setup Setup(ReplicatedState state)
+    private ExecutorSetup Setup(ReplicatedState state)
     {
         var chain = TestValidators.Four.Genesis.ChainId;
-        return new ExecutorActor.Setup(state, chain, new MemoryStore(chain), TestActor, ActorRefs.Nobody) { Counters = _counters, Time = _time };
+        return new ExecutorActor.Setup(state, chain, new MemoryStore(chain), TestActor, ActorRefs.Nobody).Convert() with { Counters = _counters, Time = _time };
     }
 
     /// <summary>A key-value store that throws on a query that is not a valid command.</summary>

@@ -137,7 +137,7 @@ public sealed class ConsensusActorTests : ActorTests
             NodeSettings.From(NodeConfiguration.Reference), store, new KnownEpochs(genesis, [handover]), _ => signers[1], null, 1);
         var (present, _) = factory.Create(Epoch.Genesis, stoppedCleanly: true, isStart: true);
         var epochs = new ReplicaEpochs(factory, store, new ReplicaId(1), present, [], _ => { }, _ => { });
-        var actor = ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(1, store) with { Writer = disk, Epochs = epochs }));
+        var actor = ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(1, store).Convert() with { Writer = disk, Epochs = epochs }));
         actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Segment], PassedOn: false)));
         var write = disk.ExpectMsg<WriterActor.Write>();
 
@@ -311,7 +311,7 @@ public sealed class ConsensusActorTests : ActorTests
     {
         var frames = new List<OutboundFrame>();
         var peer = Proven(2, Recorder(frame => frames.Add((OutboundFrame)frame)));
-        var setup = SetupOf(0, Store());
+        var setup = SetupOf(0, Store()).Convert();
         var interpreter = new EffectInterpreter(setup, new ReplicaDriver(setup.Replica, default, default), Log) { Peers = Changed(peer).Peers };
         var proposal = TestValidators.Four.FirstProposal(TestValidators.Segment(7, 1, new byte[1]));
         var send = new Effect.Send(peer.Address.Replica, new ForwardedProposal(new ReplicaId(0), proposal));

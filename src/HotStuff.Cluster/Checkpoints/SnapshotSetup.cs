@@ -1,0 +1,32 @@
+using Akka.Actor;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.StateStore;
+using HotStuff.Storage;
+using HotStuff.Sync;
+
+namespace HotStuff.Cluster;
+
+/// <summary>The dependencies of the <see cref="SnapshotActor"/>.</summary>
+internal sealed record SnapshotSetup
+{
+    /// <summary>The current epoch's validators.</summary>
+    public required Committee Committee { get; init; }
+
+    public required IReplicaSigner Signer { get; init; }
+
+    /// <summary>Combines shares.</summary>
+    public required MessageVerifier Verifier { get; init; }
+
+    public required Func<Epoch, ProtocolLimits> LimitsIn { get; init; }
+
+    public required IReplicaStore Store { get; init; }
+
+    /// <summary>Null unless the state machine keeps its state in entries.</summary>
+    public required StoredState? Stored { get; init; }
+
+    /// <summary>The checkpoints that peers are fetching, which must not be pruned.</summary>
+    public required ServedCheckpoints? Served { get; init; }
+
+    public required IActorRef Peers { get; init; }
+}

@@ -1,0 +1,56 @@
+using Akka.Actor;
+using HotStuff.Consensus;
+using HotStuff.StateMachine;
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster;
+
+/// <content>The released way to create the actor. The node uses <see cref="ExecutorSetup"/> instead.</content>
+public sealed partial class ExecutorActor
+{
+    /// <summary>Creates the actor.</summary>
+    public ExecutorActor(Setup setup, Height committed)
+        : this(setup.Convert(), committed)
+    {
+    }
+
+    /// <summary>
+    /// Creates the props. Call it before the consensus actor starts: blocks committed so far are replayed, and later ones arrive as
+    /// <see cref="Effect.Commit"/>.
+    /// </summary>
+    public static Props Props(Setup setup)
+    {
+        var committed = setup.Store.CommittedHeight;
+        return Akka.Actor.Props.Create(() => new ExecutorActor(setup, committed));
+    }
+
+    /// <summary>The actor's dependencies.</summary>
+    /// <param name="State">The initial state.</param>
+    /// <param name="Chain">The chain.</param>
+    /// <param name="Store">Holds blocks and snapshots.</param>
+    /// <param name="Gateway">Receives results.</param>
+    /// <param name="Snapshots">Receives snapshots.</param>
+    /// <param name="Traces">Optional command tracing.</param>
+    public sealed record Setup(
+        ReplicatedState State, ChainId Chain, IReplicaStore Store, IActorRef Gateway, IActorRef Snapshots, CommandTraces? Traces = null)
+    {
+        /// <summary>Optional counter of failed queries.</summary>
+        public NodeCounters? Counters { get; init; }
+
+        internal ExecutorSetup Convert() => new()
+        {
+            Chain = Chain,
+            State = State,
+            Stored = null,
+            Height = new ExecutedHeight(),
+            Store = Store,
+            StoreKeepsBlocks = false,
+            HasPeers = false,
+            Gateway = Gateway,
+            Snapshots = Snapshots,
+            Counters = Counters ?? new NodeCounters(),
+            Traces = Traces,
+            Time = TimeProvider.System,
+        };
+    }
+}

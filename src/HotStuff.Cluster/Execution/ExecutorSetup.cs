@@ -1,0 +1,42 @@
+using Akka.Actor;
+using HotStuff.Consensus;
+using HotStuff.StateMachine;
+using HotStuff.StateStore;
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster;
+
+/// <summary>The dependencies of the <see cref="ExecutorActor"/>.</summary>
+internal sealed record ExecutorSetup
+{
+    public required ChainId Chain { get; init; }
+
+    /// <summary>The initial state.</summary>
+    public required ReplicatedState State { get; init; }
+
+    /// <summary>Null unless the state machine keeps its state in entries.</summary>
+    public required StoredState? Stored { get; init; }
+
+    /// <summary>Publishes the executed height to other threads.</summary>
+    public required ExecutedHeight Height { get; init; }
+
+    public required IReplicaStore Store { get; init; }
+
+    /// <summary>Whether blocks stay in the store until they are executed. An in-memory store drops them when it is full.</summary>
+    public required bool StoreKeepsBlocks { get; init; }
+
+    /// <summary>Whether peers can supply the state. If so, <see cref="ExecutorActor.SyncReady"/> must be sent.</summary>
+    public required bool HasPeers { get; init; }
+
+    /// <summary>Receives results.</summary>
+    public required IActorRef Gateway { get; init; }
+
+    /// <summary>Receives snapshots.</summary>
+    public required IActorRef Snapshots { get; init; }
+
+    public required NodeCounters Counters { get; init; }
+
+    public required CommandTraces? Traces { get; init; }
+
+    public required TimeProvider Time { get; init; }
+}

@@ -1,0 +1,23 @@
+using Akka.Actor;
+
+namespace HotStuff.Cluster;
+
+/// <summary>Props for actors with an internal constructor. Akka's own props find only public constructors.</summary>
+internal static class ActorProps
+{
+    public static Props Of<TActor>(Func<TActor> create)
+        where TActor : ActorBase => Props.CreateBy(new Producer<TActor>(create));
+
+    private sealed class Producer<TActor>(Func<TActor> create) : IIndirectActorProducer
+        where TActor : ActorBase
+    {
+        public Type ActorType => typeof(TActor);
+
+        public ActorBase Produce() => create();
+
+        public void Release(ActorBase actor)
+        {
+            // The producer keeps no reference to its actors.
+        }
+    }
+}

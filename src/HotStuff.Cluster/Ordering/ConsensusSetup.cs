@@ -1,0 +1,60 @@
+using Akka.Actor;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.StateStore;
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster;
+
+/// <summary>The dependencies of the <see cref="ConsensusActor"/>.</summary>
+internal sealed record ConsensusSetup
+{
+    /// <summary>The protocol of the current epoch, recovered and not started.</summary>
+    public required Replica Replica { get; init; }
+
+    /// <summary>Combines shares of fast schemes.</summary>
+    public required MessageVerifier Verifier { get; init; }
+
+    /// <summary>Handles epoch changes; null with a single epoch.</summary>
+    public required ReplicaEpochs? Epochs { get; init; }
+
+    public required DriverSettings Driver { get; init; }
+
+    public required IReplicaStore Store { get; init; }
+
+    /// <summary>Prefetches the state keys that a block needs during its vote. Null unless the state is kept in entries.</summary>
+    public required StoredState? Stored { get; init; }
+
+    /// <summary>Whether all commands are known to be quick. Only then may they run on a thread that reads a peer's messages.</summary>
+    public required bool ExecutesQuickly { get; init; }
+
+    public required IActorRef Peers { get; init; }
+
+    /// <summary>Combines shares of slow schemes.</summary>
+    public required IActorRef Crypto { get; init; }
+
+    public required IActorRef Pacemaker { get; init; }
+
+    public required IActorRef Executor { get; init; }
+
+    public required IActorRef Sync { get; init; }
+
+    public required IActorRef Gateway { get; init; }
+
+    /// <summary>The <see cref="WriterActor"/> for writes that need an fsync; null to write inline.</summary>
+    public required IActorRef? Writer { get; init; }
+
+    /// <summary>Deliberate Byzantine behaviour; null for an honest replica.</summary>
+    public required EffectFilter? Filter { get; init; }
+
+    /// <summary>Creates <see cref="Filter"/> for the replica of a later epoch; null for an honest one.</summary>
+    public required Func<Replica, EffectFilter>? Misbehave { get; init; }
+
+    public required NodeCounters Counters { get; init; }
+
+    public required bool RecordsMetrics { get; init; }
+
+    public required CommandTraces? Traces { get; init; }
+
+    public required StepRecorder? Recorder { get; init; }
+}

@@ -1,0 +1,35 @@
+using Akka.Actor;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.StateStore;
+using HotStuff.Storage;
+using HotStuff.Sync;
+
+namespace HotStuff.Cluster;
+
+/// <summary>The dependencies of the <see cref="SyncActor"/> and its <see cref="BlockServerActor"/>.</summary>
+internal sealed record SyncSetup
+{
+    public required ReplicaId Self { get; init; }
+
+    public required ChainId Chain { get; init; }
+
+    public required SyncSettings Settings { get; init; }
+
+    /// <summary>Finds the verifier of any known epoch; returns null for others.</summary>
+    public required Func<Epoch, MessageVerifier?> VerifierOf { get; init; }
+
+    public required Func<Epoch, ProtocolLimits> LimitsIn { get; init; }
+
+    public required IReplicaStore Store { get; init; }
+
+    /// <summary>Null unless the state machine keeps its state in entries.</summary>
+    public required Checkpoints? Checkpoints { get; init; }
+
+    /// <summary>Records the checkpoints that peers are fetching.</summary>
+    public required ServedCheckpoints? Served { get; init; }
+
+    public required IActorRef Peers { get; init; }
+
+    public required NodeCounters Counters { get; init; }
+}
