@@ -1,12 +1,12 @@
+using System.Collections.Concurrent;
 using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
+using HotStuff.Client;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.Signer;
 using HotStuff.StateMachine;
-using HotStuff.StateStore;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
@@ -19,57 +19,81 @@ public sealed record NodeExit(string? Failure);
 /// <summary>
 /// A complete replica: store, protocol, actors, peer and client ports, and management cluster membership. A process may host several.
 /// </summary>
-public sealed partial class ReplicaNode : IAsyncDisposable
+public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 {
-    private readonly TaskCompletionSource _begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<NodeExit> _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly long _started = TimeProvider.System.GetTimestamp();
-    private readonly NodeCounters _counters = new();
-    private readonly LinkCounters _links = new();
-    private readonly ExecutedHeight _executed = new();
-    private readonly ReplicaId _self;
-    private readonly IReplicaStore _store;
-    private readonly ActorSystem _system;
-    private readonly NodeEpochs _epochs;
     private readonly NodeSettings _settings;
-    private readonly IReadOnlyList<string>? _loggers;
-    private readonly SignerLink? _signer;
-    private ClientSignatures? _clientSignatures;
-    private readonly CancellationTokenSource _ending = new();
-    private Task _background = Task.CompletedTask;
-    private ClientListener? _listener;
-    private StepRecorder? _recorder;
-    private StoredState? _stored;
-    private int _stopping;
-    private volatile bool _saysItStops;
+    private readonly OpenedNode _opened;
+    private readonly NodeShutdown _shutdown;
+    private readonly NodeActors _actors;
+    private readonly ClientPort _clientPort;
+    private readonly OpsMembership _ops;
+    private readonly StatusReporter _status;
+    private readonly EpochOperations _epochOperations;
+    private volatile bool _paused;
 
-    private ReplicaNode(
-        ReplicaId self,
-        Genesis genesis,
-        NodeSettings settings,
-        IReplicaStore store,
-        ActorSystem system,
-        NodeEpochs epochs,
-        IReadOnlyList<string>? loggers)
+    private ReplicaNode(NodeSettings settings, Genesis genesis, OpenedNode opened, IReadOnlyList<string>? loggers)
     {
-        _epochs = epochs;
-        _self = self;
-        Genesis = genesis;
         _settings = settings;
-        _store = store;
-        _system = system;
-        _loggers = loggers;
-        _signer = (epochs.Signer as RemoteSigner)?.Link;
-        epochs.KeyFilesChanged = (line, isProblem) =>
-            system.Log.Log(isProblem ? LogLevel.WarningLevel : LogLevel.InfoLevel, cause: null, "{0}", line);
-        WatchSigner();
+        Genesis = genesis;
+        _opened = opened;
+        _shutdown = new NodeShutdown(opened.Signer);
+        _actors = new NodeActors(settings, genesis, opened);
+        _clientPort = new ClientPort(settings, genesis, opened.Self, opened.Epochs, Log);
+        _ops = new OpsMembership(settings, opened.Self, opened.Epochs, loggers, _shutdown);
+        _status = new StatusReporter(settings, genesis, opened, _actors, _clientPort, _ops, _shutdown);
+        _epochOperations = new EpochOperations(settings, genesis, opened.Self, opened.Epochs, opened.Signer, opened.System);
+        opened.Epochs.KeyFilesChanged = (line, isProblem) =>
+            Log.Log(isProblem ? LogLevel.WarningLevel : LogLevel.InfoLevel, cause: null, "{0}", line);
+        if (opened.Signer is { } signer)
+            SignerLog.Attach(signer, Log);
     }
 
     /// <summary>Completes when the node has stopped, on request or because of a failure.</summary>
-    public Task<NodeExit> WhenStopped => _stopped.Task;
+    public Task<NodeExit> WhenStopped => _shutdown.WhenStopped;
 
     /// <summary>The node's counters.</summary>
-    public NodeCounters Counters => _counters;
+    public NodeCounters Counters => _actors.Counters;
+
+    /// <inheritdoc/>
+    public ReplicaId Self => _opened.Self;
+
+    /// <inheritdoc/>
+    public Genesis Genesis { get; }
+
+    /// <inheritdoc/>
+    public EpochConfiguration Configuration => _opened.Epochs.Current;
+
+    /// <inheritdoc/>
+    public Validator Description => _opened.Epochs.Self;
+
+    /// <inheritdoc/>
+    public LinkCounters Links => _actors.Links;
+
+    /// <inheritdoc/>
+    public OpsSystem? Ops => _ops.Current;
+
+    /// <inheritdoc/>
+    public bool IsPaused => _paused;
+
+    /// <inheritdoc/>
+    public IReadOnlyList<Evidence> Evidence => _opened.Store.Evidence;
+
+    /// <inheritdoc/>
+    public ClusterFeed Feed => _actors.ClusterFeed;
+
+    ActorSystem IOperatedNode.ConsensusSystem => _opened.System;
+
+    string? IOperatedNode.SignerProblem => _opened.Signer?.Problem;
+
+    string? IOperatedNode.DataDirectory => _settings.Durability == Durability.Memory ? null : _settings.DataDirectory;
+
+    ConcurrentDictionary<Expiring, Func<DateTimeOffset>> IOperatedNode.Expiries { get; } = [];
+
+    string IEpochNode.KeyFile => _epochOperations.KeyFile;
+
+    EpochNeighbours IEpochNode.Neighbours => _epochOperations.Neighbours;
+
+    private ILoggingAdapter Log => _opened.System.Log;
 
     /// <summary>Starts a node; it is serving clients on return.</summary>
     /// <param name="settings">The node's settings.</param>
@@ -105,84 +129,107 @@ public sealed partial class ReplicaNode : IAsyncDisposable
         Func<IReplicaStore, IReplicaStore>? wrap,
         CancellationToken cancellation)
     {
-        if (settings.Protocol is { } protocol && protocol != genesis.Protocol)
-            throw new SettingsException($"hotstuff.protocol is '{protocol}'; allowed on this chain: {genesis.Protocol}, any");
-        if (settings.RehearsalFile is { } rehearsal)
-            throw SettingsReader.Refused("rehearsal-file", rehearsal, "nothing, because only a program with a .NET host can rehearse");
-        if (settings.State.IsOnDisk && stateMachine is not IStoredMachine)
-            throw SettingsReader.Refused("state.store", "disk", $"memory, because {stateMachine.GetType().Name} is no StoredStateMachine");
-        if (settings.State.IsOnDisk && settings.Durability == Durability.Memory)
-            throw SettingsReader.Refused("state.store", "disk", "memory, because durability is memory");
-        var next = settings.NextEpochFile is { } file ? NextEpoch.Load(file) : null;
-        if (settings.MovedTo is null && genesis.Committee.Contains(signer.Replica))
-            RequireKnownAddress(settings.Consensus, AddressOf(genesis.Validators[signer.Replica.Index]));
-        var opened = ReplicaStores.Open(
-            settings.Durability == Durability.Memory ? null : settings.DataDirectory,
-            settings.Durability,
-            genesis.ChainId,
-            signer.Replica,
-            genesis.Limits);
-        var store = wrap is null ? opened : wrap(opened);
-        ActorSystem system;
-        NodeEpochs epochs;
-        StepRecorder? recorder = null;
-        string? warmedUp = null;
+        var opened = await NodeStartup.OpenAsync(settings, genesis, signer, stateMachine, loggers, wrap, check, cancellation);
+        var node = new ReplicaNode(settings, genesis, opened, loggers);
         try
         {
-            recorder = settings.RecordFile is { } recordFile ? new StepRecorder(recordFile) : null;
-            epochs = NodeEpochs.Open(settings, genesis, signer, store, next?.Configuration, stateMachine.LatestVersion);
-            RequireKnownAddress(settings.Consensus, AddressOf(epochs.Self));
-            check(epochs.Self.Address);
-            // A replica that has voted before skips the warm-up, because the other replicas are waiting for it.
-            if (settings.WarmUp > TimeSpan.Zero && store.LoadRecord() is null)
-                warmedUp = await WarmUp.RunAsync(settings, genesis, cancellation);
-            await epochs.LookAheadAsync(() => AskEpochsAsync(settings, genesis, cancellation));
-            system = ConsensusSystem.Start(
-                settings,
-                AddressOf(epochs.Self),
-                epochs.Peers,
-                genesis.Limits.Largest,
-                () => epochs.MaxFrameBytes,
-                replicaAt => new ReplicaSecurity(
-                    settings.Tls, genesis.ChainId, epochs.Certificate, epochs.Verify, replicaAt, TimeProvider.System)
-                {
-                    MayKnowNoTls = genesis.Limits.Format.AllowsPlaintextFallback,
-                },
-                loggers);
+            await node.StartPartsAsync(stateMachine, misbehave, cancellation);
+            return node;
         }
         catch
         {
-            recorder?.Dispose();
-            store.Dispose();
-            throw;
-        }
-
-        if (warmedUp is not null)
-            system.Log.Info("{0}", warmedUp);
-        var node = new ReplicaNode(signer.Replica, genesis, settings, store, system, epochs, loggers) { _recorder = recorder };
-        try
-        {
-            node.StartActors(settings, genesis, stateMachine, misbehave);
-            await node.OpenPortsAsync(settings, genesis, cancellation);
-        }
-        catch
-        {
-            node._begun.SetResult();
             await node.StopAsync();
             throw;
         }
-
-        node._begun.SetResult();
-        return node;
     }
 
     /// <summary>Stops serving clients, leaves the management cluster, stops all actors and closes the store.</summary>
     public Task StopAsync()
     {
-        End(null);
-        return _stopped.Task;
+        _shutdown.Begin(failure: null);
+        return _shutdown.WhenStopped;
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await StopAsync();
+
+    /// <inheritdoc/>
+    public Task<NodeReport> ReportAsync(bool withDigest, CancellationToken cancellation) => _status.ReportAsync(withDigest, cancellation);
+
+    /// <inheritdoc/>
+    public Task<PeersSnapshot> PeersAsync(CancellationToken cancellation) => _status.PeersAsync(cancellation);
+
+    /// <inheritdoc/>
+    public IReadOnlyList<BlockDescription> Blocks(int most) => BlockListing.Newest(_opened.Store, most);
+
+    /// <inheritdoc/>
+    public long ClientDisconnects(ClientDisconnect reason) => _clientPort.Disconnects(reason);
+
+    /// <inheritdoc/>
+    public void Pause()
+    {
+        _paused = true;
+        _actors.Consensus.Tell(new OperatorRequest.Pause());
+    }
+
+    /// <inheritdoc/>
+    public void Resume()
+    {
+        _paused = false;
+        _actors.Consensus.Tell(new OperatorRequest.Resume());
+    }
+
+    /// <inheritdoc/>
+    public void GiveUpView() => _actors.Consensus.Tell(new OperatorRequest.TimeOutView());
+
+    /// <inheritdoc/>
+    /// <exception cref="SettingsException">The port cannot be bound.</exception>
+    public bool JoinOps() => _ops.Join(_actors.Feed);
+
+    /// <inheritdoc/>
+    public string? Propose(NextEpoch next) => _epochOperations.Propose(next, _actors.Consensus);
+
+    (NextEpoch Approved, string? NewKeyFile) IEpochNode.Approve(NextEpoch next, string file) => _epochOperations.Approve(next, file);
+
+    Task<ChainStatus> IEpochNode.AskChainAsync(string file, CancellationToken cancellation) =>
+        _epochOperations.AskChainAsync(file, cancellation);
+
+    Task IEpochNode.AnnounceAsync(NextEpoch next, string file, CancellationToken cancellation) =>
+        _epochOperations.AnnounceAsync(next, file, cancellation);
+
+    Task<string?> IEpochNode.CheckNewKeysAsync(NextEpoch next, string file, CancellationToken cancellation) =>
+        _epochOperations.CheckNewKeysAsync(next, file, cancellation);
+
+    /// <summary>Waits until consensus and executor have answered; false if the node stops first.</summary>
+    internal Task<bool> HasStartedAsync() => _status.HasStartedAsync();
+
+    /// <summary>Marks the status as stopping, while the services above the node shut down first.</summary>
+    internal void AnnounceShutdown() => _shutdown.Announce();
+
+    private async Task StartPartsAsync(IStateMachine stateMachine, Func<Replica, EffectFilter>? misbehave, CancellationToken cancellation)
+    {
+        var background = new BackgroundTasks();
+        try
+        {
+            _actors.Start(stateMachine, misbehave, _status.Describe, _shutdown.Begin);
+            var discovery = new PeerDiscovery(_settings, Genesis, Self, _opened.Epochs, _actors.Consensus, Log);
+            await _clientPort.OpenAsync(
+                _actors.Gateway, _actors.ClientSignatures, discovery.Addresses, Propose, _shutdown.Begin, cancellation);
+            background.Start(stopping => discovery.RunAsync(PeersAsync, stopping));
+            background.Start(new ReadinessLog(new NodeObserver(this, TimeProvider.System), Log, TimeProvider.System).RunAsync);
+            JoinOps();
+        }
+        finally
+        {
+            _shutdown.SetSteps(background.DisposeAsync, _clientPort.CloseAsync, _ops.LeaveAsync, _actors.StopAsync, CloseStoresAsync);
+        }
+    }
+
+    private ValueTask CloseStoresAsync()
+    {
+        _actors.Dispose();
+        _opened.Store.Dispose();
+        _opened.Recorder?.Dispose();
+        return ValueTask.CompletedTask;
+    }
 }

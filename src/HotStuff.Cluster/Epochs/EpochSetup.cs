@@ -5,7 +5,10 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster;
 
 /// <summary>An epoch's configuration and keys, sent to the actors when it begins.</summary>
-internal sealed record CurrentEpoch(EpochConfiguration Configuration, MessageVerifier Verifier, IReplicaSigner Signer);
+internal sealed record CurrentEpoch(EpochConfiguration Configuration, MessageVerifier Verifier, IReplicaSigner Signer)
+{
+    public Committee Committee => Configuration.Committee;
+}
 
 /// <summary>An unverified protocol message from another epoch.</summary>
 internal sealed record OtherEpoch(ReplicaId From, ConsensusMessage Message, TrafficOwner? Owner, int Bytes) : IOwnedTraffic;

@@ -126,8 +126,11 @@ internal sealed class NodeEpochs
         .. Known.LinkedIn(_current.Epoch)
             .Where(validator => validator.Replica != _self)
             .Select(Addresses.Present)
-            .Select(validator => new PeerAddress(validator.Replica, validator.Address.Host, validator.Address.Ports.Consensus)),
+            .Select(PeerAddressOf),
     ];
+
+    public static PeerAddress PeerAddressOf(Validator validator) =>
+        new(validator.Replica, validator.Address.Host, validator.Address.Ports.Consensus);
 
     /// <summary>Reads the epochs from the store.</summary>
     /// <exception cref="HotStuffException">The stored epochs are incomplete, or none has this replica and its keys.</exception>

@@ -97,6 +97,9 @@ public static class ConsensusSystem
     internal static bool IsConnected(ActorSystem system, PeerAddress peer) =>
         OutboundConnections.Of(system).Find(AddressOf(system, peer)) is not null;
 
+    internal static bool IsConnected(ActorSystem system, IActorRef peer) =>
+        OutboundConnections.Of(system).Find(peer.Path.Address) is not null;
+
     internal static void Reconsider(ActorSystem system, PeerAddress peer) =>
         OutboundConnections.Of(system).Find(AddressOf(system, peer))?.Reconsider();
 

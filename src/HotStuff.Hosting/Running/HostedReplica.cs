@@ -50,7 +50,7 @@ internal sealed class HostedReplica(ReplicaNode node, NodeServices services) : I
     /// <exception cref="TimeoutException">The node exceeded the bound and is still stopping.</exception>
     public async Task StopAsync(TimeSpan bound, CancellationToken cancellationToken = default)
     {
-        Node.SayItStops();
+        Node.AnnounceShutdown();
         await services.DisposeAsync();
         _isGivenUp = true;
         await Node.StopAsync().WaitAsync(bound, cancellationToken);

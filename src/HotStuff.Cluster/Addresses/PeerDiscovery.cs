@@ -1,0 +1,87 @@
+using Akka.Actor;
+using Akka.Event;
+using HotStuff.Client;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+
+namespace HotStuff.Cluster;
+
+/// <summary>
+/// Learns the peers' new addresses and keys over their client ports, which works while the peer links are down. The consensus actor then
+/// updates the links.
+/// </summary>
+internal sealed class PeerDiscovery
+{
+    private static readonly TimeSpan LookAheadBound = TimeSpan.FromSeconds(10);
+
+    private readonly ClientOptions _options;
+    private readonly ReplicaId _self;
+    private readonly NodeEpochs _epochs;
+    private readonly IActorRef _consensus;
+    private readonly ILoggingAdapter _log;
+
+    public PeerDiscovery(
+        NodeSettings settings, Genesis genesis, ReplicaId self, NodeEpochs epochs, IActorRef consensus, ILoggingAdapter log)
+    {
+        _options = OptionsOf(settings, genesis);
+        _self = self;
+        _epochs = epochs;
+        _consensus = consensus;
+        _log = log;
+        Addresses = new NodeAddresses(genesis.ChainId, epochs.Addresses, epochs.AddressOf, epochs.Verify, OnMoved);
+    }
+
+    public NodeAddresses Addresses { get; }
+
+    /// <summary>Asks the other replicas for their epochs before this node has started; null if that fails.</summary>
+    public static async Task<EpochChain?> AskEpochsAsync(NodeSettings settings, Genesis genesis, CancellationToken cancellation)
+    {
+        try
+        {
+            var options = OptionsOf(settings, genesis);
+            return (await HotStuffClient.AskStatusAsync(options, includeDigest: false, LookAheadBound, cancellation: cancellation)).Epochs;
+        }
+        catch (HotStuffClientException)
+        {
+            // Another chain may now use the addresses of former validators.
+            return null;
+        }
+    }
+
+    /// <summary>Exchanges addresses whenever <paramref name="askPeers"/> shows a link that is down.</summary>
+    public Task RunAsync(Func<CancellationToken, Task<PeersSnapshot>> askPeers, CancellationToken cancellation)
+    {
+        var announcer = new AddressAnnouncer(_options, AreAllLinkedAsync, _epochs.Notice, Addresses) { EpochCertified = OnEpochCertified };
+        return announcer.RunAsync(cancellation);
+
+        // Being connected is not enough: a peer that rejects this replica's keys still accepts connections.
+        async Task<bool> AreAllLinkedAsync()
+        {
+            try
+            {
+                return (await askPeers(cancellation)).Links.All(link => link.Proven && !link.IsDisconnected);
+            }
+            catch (Exception exception) when (exception is AskTimeoutException or OperationCanceledException)
+            {
+                return false;
+            }
+        }
+    }
+
+    private static ClientOptions OptionsOf(NodeSettings settings, Genesis genesis) =>
+        new() { Genesis = genesis, EpochFile = settings.NextEpochFile, Tls = settings.Tls };
+
+    private void OnEpochCertified(EpochChain certified)
+    {
+        if (_epochs.AdmitKeysOf(certified))
+            _consensus.Tell(new Invite(null));
+    }
+
+    /// <summary>Handles a new address of a peer or of this replica.</summary>
+    private void OnMoved(AddressNotice notice)
+    {
+        _log.Info("{0} is at {1} now", notice.Replica, notice.Address.At(notice.Address.Ports.Consensus));
+        if (notice.Replica != _self)
+            _consensus.Tell(new Invite(null));
+    }
+}

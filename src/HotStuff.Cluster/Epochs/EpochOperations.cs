@@ -1,0 +1,129 @@
+using Akka.Actor;
+using HotStuff.Client;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.Signer;
+
+namespace HotStuff.Cluster;
+
+/// <summary>The operator's steps of an epoch change, which <see cref="IEpochNode"/> documents. Thread-safe.</summary>
+internal sealed class EpochOperations(
+    NodeSettings settings, Genesis genesis, ReplicaId self, NodeEpochs epochs, SignerLink? signer, ActorSystem system)
+{
+    private const string InventedSalvage =
+        "its salvage has no valid certificate of this chain: create the file again with hotstuff epoch salvage";
+
+    private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
+
+    public string KeyFile =>
+        signer is null && !ConfigurationFile.IsPipe(settings.KeyFile) ? settings.KeyFile : settings.GenesisFile;
+
+    public EpochNeighbours Neighbours
+    {
+        get
+        {
+            var current = epochs.Current;
+            var chain = epochs.Known.Chain.UpTo(current.Epoch);
+            var before = chain.Find(new Epoch(current.Epoch.Number - 1));
+            return new EpochNeighbours(
+                [.. before?.Committee.Members.Except(current.Committee.Members) ?? []],
+                chain.End?.Statement.Height ?? Height.Genesis,
+                epochs.Known.Next);
+        }
+    }
+
+    public (NextEpoch Approved, string? NewKeyFile) Approve(NextEpoch next, string file)
+    {
+        var current = epochs.Current;
+        if ((EpochRules.WhyNot(current, next.Configuration) ?? WhyNotKnown(next)) is { } problem)
+            throw new ConfigurationProblemException($"{file}: {problem}");
+        if (next.Configuration.Salvage is { From: var from }
+            && epochs.Known.VerifierOf(current.Epoch)!.Verify(new Unverified<QuorumCertificate>(from)).Value is null)
+        {
+            throw new ConfigurationProblemException($"{file}: {InventedSalvage}");
+        }
+
+        var described = next.Configuration.Find(self);
+        if (described is null && current.Find(self) is null)
+        {
+            throw new ConfigurationProblemException(
+                $"{file}: {self} is not a validator of epoch {current.Epoch.Number} or of the next one, so its approval does not count");
+        }
+
+        if (signer is not null)
+        {
+            throw new ConfigurationProblemException(
+                $"{self} uses a signer process, which does not approve epochs for a node: "
+                + $"run 'hotstuff epoch approve {Path.GetFileName(file)} --key FILE' on the machine that has the key file");
+        }
+
+        // A validator approves only if it has its new key share. Too many missing shares would halt the chain.
+        var renewed = described is not null && epochs.Signer is IEpochSigner own && !own.HasKeysOf(described)
+            ? RenewedKeyFile.Complete(settings.KeyFile, next.Configuration, RenewedKeyFile.ShareFileOf(file, self))
+            : null;
+        return (next.Approve(epochs.Signer), renewed);
+    }
+
+    public Task<ChainStatus> AskChainAsync(string file, CancellationToken cancellation) =>
+        HotStuffClient.AskStatusAsync(ClientsOf(file), includeDigest: false, AnswerBound, cancellation: cancellation);
+
+    public Task AnnounceAsync(NextEpoch next, string file, CancellationToken cancellation) =>
+        HotStuffClient.ProposeEpochAsync(ClientsOf(file), next.ToInvitation(epochs.Current), AnswerBound, cancellation);
+
+    public Task<string?> CheckNewKeysAsync(NextEpoch next, string file, CancellationToken cancellation) =>
+        NewKeysCheck.AskAsync(ClientsOf(file), epochs.Current, next, AnswerBound, cancellation);
+
+    public string? Propose(NextEpoch next, IActorRef consensus)
+    {
+        ArgumentNullException.ThrowIfNull(next);
+        var current = epochs.Current;
+        if (WhyNotKnown(next) is { } unknown)
+            return unknown;
+
+        if (next.Problem(current) is not { } problem)
+        {
+            if (MissingKeys(next) is { } missing)
+                return missing;
+
+            // Without its new validators connected, the epoch might have no quorum.
+            var absent = next.Configuration.Validators
+                .Where(validator => current.Find(validator.Replica) is null && !IsConnected(validator))
+                .ToList();
+            if (absent.Count > 0)
+            {
+                consensus.Tell(new Invite(next.Configuration));
+                return $"{string.Join(", ", absent.Select(validator => validator.Replica))} must follow the chain first: "
+                    + "start with this file, and wait until it is connected";
+            }
+
+            var change = next.ToChange(current.Limits);
+            if (next.Configuration.Salvage is not null
+                && epochs.Known.VerifierOf(current.Epoch)!.Verify(new Unverified<CommandSegment>(change)).Value is null)
+            {
+                return InventedSalvage;
+            }
+
+            consensus.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([change], PassedOn: false)));
+            return null;
+        }
+
+        if (!next.MayFollow(current) || next.ApprovedBy(current).Count == 0)
+            return problem;
+        consensus.Tell(new Invite(next.Configuration));
+        return MissingKeys(next) is { } keys ? $"{problem}; {keys}" : problem;
+    }
+
+    private bool IsConnected(Validator joining) => ConsensusSystem.IsConnected(system, NodeEpochs.PeerAddressOf(joining));
+
+    /// <summary>An unavailable signer process is not asked, because the request would block.</summary>
+    private string? MissingKeys(NextEpoch next) =>
+        signer?.Problem is not null || epochs.FindsKeysOf(next.Configuration) ? null : NewKeysCheck.ProblemOf(self);
+
+    private ClientOptions ClientsOf(string file) => new() { Genesis = genesis, EpochFile = file, Tls = settings.Tls };
+
+    /// <summary>Why this binary cannot take part in an epoch; null if it can.</summary>
+    private string? WhyNotKnown(NextEpoch next) => next.Configuration.StateMachineVersion <= epochs.LatestVersion
+        ? null
+        : $"the binary of {self} supports the state machine's rules up to version {epochs.LatestVersion}, "
+            + $"not {next.Configuration.StateMachineVersion}: upgrade it first";
+}

@@ -1,0 +1,38 @@
+using Akka.Actor;
+using HotStuff.Consensus;
+
+namespace HotStuff.Cluster;
+
+/// <summary>A replica's membership in the management cluster, which it may leave and join again. Thread-safe.</summary>
+internal sealed class OpsMembership(
+    NodeSettings settings, ReplicaId self, NodeEpochs epochs, IReadOnlyList<string>? loggers, NodeShutdown shutdown)
+{
+    private readonly Lock _lock = new();
+    private OpsSystem? _ops;
+
+    /// <summary>Null while the replica is not a member.</summary>
+    public OpsSystem? Current => _ops is { HasEnded: false } ops ? ops : null;
+
+    /// <summary>Joins and shares the <paramref name="feed"/> actor's frames. False if disabled, a member already, or stopping.</summary>
+    /// <exception cref="SettingsException">The port cannot be bound.</exception>
+    public bool Join(IActorRef feed)
+    {
+        lock (_lock)
+        {
+            if (!settings.Ops.Enabled || Current is not null || shutdown.HasBegun)
+                return false;
+            var address = epochs.Self.Address;
+            var seeds = epochs.Current.Validators.Take(2).Select(validator => validator.Address.At(validator.Address.Ports.Ops)).ToList();
+            _ops = OpsSystem.Start(settings, address.Host, address.Ports.Ops, seeds, loggers, "replica", epochs.MemberSecurity);
+            _ = _ops.FollowSeedsAsync(() => Join(feed));
+            _ops.System.ActorOf(FeedExchange.Props(self.Index, () => epochs.Current.NextReplica, feed), "feed");
+            return true;
+        }
+    }
+
+    public async ValueTask LeaveAsync()
+    {
+        if (Current is { } ops)
+            await ops.LeaveAsync();
+    }
+}

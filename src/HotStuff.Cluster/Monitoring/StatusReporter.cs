@@ -1,0 +1,137 @@
+using System.Diagnostics;
+using Akka.Actor;
+using HotStuff.Client;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+
+namespace HotStuff.Cluster;
+
+/// <summary>Asks the node's actors for their status, and adds that of the store, the ports and the process. Thread-safe.</summary>
+internal sealed class StatusReporter(
+    NodeSettings settings,
+    Genesis genesis,
+    OpenedNode opened,
+    NodeActors actors,
+    ClientPort clientPort,
+    OpsMembership ops,
+    NodeShutdown shutdown)
+{
+    private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan BetweenPeaks = TimeSpan.FromSeconds(1);
+
+    private readonly long _started = TimeProvider.System.GetTimestamp();
+    private readonly CommitWatch _commits = new(TimeProvider.System);
+    private PeakMemory? _peak;
+
+    public async Task<NodeReport> ReportAsync(bool withDigest, CancellationToken cancellation)
+    {
+        var inquiry = await AskAsync(withDigest, cancellation);
+        var report = new NodeReport(Describe(inquiry), inquiry.Holdings) { Protocol = inquiry.Replica };
+        var bound = CommitWatch.Bound(opened.Epochs.Current.Committee, settings.Pacemaker);
+        return report with { Stalled = _commits.Look(actors.Counters.CommandsCommitted, report.Protocol?.OldestPending, bound) };
+    }
+
+    public async Task<PeersSnapshot> PeersAsync(CancellationToken cancellation) =>
+        new((await AskAsync(withDigest: false, cancellation)).Peers.Links.Select(link => link with { Proven = IsReached(link) }));
+
+    /// <summary>Waits until consensus and executor have answered; false if the node stops first.</summary>
+    public async Task<bool> HasStartedAsync()
+    {
+        // A full mailbox drops the request.
+        while (!shutdown.HasBegun)
+        {
+            var answer = actors.Consensus.Ask<StatusInquiry>(new StatusInquiry(this, 0, WithDigest: false), AnswerBound);
+            await Task.WhenAny(answer, shutdown.WhenStopped);
+            if (answer.IsCompletedSuccessfully)
+                return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Completes an inquiry that the actors have answered.</summary>
+    public NodeStatus Describe(StatusInquiry inquiry)
+    {
+        var evidence = opened.Store.Evidence;
+        var checkpoint = opened.Store.Snapshots.All.LastOrDefault(snapshot => snapshot.Certificate is not null);
+        var cpu = Environment.CpuUsage;
+        var resident = Environment.WorkingSet;
+        return new NodeStatus
+        {
+            Replica = opened.Self,
+            Epoch = opened.Epochs.Current.Epoch,
+            IsValidator = opened.Epochs.Current.Committee.Contains(opened.Self),
+            View = inquiry.Replica?.View ?? default,
+            Leader = inquiry.Replica?.Leader ?? default,
+            Committed = inquiry.Replica?.Committed ?? default,
+            LockedView = inquiry.Replica?.LockedView ?? default,
+            HighQcView = inquiry.Replica?.HighQcView ?? default,
+            Floor = inquiry.Replica?.Floor,
+            IsStopping = shutdown.IsAnnounced,
+            IsRemembering = inquiry.Replica?.IsRemembering ?? false,
+            HighestCertified = inquiry.HighestCertified,
+            PendingCommands = inquiry.Replica?.PendingCommands ?? 0,
+            Timeouts = inquiry.Replica?.Timeouts ?? 0,
+            PeersProven = inquiry.Peers.Links.Count(IsReached),
+            Executed = inquiry.Executed,
+            CommandsExecuted = inquiry.CommandsExecuted,
+            Duplicates = inquiry.DuplicatesSuppressed,
+            StateDigest = inquiry.Digest,
+            Blocks = actors.Counters.BlocksCommitted,
+            Version = ProgramVersion.Text,
+            Uptime = TimeProvider.System.GetElapsedTime(_started),
+            CpuSeconds = cpu.TotalTime.TotalSeconds,
+            RssBytes = resident,
+            OpsMembers = ops.Current?.Members.Count ?? 0,
+            Checkpoint = checkpoint?.Height ?? Height.Genesis,
+            Oldest = opened.Store.OldestHeight,
+            BlocksFetched = actors.Counters.BlocksFetched,
+            SnapshotsFetched = actors.Counters.SnapshotsFetched,
+            EvidenceCount = evidence.Count,
+            Resources = Resources(cpu.UserTime, resident),
+            Evidence = inquiry.WithEvidence
+                ? [.. evidence.Take(NodeStatus.MaxEvidence)
+                    .Select(piece => (ReadOnlyMemory<byte>)EvidenceCodec.Encode(genesis.ChainId, piece))]
+                : [],
+        };
+    }
+
+    private async Task<StatusInquiry> AskAsync(bool withDigest, CancellationToken cancellation)
+    {
+        using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        bound.CancelAfter(AnswerBound);
+        return await actors.Gateway.Ask<StatusInquiry>(new StatusInquiry(this, 0, withDigest), bound.Token);
+    }
+
+    // A peer stays authenticated after its process exits, so the connection is checked too.
+    private bool IsReached(PeerLink link) => link.Proven && ConsensusSystem.IsConnected(opened.System, link.Target);
+
+    private NodeResources Resources(TimeSpan userTime, long resident)
+    {
+        var transport = TransportCounters.Of(opened.System);
+        return new NodeResources
+        {
+            CpuUserSeconds = userTime.TotalSeconds,
+            RssPeakBytes = Math.Max(resident, RecentPeak()),
+            GcPause = GC.GetTotalPauseDuration(),
+            GcCount = GC.CollectionCount(0),
+            AllocatedBytes = GC.GetTotalAllocatedBytes(),
+            PeerBytesSent = transport.BytesSent,
+            PeerBytesReceived = transport.BytesReceived,
+            ClientBytesSent = clientPort.BytesSent,
+            ClientBytesReceived = clientPort.BytesReceived,
+            Flushes = actors.Counters.Flushes,
+        };
+    }
+
+    // On Linux, Process reads one file per thread. The value is cached, because every client that was idle requests a status.
+    private long RecentPeak()
+    {
+        if (_peak is { } known && Stopwatch.GetElapsedTime(known.At) < BetweenPeaks)
+            return known.Bytes;
+        using var process = Process.GetCurrentProcess();
+        return (_peak = new PeakMemory(process.PeakWorkingSet64, Stopwatch.GetTimestamp())).Bytes;
+    }
+
+    private sealed record PeakMemory(long Bytes, long At);
+}

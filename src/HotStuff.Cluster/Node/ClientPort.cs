@@ -1,0 +1,71 @@
+using System.Net.Sockets;
+using Akka.Actor;
+using Akka.Event;
+using HotStuff.Cluster.Clients;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+
+namespace HotStuff.Cluster;
+
+/// <summary>The node's port for clients. Its counters are 0 until it is open.</summary>
+internal sealed class ClientPort(NodeSettings settings, Genesis genesis, ReplicaId self, NodeEpochs epochs, ILoggingAdapter log)
+{
+    private ClientListener? _listener;
+
+    public long BytesSent => _listener?.BytesSent ?? 0;
+
+    public long BytesReceived => _listener?.BytesReceived ?? 0;
+
+    public long Disconnects(ClientDisconnect reason) => _listener?.Disconnects(reason) ?? 0;
+
+    /// <summary>Starts listening.</summary>
+    /// <param name="gateway">Receives the clients' requests.</param>
+    /// <param name="signatures">Null on chains with unsigned commands.</param>
+    /// <param name="addresses">Exchanges address notices with clients.</param>
+    /// <param name="propose">Handles a client's proposal of the next epoch.</param>
+    /// <param name="failed">Called with a one-line reason if the port fails later.</param>
+    /// <param name="cancellation">Cancels the opening.</param>
+    /// <exception cref="SettingsException">The port cannot be bound.</exception>
+    public async Task OpenAsync(
+        IActorRef gateway,
+        ClientSignatures? signatures,
+        NodeAddresses addresses,
+        Func<NextEpoch, string?> propose,
+        Action<string> failed,
+        CancellationToken cancellation)
+    {
+        var address = epochs.Self.Address;
+        var options = new ClientListenerOptions
+        {
+            Committee = genesis.Committee,
+            Replica = self,
+            Limits = genesis.Limits,
+            MaxSegmentBytes = ClientListenerOptions.SegmentBytesOf(genesis.Limits, genesis.Committee.Size),
+            Host = settings.Gateway.Host ?? address.Host,
+            Port = settings.Gateway.Port == 0 ? address.Ports.Client : settings.Gateway.Port,
+            MaxConnections = settings.Gateway.MaxConnections,
+            Version = epochs.LatestVersion > 1 ? $"{ProgramVersion.Text}, rules {epochs.LatestVersion}" : ProgramVersion.Text,
+            Signatures = signatures,
+            Tls = new ClientTls(epochs.Certificate, IsRequired: settings.Tls == TlsMode.Required),
+            Addresses = addresses,
+            Warn = text => log.Warning("{0}", text),
+            Epochs = new ClientEpochs(() => epochs.Current, () => epochs.Known.Chain, propose) { Largest = () => epochs.Known.Largest },
+        };
+        try
+        {
+            _listener = await ClientListener.StartAsync(options, new GatewayActor.Handler(gateway), cancellation);
+        }
+        catch (IOException exception) when (exception.InnerException is SocketException cause)
+        {
+            throw ListenProblem.Of("gateway", "host", options.Host, options.Port, cause);
+        }
+
+        _ = _listener.Failed.ContinueWith(
+            task => failed($"the clients' port failed: {task.Exception?.GetBaseException().Message}"),
+            CancellationToken.None,
+            TaskContinuationOptions.OnlyOnFaulted,
+            TaskScheduler.Default);
+    }
+
+    public ValueTask CloseAsync() => _listener?.DisposeAsync() ?? ValueTask.CompletedTask;
+}

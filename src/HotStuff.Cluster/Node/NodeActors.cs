@@ -1,0 +1,278 @@
+using Akka.Actor;
+using Akka.Event;
+using HotStuff.Client;
+using HotStuff.Cluster.Clients;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.StateMachine;
+using HotStuff.StateStore;
+using HotStuff.Storage;
+using HotStuff.Sync;
+
+namespace HotStuff.Cluster;
+
+/// <summary>
+/// Starts and connects the node's actors (docs/architecture.md, "Inside a replica"), and owns the state and counters that they share.
+/// </summary>
+internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedNode opened) : IDisposable
+{
+    private readonly ActorSystem _system = opened.System;
+    private readonly IReplicaStore _store = opened.Store;
+    private readonly NodeEpochs _epochs = opened.Epochs;
+    private readonly ExecutedHeight _executed = new();
+    private readonly ServedCheckpoints _served = new(TimeProvider.System);
+    private IActorRef _watch = ActorRefs.Nobody;
+    private CommandTraces? _traces;
+    private StoredState? _stored;
+
+    public NodeCounters Counters { get; } = new();
+
+    public LinkCounters Links { get; } = new();
+
+    public ClusterFeed ClusterFeed { get; } = new();
+
+    public IActorRef Gateway { get; private set; } = ActorRefs.Nobody;
+
+    public IActorRef Consensus { get; private set; } = ActorRefs.Nobody;
+
+    public IActorRef Feed { get; private set; } = ActorRefs.Nobody;
+
+    /// <summary>The current epoch's keys for the client port; null on chains with unsigned commands.</summary>
+    public ClientSignatures? ClientSignatures { get; private set; }
+
+    /// <summary>Starts all actors. Consensus starts after those that it drives, and introduces itself to them.</summary>
+    /// <param name="stateMachine">A state machine in its initial state.</param>
+    /// <param name="misbehave">Makes the replica Byzantine; null for an honest one.</param>
+    /// <param name="describe">Completes the status that the gateway sends to clients.</param>
+    /// <param name="failed">Called with a one-line reason when an actor or the actor system stops.</param>
+    public void Start(
+        IStateMachine stateMachine, Func<Replica, EffectFilter>? misbehave, Func<StatusInquiry, NodeStatus> describe, Action<string> failed)
+    {
+        var (current, replica) = _epochs.Begin();
+        if (_epochs.ClientKeys is { } clientKeys)
+            ClientSignatures = new ClientSignatures(current.Signer, current.Verifier, clientKeys, () => _executed.Value);
+        var state = OpenState(stateMachine);
+        _traces = CommandTraces.Create(settings.Traces, opened.Self);
+        StartWatch(failed);
+
+        var gateway = StartGateway(current, describe);
+        var peers = StartPeers(current);
+        var snapshots = StartSnapshots(current, peers);
+        var executor = StartExecutor(current, state, gateway, snapshots);
+        var proofs = StartProofs(current, stateMachine);
+        gateway.Tell(new GatewayActor.ExecutorReady(executor) { Proofs = proofs });
+        var pacemaker = StartWatched("pacemaker", PacemakerActor.Props().WithDispatcher(ConsensusSystem.ConsensusDispatcher));
+        var sync = StartSync(current, peers);
+        executor.Tell(new ExecutorActor.SyncReady(sync));
+        var crypto = StartCrypto(current, peers, sync, snapshots);
+        var writer = settings.Durability == Durability.Fsync
+            ? StartWatched("writer", WriterActor.Props(_store).WithDispatcher(ConsensusSystem.WriterDispatcher))
+            : null;
+        opened.Recorder?.Log = _system.Log;
+        var consensus = ConsensusActor.Props(new ConsensusSetup
+        {
+            Replica = replica,
+            Verifier = current.Verifier,
+            Epochs = CreateEpochs(current, peers, informed: [crypto, snapshots, gateway, proofs]),
+            Driver = new DriverSettings(settings.SpreadAbove, settings.ViewsInTimeout),
+            Store = _store,
+            Stored = _stored,
+            ExecutesQuickly = stateMachine is KeyValueStore && !settings.State.IsOnDisk,
+            Peers = peers,
+            Crypto = crypto,
+            Pacemaker = pacemaker,
+            Executor = executor,
+            Sync = sync,
+            Gateway = gateway,
+            Writer = writer,
+            Filter = misbehave?.Invoke(replica),
+            Misbehave = misbehave,
+            Counters = Counters,
+            RecordsMetrics = settings.RecordsMetrics,
+            Traces = _traces,
+            Recorder = opened.Recorder,
+        });
+        Consensus = StartWatched(
+            "consensus", consensus.WithDispatcher(ConsensusSystem.ConsensusDispatcher).WithMailbox(ConsensusSystem.Mailbox));
+        Gateway = gateway;
+        Feed = StartWatched("feed", FeedActor.Props(ClusterFeed, Consensus));
+    }
+
+    public async ValueTask StopAsync()
+    {
+        await AkkaLogs.DrainAsync(_system);
+        await _system.Terminate();
+    }
+
+    /// <summary>Closes the state's database, if it has one. Call it after <see cref="StopAsync"/>.</summary>
+    public void Dispose() => _stored?.Dispose();
+
+    private ReplicatedState OpenState(IStateMachine stateMachine)
+    {
+        var state = new ReplicatedState(
+            stateMachine, genesis.Limits, genesis.ChainId, _epochs.ClientKeys is { } keys ? keys.Verify : null)
+        {
+            VersionIn = _epochs.VersionIn,
+            LimitsIn = _epochs.Known.LimitsIn,
+            Clock = TimeProvider.System,
+        };
+        if (state.Stored is null)
+            return state;
+        IStateDisk disk = settings.Durability == Durability.Memory
+            ? new MemoryDisk()
+            : new RocksDisk(Path.GetFullPath(Path.Combine(settings.DataDirectory, "state")), settings.State.CacheBytes);
+        _stored = new StoredState(new StoredState.Setup(state, genesis.ChainId, _store, disk, settings.State.IsOnDisk)
+        {
+            HasPeers = _epochs.Current.Committee.Size > 1,
+            Passes = settings.State.Passes ?? (_ => { }),
+        });
+        return state;
+    }
+
+    private void StartWatch(Action<string> failed)
+    {
+        _watch = _system.ActorOf(NodeWatch.Props(failed), "watch");
+        _system.EventStream.Subscribe(_watch, typeof(Error));
+        _ = _system.WhenTerminated.ContinueWith(_ => failed("the consensus actor system terminated"), TaskScheduler.Default);
+    }
+
+    private IActorRef StartWatched(string name, Props props)
+    {
+        var actor = _system.ActorOf(props, name);
+        _watch.Tell(new NodeWatch.Guard(actor));
+        return actor;
+    }
+
+    private IActorRef StartGateway(CurrentEpoch current, Func<StatusInquiry, NodeStatus> describe)
+    {
+        var props = GatewayActor.Props(new GatewayActor.Setup(
+            genesis.ChainId, current.Signer, settings.Gateway.MaxPendingCommands, settings.Gateway.MaxPendingBytes, describe, _traces)
+        {
+            SignedCommands = genesis.Limits.SignedCommands,
+            Replicas = current.Committee.Size,
+            Limits = current.Configuration.Limits,
+            Height = _executed,
+            RecordsMetrics = settings.RecordsMetrics,
+            Epoch = current.Committee.Epoch,
+        });
+        return StartWatched("gateway", props.WithDispatcher(ConsensusSystem.ConsensusDispatcher));
+    }
+
+    private IActorRef StartPeers(CurrentEpoch current)
+    {
+        var props = PeersActor.Props(new PeersActor.Setup(
+            current.Committee,
+            current.Signer,
+            VerifyHandshake,
+            _epochs.Peers,
+            address => ConsensusSystem.Resolve(_system, address),
+            _store,
+            Links)
+        {
+            IsConnected = peer => ConsensusSystem.IsConnected(_system, peer),
+            HasOldKey = _epochs.HasOldKey,
+            Features = LinkFeatures.Fragments | (settings.SpreadAbove > 0 ? LinkFeatures.Lanes : LinkFeatures.None),
+        });
+        var peers = StartWatched("peers", props.WithDispatcher(ConsensusSystem.ConsensusDispatcher).WithMailbox(ConsensusSystem.Mailbox));
+        ConsensusSystem.WhenConnectionEnds(_system, peer => peers.Tell(new PeersActor.ConnectionEnded(peer)));
+        return peers;
+    }
+
+    private IActorRef StartSnapshots(CurrentEpoch current, IActorRef peers)
+    {
+        var props = SnapshotActor.Props(new SnapshotSetup
+        {
+            Committee = current.Committee,
+            Signer = current.Signer,
+            Verifier = current.Verifier,
+            LimitsIn = _epochs.Known.LimitsIn,
+            Store = _store,
+            Stored = _stored,
+            Served = _served,
+            Peers = peers,
+        });
+        return StartWatched("snapshots", props.WithDispatcher(ConsensusSystem.WriterDispatcher).WithMailbox(ConsensusSystem.Mailbox));
+    }
+
+    private IActorRef StartExecutor(CurrentEpoch current, ReplicatedState state, IActorRef gateway, IActorRef snapshots)
+    {
+        var props = ExecutorActor.Props(new ExecutorSetup
+        {
+            Chain = genesis.ChainId,
+            State = state,
+            Stored = _stored,
+            Height = _executed,
+            Store = _store,
+            StoreKeepsBlocks = settings.Durability != Durability.Memory,
+            HasPeers = current.Committee.Size > 1,
+            Gateway = gateway,
+            Snapshots = snapshots,
+            Counters = Counters,
+            Traces = _traces,
+            Time = TimeProvider.System,
+        });
+        var dispatcher = settings.State.IsOnDisk ? ConsensusSystem.DiskExecutorDispatcher : ConsensusSystem.ExecutorDispatcher;
+        return StartWatched("executor", props.WithDispatcher(dispatcher));
+    }
+
+    private IActorRef StartProofs(CurrentEpoch current, IStateMachine stateMachine)
+    {
+        var props = ProofActor.Props(new ProofActor.Setup(
+            stateMachine as IProvableState,
+            genesis.ChainId,
+            current.Committee.Epoch,
+            current.Signer,
+            _store.Snapshots,
+            _epochs.Known.LimitsIn)
+        {
+            Checkpoints = _stored?.Checkpoints,
+        });
+        return StartWatched("proofs", props.WithDispatcher(ConsensusSystem.WriterDispatcher));
+    }
+
+    private IActorRef StartSync(CurrentEpoch current, IActorRef peers)
+    {
+        var props = SyncActor.Props(new SyncSetup
+        {
+            Self = opened.Self,
+            Chain = genesis.ChainId,
+            Settings = settings.Sync.FitTo(settings.SpreadAbove, current.Committee.Size),
+            VerifierOf = _epochs.Known.VerifierOf,
+            LimitsIn = _epochs.Known.LimitsIn,
+            Store = _store,
+            Checkpoints = _stored?.Checkpoints,
+            Served = _served,
+            Peers = peers,
+            Counters = Counters,
+        });
+        return StartWatched("sync", props.WithMailbox(ConsensusSystem.Mailbox));
+    }
+
+    private IActorRef StartCrypto(CurrentEpoch current, IActorRef peers, IActorRef sync, IActorRef snapshots)
+    {
+        var decoder = new WireDecoder(genesis.ChainId, _epochs.Known.MaySpeak, _epochs.Known.LimitsIn, genesis.Limits.Largest);
+        var props = CryptoActor.Props(new CryptoActor.Setup(decoder, current.Verifier, peers, sync, snapshots, Counters)
+        {
+            Epoch = current.Committee.Epoch,
+        });
+        return StartWatched(
+            ConsensusSystem.EntryActor, props.WithDispatcher(ConsensusSystem.CryptoDispatcher).WithMailbox(ConsensusSystem.Mailbox));
+    }
+
+    private ReplicaEpochs CreateEpochs(CurrentEpoch current, IActorRef peers, IReadOnlyList<IActorRef> informed)
+    {
+        var transitions = new EpochTransitions(opened.Self, _epochs, _system, peers, VerifyHandshake, ClientSignatures);
+        return new ReplicaEpochs(_epochs.Factory, _store, opened.Self, current, informed, transitions.OnBegun, transitions.OnInvited);
+    }
+
+    /// <summary>
+    /// A connection that was opened before a peer's new keys were known carries no blocks, so it is closed once the peer uses those keys.
+    /// </summary>
+    private bool VerifyHandshake(ReplicaId replica, ReadOnlyMemory<byte> message, Signature signature)
+    {
+        var isValid = _epochs.Verify(replica, message, signature);
+        if (isValid && _epochs.Peers.FirstOrDefault(known => known.Replica == replica) is { } peer)
+            ConsensusSystem.Reconsider(_system, peer);
+        return isValid;
+    }
+}

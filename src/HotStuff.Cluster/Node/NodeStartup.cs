@@ -1,0 +1,94 @@
+using Akka.Actor;
+using Akka.Event;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using HotStuff.StateMachine;
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster;
+
+/// <summary>The first half of a node's start: checks the settings, opens the store, and starts the empty actor system.</summary>
+internal static class NodeStartup
+{
+    /// <summary>Opens the node's resources, and closes them again if a step fails.</summary>
+    public static async Task<OpenedNode> OpenAsync(
+        NodeSettings settings,
+        Genesis genesis,
+        IReplicaSigner signer,
+        IStateMachine stateMachine,
+        IReadOnlyList<string>? loggers,
+        Func<IReplicaStore, IReplicaStore>? wrap,
+        Action<ReplicaAddress> checkPorts,
+        CancellationToken cancellation)
+    {
+        CheckSettings(settings, genesis, stateMachine);
+        var next = settings.NextEpochFile is { } file ? NextEpoch.Load(file) : null;
+        if (settings.MovedTo is null && genesis.Committee.Contains(signer.Replica))
+            RequireKnownAddress(settings.Consensus, NodeEpochs.PeerAddressOf(genesis.Validators[signer.Replica.Index]));
+        var opened = ReplicaStores.Open(
+            settings.Durability == Durability.Memory ? null : settings.DataDirectory,
+            settings.Durability,
+            genesis.ChainId,
+            signer.Replica,
+            genesis.Limits);
+        var store = wrap is null ? opened : wrap(opened);
+        StepRecorder? recorder = null;
+        try
+        {
+            recorder = settings.RecordFile is { } recordFile ? new StepRecorder(recordFile) : null;
+            var epochs = NodeEpochs.Open(settings, genesis, signer, store, next?.Configuration, stateMachine.LatestVersion);
+            RequireKnownAddress(settings.Consensus, NodeEpochs.PeerAddressOf(epochs.Self));
+            checkPorts(epochs.Self.Address);
+            // A replica that has voted before skips the warm-up, because the other replicas are waiting for it.
+            var warmedUp = settings.WarmUp > TimeSpan.Zero && store.LoadRecord() is null
+                ? await WarmUp.RunAsync(settings, genesis, cancellation)
+                : null;
+            await epochs.LookAheadAsync(() => PeerDiscovery.AskEpochsAsync(settings, genesis, cancellation));
+            var system = StartSystem(settings, genesis, epochs, loggers);
+            if (warmedUp is not null)
+                system.Log.Info("{0}", warmedUp);
+            return new OpenedNode(signer.Replica, store, epochs, system, recorder);
+        }
+        catch
+        {
+            recorder?.Dispose();
+            store.Dispose();
+            throw;
+        }
+    }
+
+    private static void CheckSettings(NodeSettings settings, Genesis genesis, IStateMachine stateMachine)
+    {
+        if (settings.Protocol is { } protocol && protocol != genesis.Protocol)
+            throw new SettingsException($"hotstuff.protocol is '{protocol}'; allowed on this chain: {genesis.Protocol}, any");
+        if (settings.RehearsalFile is { } rehearsal)
+            throw SettingsReader.Refused("rehearsal-file", rehearsal, "nothing, because only a program with a .NET host can rehearse");
+        if (settings.State.IsOnDisk && stateMachine is not IStoredMachine)
+            throw SettingsReader.Refused("state.store", "disk", $"memory, because {stateMachine.GetType().Name} is no StoredStateMachine");
+        if (settings.State.IsOnDisk && settings.Durability == Durability.Memory)
+            throw SettingsReader.Refused("state.store", "disk", "memory, because durability is memory");
+    }
+
+    /// <summary>Rejects a conflicting consensus address, because peers accept only the one they know.</summary>
+    private static void RequireKnownAddress(ConsensusSettings settings, PeerAddress self)
+    {
+        if (settings.Host is { } host && !host.Equals(self.Host, StringComparison.OrdinalIgnoreCase))
+            throw SettingsReader.Refused("consensus.host", host, $"{self.Host}, as in the genesis file, or nothing");
+        if (settings.Port != 0 && settings.Port != self.Port)
+            throw SettingsReader.Refused("consensus.port", $"{settings.Port}", $"{self.Port}, as in the genesis file, or 0");
+    }
+
+    private static ActorSystem StartSystem(NodeSettings settings, Genesis genesis, NodeEpochs epochs, IReadOnlyList<string>? loggers) =>
+        ConsensusSystem.Start(
+            settings,
+            NodeEpochs.PeerAddressOf(epochs.Self),
+            epochs.Peers,
+            genesis.Limits.Largest,
+            () => epochs.MaxFrameBytes,
+            replicaAt => new ReplicaSecurity(
+                settings.Tls, genesis.ChainId, epochs.Certificate, epochs.Verify, replicaAt, TimeProvider.System)
+            {
+                MayKnowNoTls = genesis.Limits.Format.AllowsPlaintextFallback,
+            },
+            loggers);
+}

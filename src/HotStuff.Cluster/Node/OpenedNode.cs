@@ -1,0 +1,13 @@
+using Akka.Actor;
+using HotStuff.Consensus;
+using HotStuff.Signer;
+using HotStuff.Storage;
+
+namespace HotStuff.Cluster;
+
+/// <summary>The resources that a node opens before it starts any actor.</summary>
+internal sealed record OpenedNode(ReplicaId Self, IReplicaStore Store, NodeEpochs Epochs, ActorSystem System, StepRecorder? Recorder)
+{
+    /// <summary>The link to the signer process; null if the node has its keys.</summary>
+    public SignerLink? Signer { get; } = (Epochs.Signer as RemoteSigner)?.Link;
+}
