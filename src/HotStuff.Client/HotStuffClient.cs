@@ -18,25 +18,25 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
     // The results of one block share a size limit. This many results of the maximum size always fit.
     private const int MaxLongReads = 4;
 
-    private readonly Session _session;
+    private readonly ClusterConnection _connection;
     private readonly SemaphoreSlim _longReads = new(MaxLongReads);
 
-    private HotStuffClient(Session session) => _session = session;
+    private HotStuffClient(ClusterConnection connection) => _connection = connection;
 
     /// <summary>
     /// The current session id. It can change with the first command after an idle period, and after
     /// <see cref="ClientFailure.SessionExpired"/>.
     /// </summary>
-    public ClientId ClientId => _session.Commands.Client;
+    public ClientId ClientId => _connection.Commands.Client;
 
     /// <inheritdoc/>
-    public ClientStatistics Statistics => _session.Commands.Statistics();
+    public ClientStatistics Statistics => _connection.Commands.Statistics();
 
     int ICommandSizeHistory.MaxCommandBytesEver
     {
         get
         {
-            var epochs = _session.Epochs;
+            var epochs = _connection.Epochs;
             return Enumerable.Range(0, (int)epochs.Latest.Epoch.Number + 1)
                 .Max(number => epochs.Find(new Epoch(number))!.Limits.MaxCommandBytes);
         }
@@ -54,15 +54,15 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
         if (options.Problem() is { } problem)
             throw new ArgumentException(problem, nameof(options));
 
-        var session = new Session(options);
+        var connection = new ClusterConnection(options);
         try
         {
-            await session.BeginAsync(cancellation);
-            return new HotStuffClient(session);
+            await connection.BeginAsync(cancellation);
+            return new HotStuffClient(connection);
         }
         catch
         {
-            await session.DisposeAsync();
+            await connection.DisposeAsync();
             throw;
         }
     }
@@ -113,24 +113,24 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
         CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(options);
-        await using var session = new Session(options);
+        await using var connection = new ClusterConnection(options);
         // Check after the request: connections may come up, and an epoch may begin, while it is in flight.
         var first = await AskOnceAsync();
-        return first.WhyOutdated is not null && await session.WaitForProofAsync(timeout, cancellation) ? await AskOnceAsync() : first;
+        return first.WhyOutdated is not null && await connection.WaitForProofAsync(timeout, cancellation) ? await AskOnceAsync() : first;
 
         async Task<ChainStatus> AskOnceAsync()
         {
-            var left = await session.WaitForReplicasAsync(timeout, cancellation);
-            var replicas = session.Links.Latest;
-            var next = session.Links.Next;
-            var asked = session.Queries.StatusAsync(replicas, includeDigest, left, includeEvidence, cancellation);
+            var left = await connection.WaitForReplicasAsync(timeout, cancellation);
+            var replicas = connection.Links.Latest;
+            var next = connection.Links.Next;
+            var asked = connection.Queries.StatusAsync(replicas, includeDigest, left, includeEvidence, cancellation);
             var followers = next is null
                 ? []
-                : await session.Queries.StatusAsync(next, includeDigest: false, left, includeEvidence: false, cancellation);
+                : await connection.Queries.StatusAsync(next, includeDigest: false, left, includeEvidence: false, cancellation);
             return new ChainStatus(replicas.Configuration, await asked)
             {
-                Epochs = session.Epochs,
-                WhyOutdated = session.WhyOutdated(replicas),
+                Epochs = connection.Epochs,
+                WhyOutdated = connection.WhyOutdated(replicas),
                 WithoutEpochs = [.. replicas.All.Where(link => link.Welcome is { KnowsAddresses: false }).Select(link => link.Replica)],
                 Followers = next is null ? [] :
                 [
@@ -154,10 +154,10 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(next);
-        return AskAllAsync<IReadOnlyList<ProposalAnswer>>(options, timeout, async (session, left) =>
+        return AskAllAsync<IReadOnlyList<ProposalAnswer>>(options, timeout, async (connection, left) =>
         {
-            var replicas = session.Links.Latest;
-            var answers = await session.Queries.ProposeAsync(replicas, next.ToChange(options.Genesis.Limits), left, cancellation);
+            var replicas = connection.Links.Latest;
+            var answers = await connection.Queries.ProposeAsync(replicas, next.ToChange(options.Genesis.Limits), left, cancellation);
             return [.. replicas.All.Select((link, i) => AnswerOf(link, answers[i]))];
         }, cancellation);
 
@@ -169,12 +169,12 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
 
     internal static Task<(IReadOnlyList<AddressNotice> Notices, EpochChain Epochs)> ExchangeAddressesAsync(
         ClientOptions options, IEnumerable<AddressNotice> notices, TimeSpan timeout, CancellationToken cancellation = default) =>
-        AskAllAsync<(IReadOnlyList<AddressNotice>, EpochChain)>(options, timeout, async (session, left) =>
+        AskAllAsync<(IReadOnlyList<AddressNotice>, EpochChain)>(options, timeout, async (connection, left) =>
         {
             var encoded = notices.Select(notice => UnsafeByteOperations.UnsafeWrap(notice.Encode())).ToList();
-            var answers = await session.Queries.ExchangeAsync(session.Links.Latest, encoded, left, cancellation);
+            var answers = await connection.Queries.ExchangeAsync(connection.Links.Latest, encoded, left, cancellation);
             return ([.. answers.OfType<AddressNotices>().SelectMany(answer => answer.Encoded.Take(Committee.MaxSize))
-                .Select(bytes => AddressNotice.TryDecode(bytes.Memory)).OfType<AddressNotice>()], session.Epochs);
+                .Select(bytes => AddressNotice.TryDecode(bytes.Memory)).OfType<AddressNotice>()], connection.Epochs);
         }, cancellation);
 
     /// <summary>Submits a command and returns the result on which f+1 replicas agree.</summary>
@@ -187,17 +187,17 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
     /// <returns>A result with status <see cref="CommandStatus.Executed"/> or <see cref="CommandStatus.ResultForgotten"/>.</returns>
     /// <exception cref="HotStuffClientException">The command failed, or its outcome is unknown; see the reason.</exception>
     public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation = default) =>
-        _session.Commands.SubmitAsync(command, cancellation);
+        _connection.Commands.SubmitAsync(command, cancellation);
 
     /// <inheritdoc/>
     public async Task<ProvenCommand> SubmitWithReceiptAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
     {
-        if (!_session.Format.HasReceipts)
+        if (!_connection.Format.HasReceipts)
             throw Failures.NoReceipts();
         var request = new ReceiptRequest();
-        var result = await _session.Commands.SubmitAsync(command, request, cancellationToken);
+        var result = await _connection.Commands.SubmitAsync(command, request, cancellationToken);
         return result.Status == CommandStatus.Executed
-            ? request.Prove(command, result.Result, _session.EpochsUpTo(request.Epoch))
+            ? request.Prove(command, result.Result, _connection.EpochsUpTo(request.Epoch))
             : throw Failures.ForgottenReceipt();
     }
 
@@ -244,7 +244,7 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
     /// </exception>
     public ValueTask SubmitManyAsync(
         ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink, long tag = 0, CancellationToken cancellation = default) =>
-        _session.Commands.SubmitManyAsync(commands, sink, tag, cancellation);
+        _connection.Commands.SubmitManyAsync(commands, sink, tag, cancellation);
 
     /// <summary>Performs a stale read: queries the replicas' current state, and returns the answer on which f+1 agree.</summary>
     /// <remarks>
@@ -253,7 +253,7 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
     /// </remarks>
     /// <exception cref="HotStuffClientException">No f+1 replicas agreed in time, or their state machines failed.</exception>
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellation = default) =>
-        AskAsync(min => _session.Queries.QueryAsync(query, min, cancellation), _session.Commands.Executed, cancellation);
+        AskAsync(min => _connection.Queries.QueryAsync(query, min, cancellation), _connection.Commands.Executed, cancellation);
 
     /// <summary>Performs a stale read from a state of at least the given height.</summary>
     /// <remarks>
@@ -263,8 +263,8 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
     /// <exception cref="HotStuffClientException">No f+1 replicas agreed in time, or their state machines failed.</exception>
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellation = default) =>
         AskAsync(
-            min => _session.Queries.QueryAsync(query, min, cancellation),
-            _session.Format.HasQueryHeights ? atLeast : Height.Genesis,
+            min => _connection.Queries.QueryAsync(query, min, cancellation),
+            _connection.Format.HasQueryHeights ? atLeast : Height.Genesis,
             cancellation);
 
     /// <inheritdoc/>
@@ -272,13 +272,13 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
     {
         var asked = key.ToArray();
         var proof = await AskAsync(
-            min => _session.Queries.ProveAsync(asked, min, cancellationToken), _session.Commands.Executed, cancellationToken);
-        return new ProvenValue(new StateProof(proof with { Handovers = [.. _session.EpochsUpTo(proof.Epoch).Since(Epoch.Genesis)] }));
+            min => _connection.Queries.ProveAsync(asked, min, cancellationToken), _connection.Commands.Executed, cancellationToken);
+        return new ProvenValue(new StateProof(proof with { Handovers = [.. _connection.EpochsUpTo(proof.Epoch).Since(Epoch.Genesis)] }));
     }
 
     /// <summary>Returns each replica's self-reported status, in order; null if it is disconnected or does not answer in time.</summary>
     public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellation = default) =>
-        _session.Queries.StatusAsync(_session.Links.Latest, includeDigest, timeout, includeEvidence: false, cancellation);
+        _connection.Queries.StatusAsync(_connection.Links.Latest, includeDigest, timeout, includeEvidence: false, cancellation);
 
     /// <summary>Retries once if the replicas have forgotten the client's grant.</summary>
     private async Task<T> AskAsync<T>(Func<Height, Task<T>> ask, Height atLeast, CancellationToken cancellation)
@@ -289,24 +289,24 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
         }
         catch (HotStuffClientException denied) when (denied.Reason == ClientFailure.Denied)
         {
-            if (!await _session.Commands.UseGrantAgainAsync(denied, cancellation))
+            if (!await _connection.Commands.UseGrantAgainAsync(denied, cancellation))
                 throw;
             // The state must include the renewed grant.
-            var used = _session.Commands.Executed;
+            var used = _connection.Commands.Executed;
             return await ask(used > atLeast ? used : atLeast);
         }
     }
 
     private static async Task<T> AskAllAsync<T>(
-        ClientOptions options, TimeSpan timeout, Func<Session, TimeSpan, Task<T>> ask, CancellationToken cancellation)
+        ClientOptions options, TimeSpan timeout, Func<ClusterConnection, TimeSpan, Task<T>> ask, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(options);
-        await using var session = new Session(options);
-        var left = await session.WaitForReplicasAsync(timeout, cancellation);
+        await using var connection = new ClusterConnection(options);
+        var left = await connection.WaitForReplicasAsync(timeout, cancellation);
         // Check before the request, because a proposal itself may begin an epoch.
-        if (session.WhyOutdated(session.Links.Latest) is not null && await session.WaitForProofAsync(timeout, cancellation))
-            left = await session.WaitForReplicasAsync(timeout, cancellation);
-        return await ask(session, left);
+        if (connection.WhyOutdated(connection.Links.Latest) is not null && await connection.WaitForProofAsync(timeout, cancellation))
+            left = await connection.WaitForReplicasAsync(timeout, cancellation);
+        return await ask(connection, left);
     }
 
     private async Task<CommandResult?> TryReadAsync(ReadOnlyMemory<byte> command, bool isLast, CancellationToken cancellation)
@@ -316,7 +316,7 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
             return await SubmitAsync(command, cancellation) is { Status: CommandStatus.Executed } result ? result : null;
         }
         catch (HotStuffClientException exception)
-            when (exception.Reason == ClientFailure.SessionExpired && _session.Format.ExpiresSessions && !isLast)
+            when (exception.Reason == ClientFailure.SessionExpired && _connection.Format.ExpiresSessions && !isLast)
         {
             // The client has begun a new session.
             return null;
@@ -324,5 +324,5 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
     }
 
     /// <summary>Ends the session. Commands in flight fail with <see cref="ClientFailure.Closed"/>.</summary>
-    public ValueTask DisposeAsync() => _session.DisposeAsync();
+    public ValueTask DisposeAsync() => _connection.DisposeAsync();
 }

@@ -47,10 +47,10 @@ public sealed class CurrentEpochTests
         foreach (var replica in down)
             await cluster[replica].DisposeAsync();
 
-        await using var session = new Session(OptionsFor(cluster));
-        await Eventually.Holds(() => session.Links.Up == 4 - down.Length, "the connections");
-        var latest = session.Links.Latest;
-        var why = session.WhyOutdated(latest);
+        await using var connection = new ClusterConnection(OptionsFor(cluster));
+        await Eventually.Holds(() => connection.Links.Up == 4 - down.Length, "the connections");
+        var latest = connection.Links.Latest;
+        var why = connection.WhyOutdated(latest);
         proof.SetResult();
 
         Assert.Equal(0, latest.Epoch.Number);

@@ -11,7 +11,7 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
     private readonly Lock _delivering = new();
     private readonly ClientOptions _options;
     private readonly ChainHeights _heights;
-    private readonly Links _links;
+    private readonly LinkPool _links;
     private readonly QuerySender _queries;
     private readonly TimeProvider _time;
     private readonly CommandWindow _window;
@@ -30,7 +30,7 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
     private long _rejections;
 
     /// <summary>Submissions require <see cref="Begin"/> first.</summary>
-    public CommandSession(ClientOptions options, Links links, ChainHeights heights, QuerySender queries)
+    public CommandSession(ClientOptions options, LinkPool links, ChainHeights heights, QuerySender queries)
     {
         _options = options;
         _heights = heights;

@@ -7,7 +7,7 @@ namespace HotStuff.Client.Sessions;
 /// <summary>
 /// Follows the epochs from the genesis file by fetching handovers. Handovers are certified, so any replica may supply them. Thread-safe.
 /// </summary>
-internal sealed class EpochTracker(EpochChain chain, Links links, TimeProvider time)
+internal sealed class EpochTracker(EpochChain chain, LinkPool links, TimeProvider time)
 {
     // Delay before asking another replica.
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);

@@ -6,11 +6,11 @@ using HotStuff.Consensus;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>Requests that bypass consensus, such as queries and status.</summary>
-internal sealed class QuerySender(ClientOptions options, Links links)
+internal sealed class QuerySender(ClientOptions options, LinkPool links)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(5);
 
-    // Round.Answer of each open request, by request id.
+    // ResponseCollector.Answer of each open request, by request id.
     private readonly ConcurrentDictionary<ulong, Delegate> _open = new();
 
     // Requests that wait longer than ResendAfter. They are also sent on links that connect meanwhile.
@@ -34,8 +34,8 @@ internal sealed class QuerySender(ClientOptions options, Links links)
             async timeout =>
             {
                 var request = new QueryRequest { Id = NextId(), Query = bytes, LeastHeight = (ulong)atLeast.Number };
-                var round = new QueryRound(links.Current, atLeast);
-                result = await AskPatientlyAsync(round, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
+                var collector = new QueryCollector(links.Current, atLeast);
+                result = await AskPatientlyAsync(collector, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
                 return result is not null;
             },
             needed => $"the query timed out before {needed} replicas returned the same response",
@@ -56,10 +56,10 @@ internal sealed class QuerySender(ClientOptions options, Links links)
             async timeout =>
             {
                 var request = new QueryRequest { Id = NextId(), Query = bytes, Checkpoints = (uint)checkpoints };
-                var round = new ProofRound(links.Current, key, atLeast);
-                proof = await AskPatientlyAsync(round, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
+                var collector = new ProofCollector(links.Current, key, atLeast);
+                proof = await AskPatientlyAsync(collector, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
                 // The latest checkpoints differ, so request the previous ones too.
-                if (proof is null && round.IsProven())
+                if (proof is null && collector.IsProven())
                     checkpoints = KeyProofValues.MaxCheckpoints;
                 return proof is not null;
             },
@@ -82,9 +82,9 @@ internal sealed class QuerySender(ClientOptions options, Links links)
         async timeout =>
         {
             var (replicas, request) = (links.Current, new StatusRequest { Id = NextId() });
-            var round = new AnswerRound<NodeStatus>(replicas, enough: replicas.Committee.Quorum);
-            await AskPatientlyAsync(round, FrameType.StatusRequest, request.Id, request, timeout, CancellationToken.None);
-            return take(replicas, round.Answers());
+            var collector = new PerReplicaCollector<NodeStatus>(replicas, enough: replicas.Committee.Quorum);
+            await AskPatientlyAsync(collector, FrameType.StatusRequest, request.Id, request, timeout, CancellationToken.None);
+            return take(replicas, collector.Answers());
         },
         needed => $"the request timed out before {needed} replicas reported the chain's height",
         CancellationToken.None);
@@ -162,25 +162,31 @@ internal sealed class QuerySender(ClientOptions options, Links links)
     }
 
     private async Task<IReadOnlyList<T?>> AskEachAsync<T>(
-        AnswerRound<T> round, FrameType type, ulong id, IMessage request, TimeSpan timeout, CancellationToken cancellation)
+        PerReplicaCollector<T> collector, FrameType type, ulong id, IMessage request, TimeSpan timeout, CancellationToken cancellation)
         where T : class
     {
-        await AskAsync(round, type, id, request, timeout, cancellation);
-        return round.Answers();
+        await AskAsync(collector, type, id, request, timeout, cancellation);
+        return collector.Answers();
     }
 
     /// <summary>One round of <see cref="RepeatAsync"/>. It waits longer than ResendAfter only while a quorum has not answered.</summary>
     private async Task<TResult?> AskPatientlyAsync<TReply, TResult>(
-        Round<TReply, TResult> round, FrameType type, ulong id, IMessage request, TimeSpan timeout, CancellationToken cancellation)
+        ResponseCollector<TReply, TResult> collector,
+        FrameType type,
+        ulong id,
+        IMessage request,
+        TimeSpan timeout,
+        CancellationToken cancellation)
     {
         if (timeout <= options.ResendAfter)
-            return await AskAsync(round, type, id, request, timeout, cancellation);
+            return await AskAsync(collector, type, id, request, timeout, cancellation);
+        var quorum = collector.Replicas.Committee.Quorum;
         using var lowering = _time.CreateTimer(
-            _ => round.AwaitAtMost(round.Replicas.Committee.Quorum), null, ClientOptions.ForTimer(options.ResendAfter), TimeSpan.Zero);
+            _ => collector.AwaitAtMost(quorum), null, ClientOptions.ForTimer(options.ResendAfter), TimeSpan.Zero);
         _prolonged[id] = (type, request);
         try
         {
-            return await AskAsync(round, type, id, request, timeout, cancellation);
+            return await AskAsync(collector, type, id, request, timeout, cancellation);
         }
         finally
         {
@@ -188,16 +194,21 @@ internal sealed class QuerySender(ClientOptions options, Links links)
         }
     }
 
-    /// <summary>Sends a request to the round's replicas. Returns the round's result; null on timeout.</summary>
+    /// <summary>Sends a request to the collector's replicas. Returns the collector's result; null on timeout.</summary>
     private async Task<TResult?> AskAsync<TReply, TResult>(
-        Round<TReply, TResult> round, FrameType type, ulong id, IMessage request, TimeSpan timeout, CancellationToken cancellation)
+        ResponseCollector<TReply, TResult> collector,
+        FrameType type,
+        ulong id,
+        IMessage request,
+        TimeSpan timeout,
+        CancellationToken cancellation)
     {
-        _open[id] = new Action<ReplicaLink, TReply>(round.Answer);
+        _open[id] = new Action<ReplicaLink, TReply>(collector.Answer);
         try
         {
-            round.AwaitAtMost(round.Replicas.All.Count(link =>
+            collector.AwaitAtMost(collector.Replicas.All.Count(link =>
                 (type != FrameType.AddressNotices || link.Welcome is { KnowsAddresses: true }) && link.TrySend(type, request)));
-            return await options.Runtime.Relay(round.Completion.Task).WaitAsync(ClientOptions.ForTimer(timeout), _time, cancellation);
+            return await options.Runtime.Relay(collector.Completion.Task).WaitAsync(ClientOptions.ForTimer(timeout), _time, cancellation);
         }
         catch (TimeoutException)
         {

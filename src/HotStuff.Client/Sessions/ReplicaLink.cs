@@ -16,7 +16,8 @@ namespace HotStuff.Client.Sessions;
 /// Calls of <paramref name="handler"/> are serial per link and concurrent across links. Their messages are well-formed protobuf, but
 /// untrusted. <paramref name="client"/> is for Hello; null for signed sessions.
 /// </remarks>
-internal sealed class ReplicaLink(Validator validator, ClientOptions options, ClientId? client, IIdentityKeys keys, Session handler)
+internal sealed class ReplicaLink(
+    Validator validator, ClientOptions options, ClientId? client, IIdentityKeys keys, ClusterConnection handler)
 {
     // A replica with this backlog is skipped.
     private const int MaxQueuedBytes = 8 * 1024 * 1024;

@@ -13,7 +13,7 @@ namespace HotStuff.Client.Sessions;
 /// <item>If the gateway rejects the batch, another takes over after the wait that the rejection asks for.</item>
 /// </list>
 /// </remarks>
-internal sealed class SegmentSender(ClientOptions options, Links links)
+internal sealed class SegmentSender(ClientOptions options, LinkPool links)
 {
     // Keeps a batch that all replicas reject from being resent in a tight loop.
     private static readonly TimeSpan MinPostponement = TimeSpan.FromMilliseconds(10);

@@ -98,7 +98,7 @@ public sealed class EpochListenerTests
         await using var cluster = await FakeCluster.StartAsync();
         var chain = EpochChain.Of(cluster.Genesis);
         var proof = HandoverCodec.Encode((await cluster.NextAsync(chain, [0, 1, 2, 4])).Since(Epoch.Genesis).Single());
-        await using var links = new Links(new ClientOptions { Genesis = cluster.Genesis }, guide: null, new ClientId(1), handler: null!);
+        await using var links = new LinkPool(new ClientOptions { Genesis = cluster.Genesis }, guide: null, new ClientId(1), handler: null!);
 
         Gen.Select(Gen.Int[0, proof.Length - 1], Gen.Byte[1, 255], Gen.Int[0, 20]).Sample((place, change, cut) =>
         {

@@ -6,8 +6,8 @@ namespace HotStuff.Client.Sessions;
 
 /// <summary>Collects the replies to one request. Only the first reply of each validator counts. Thread-safe.</summary>
 /// <param name="replicas">The recipients.</param>
-/// <param name="enough">The number of replies that ends an undecided round, even if more replicas were asked.</param>
-internal abstract class Round<TReply, TResult>(EpochLinks replicas, int enough = int.MaxValue)
+/// <param name="enough">The number of replies that ends the wait without a result, even if more replicas were asked.</param>
+internal abstract class ResponseCollector<TReply, TResult>(EpochLinks replicas, int enough = int.MaxValue)
 {
     private ReplicaSet _answered;
     private int _awaited = enough;
@@ -19,7 +19,7 @@ internal abstract class Round<TReply, TResult>(EpochLinks replicas, int enough =
 
     protected Lock Gate { get; } = new();
 
-    /// <summary>Lowers the number of replies that ends an undecided round. Replies may arrive before this call.</summary>
+    /// <summary>Lowers the number of replies that ends the wait without a result. Replies may arrive before this call.</summary>
     public void AwaitAtMost(int count)
     {
         lock (Gate)
@@ -52,8 +52,8 @@ internal abstract class Round<TReply, TResult>(EpochLinks replicas, int enough =
     }
 }
 
-/// <summary>A round whose replies need not agree.</summary>
-internal sealed class AnswerRound<T>(EpochLinks replicas, int enough = int.MaxValue) : Round<T, T>(replicas, enough)
+/// <summary>Collects each replica's reply. The replies need not agree.</summary>
+internal sealed class PerReplicaCollector<T>(EpochLinks replicas, int enough = int.MaxValue) : ResponseCollector<T, T>(replicas, enough)
     where T : class
 {
     private readonly T?[] _answers = new T?[replicas.Committee.Size];
@@ -68,8 +68,8 @@ internal sealed class AnswerRound<T>(EpochLinks replicas, int enough = int.MaxVa
     protected override void Count(int position, T reply) => _answers[position] = reply;
 }
 
-/// <summary>One round of a query. It succeeds when f+1 replicas agree, and fails on f+1 failures or f+1 denials.</summary>
-internal sealed class QueryRound(EpochLinks replicas, Height atLeast) : Round<QueryReply, QueryResult?>(replicas)
+/// <summary>Collects the replies to a query. It succeeds when f+1 replicas agree, and fails on f+1 failures or f+1 denials.</summary>
+internal sealed class QueryCollector(EpochLinks replicas, Height atLeast) : ResponseCollector<QueryReply, QueryResult?>(replicas)
 {
     private readonly List<QueryResult> _answers = [];
     private int _failed;
@@ -99,11 +99,11 @@ internal sealed class QueryRound(EpochLinks replicas, Height atLeast) : Round<Qu
 }
 
 /// <summary>
-/// One request for a key's proof. It succeeds when f+1 replicas send proofs for the same checkpoint, and fails if a quorum has no proof.
+/// Collects the proofs of a key. It succeeds when f+1 replicas send proofs for the same checkpoint, and fails if a quorum has no proof.
 /// The result lacks handovers.
 /// </summary>
-internal sealed class ProofRound(EpochLinks replicas, ReadOnlyMemory<byte> key, Height atLeast)
-    : Round<QueryReply, StateProofContent>(replicas)
+internal sealed class ProofCollector(EpochLinks replicas, ReadOnlyMemory<byte> key, Height atLeast)
+    : ResponseCollector<QueryReply, StateProofContent>(replicas)
 {
     private readonly List<(byte[] Statement, StateProofContent Proof)> _proofs = [];
     private int _lacking;

@@ -4,8 +4,11 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>A client's links, commands and queries.</summary>
-internal sealed class Session : IAsyncDisposable
+/// <summary>
+/// A client's connection to the whole cluster. It owns the links to the replicas, and routes their events and the ticks of a timer to
+/// <see cref="Commands"/> and <see cref="Queries"/>.
+/// </summary>
+internal sealed class ClusterConnection : IAsyncDisposable
 {
     private static readonly TimeSpan MaxTick = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan MinTick = TimeSpan.FromMilliseconds(5);
@@ -22,13 +25,13 @@ internal sealed class Session : IAsyncDisposable
     private int _isDisposed;
 
     /// <exception cref="ConfigurationProblemException">The epoch file cannot be read, or is another chain's.</exception>
-    public Session(ClientOptions options)
+    public ClusterConnection(ClientOptions options)
     {
         _options = options;
         var genesis = options.Genesis;
         _heights = new ChainHeights(genesis.Committee);
         var identity = Format.HasSignedCommands ? null : ClientIdentity.Unsigned(genesis.ChainId, _heights, options.ClientId);
-        Links = new Links(options, ReadGuide(options), identity?.Client, this);
+        Links = new LinkPool(options, ReadGuide(options), identity?.Client, this);
         _epochTracker = new EpochTracker(EpochChain.Of(genesis), Links, options.TimeProvider);
         Queries = new QuerySender(options, Links);
         Commands = new CommandSession(options, Links, _heights, Queries);
@@ -40,7 +43,7 @@ internal sealed class Session : IAsyncDisposable
         Links.Start();
     }
 
-    public Links Links { get; }
+    public LinkPool Links { get; }
 
     public CommandSession Commands { get; }
 

@@ -6,7 +6,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>Keeps links to the validators of the client's current and upcoming epochs, and chooses recipients.</summary>
-internal sealed class Links : IAsyncDisposable
+internal sealed class LinkPool : IAsyncDisposable
 {
     // Latencies below this fraction of ResendAfter are jitter, and do not mark a gateway as slow.
     private const int JitterDivisor = 100;
@@ -35,7 +35,7 @@ internal sealed class Links : IAsyncDisposable
     /// Creates links to the genesis replicas and those of <paramref name="guide"/>, an untrusted later epoch. The client id is for Hello;
     /// null for signed sessions.
     /// </summary>
-    public Links(ClientOptions options, EpochConfiguration? guide, ClientId? client, Session handler)
+    public LinkPool(ClientOptions options, EpochConfiguration? guide, ClientId? client, ClusterConnection handler)
     {
         _options = options;
         _connect = (validator, keys) => new ReplicaLink(validator, options, client, keys, handler);
