@@ -1,32 +1,38 @@
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
 
-/// <summary>Numbers, batches, sends and resends a client's commands, and decides their outcomes.</summary>
-/// <remarks>One lock guards all state. It is taken once per batch, and never held while application code runs.</remarks>
-internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
+/// <summary>Takes a client's commands from submission to outcome, across sessions and epochs. Thread-safe.</summary>
+/// <remarks>
+/// This class receives the events (submissions, replies, link changes, timer ticks), and calls the stages that a command passes:
+/// <list type="number">
+/// <item><see cref="AdmissionQueue"/> holds the command until it may be sent.</item>
+/// <item><see cref="CommandBatcher"/> numbers it and adds it to a signed batch.</item>
+/// <item><see cref="SegmentSender"/> sends the batch and schedules its retries.</item>
+/// <item><see cref="ReplyVerifier"/> checks the signature of each reply.</item>
+/// <item><see cref="CommandWindow"/> counts the replies, and decides the outcome once f+1 agree.</item>
+/// </list>
+/// One lock guards all stages except the verifier. It is never held while application code runs: outcomes are collected in
+/// <see cref="Deliveries"/> and delivered afterwards.
+/// </remarks>
+internal sealed class CommandSession : IDisposable
 {
     private readonly Lock _lock = new();
     private readonly Lock _delivering = new();
     private readonly ClientOptions _options;
     private readonly ChainHeights _heights;
     private readonly LinkPool _links;
-    private readonly QuerySender _queries;
-    private readonly TimeProvider _time;
+    private readonly BatchLimits _limits;
+    private readonly AdmissionQueue _admission;
+    private readonly CommandBatcher _batcher;
+    private readonly SegmentSender _sender;
+    private readonly ReplyVerifier _verifier;
     private readonly CommandWindow _window;
-    private readonly Queue<Submission> _waiting = new();
-    private readonly SegmentSender _segments;
-    private volatile int _maxCommandBytes;
-    private int _maxBatchCommands;
-    private int _maxBatchBytes;
-    private volatile ClientIdentity? _identity;
-    private SegmentBuilder? _builder;
-    private bool _isFlushScheduled;
-    private HotStuffClientException? _ended;
+    private readonly SessionLifecycle _sessions;
+    private readonly EarlyReplies _early = new();
     private long _repliesCounted;
-    private long _repliesNotNeeded;
-    private long _badSignatures;
     private long _rejections;
 
     /// <summary>Submissions require <see cref="Begin"/> first.</summary>
@@ -35,27 +41,25 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
         _options = options;
         _heights = heights;
         _links = links;
-        _queries = queries;
-        _time = options.TimeProvider;
-        _segments = new SegmentSender(options, links);
+        _limits = new BatchLimits(options, links.Current);
+        _sender = new SegmentSender(options, links);
         _window = new CommandWindow(options.MaxOutstanding, Committee.OneHonest)
         {
             MaxSpan = links.Current.Configuration.Limits.ClientWindow,
             Replicas = Committee.Size,
-            Decided = _segments.Answered,
+            Decided = _sender.Answered,
         };
-        _maxCommandBytes = links.Current.Configuration.Limits.MaxCommandBytes;
-        _maxBatchCommands = options.MaxBatchCommands;
-        _maxBatchBytes = options.MaxBatchBytes;
+        _batcher = new CommandBatcher(options, _lock, links, _limits, _window, _sender);
+        _admission = new AdmissionQueue(options, _window, _batcher);
+        _verifier = new ReplyVerifier(options.Genesis, IsNeeded);
+        var grants = new GrantPresenter(options, _lock, _batcher, _admission);
+        _sessions = new SessionLifecycle(options, _lock, links, heights, queries, _window, _batcher, _admission, grants);
     }
 
-    private bool MayAppend => !_isBeginning && _waiting.Count == 0;
+    public ClientId Client => _batcher.Identity?.Client ?? default;
 
-    private Committee Committee => _links.Current.Committee;
-
-    private ChainFormat Format => _options.Genesis.Limits.Format;
-
-    public ClientId Client => _identity?.Client ?? default;
+    /// <inheritdoc cref="SessionLifecycle.Begun"/>
+    public Task Begun => _sessions.Begun;
 
     /// <summary>The reported height of the latest completed command.</summary>
     public Height Executed
@@ -67,13 +71,43 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
         }
     }
 
+    private Committee Committee => _links.Current.Committee;
+
+    private ChainFormat Format => _options.Genesis.Limits.Format;
+
     public ClientStatistics Statistics()
     {
         lock (_lock)
         {
             return new ClientStatistics(
-                _links.Up, _segments.Sent, _segments.Resends, _repliesCounted, _repliesNotNeeded, _badSignatures,
+                _links.Up, _sender.Sent, _sender.Resends, _repliesCounted, _verifier.NotNeeded, _verifier.BadSignatures,
                 _window.Disagreements, _rejections, _links.Malformed);
+        }
+    }
+
+    /// <summary>Begins the first session. The first submission opens it at the replicas, unless <see cref="Open"/> has.</summary>
+    public void Begin(ClientIdentity identity)
+    {
+        lock (_lock)
+            _sessions.Begin(identity);
+    }
+
+    public void Open()
+    {
+        lock (_lock)
+            _batcher.OpenSession();
+    }
+
+    /// <summary>Bounds the wait for <see cref="Begun"/>, because each attempt to present the grant may take a full timeout.</summary>
+    public async Task WaitForSessionAsync(Task begun, CancellationToken cancellation)
+    {
+        try
+        {
+            await begun.WaitAsync(ClientOptions.ForTimer(_options.OverallTimeout), _options.TimeProvider, cancellation);
+        }
+        catch (TimeoutException)
+        {
+            throw Failures.LateGrant();
         }
     }
 
@@ -83,25 +117,22 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
     public ValueTask<CommandResult> SubmitAsync(
         ReadOnlyMemory<byte> command, TaskCompletionSource<CommandResult> completion, CancellationToken cancellation)
     {
-        if (command.Length > _maxCommandBytes)
-            return ValueTask.FromException<CommandResult>(Failures.TooLarge(command.Length, _maxCommandBytes));
+        if (command.Length > _limits.MaxCommandBytes)
+            return ValueTask.FromException<CommandResult>(Failures.TooLarge(command.Length, _limits.MaxCommandBytes));
         if (cancellation.IsCancellationRequested)
             return ValueTask.FromCanceled<CommandResult>(cancellation);
 
         lock (_lock)
         {
-            if (_ended is not null)
-                return ValueTask.FromException<CommandResult>(_ended);
-            RenewAfterIdle();
-            if (MayAppend && _window.Room > 0)
-                Append(command, completion, tag: 0, index: 0);
-            else
-                _waiting.Enqueue(new Submission(completion, new[] { command }, tag: 0, _time.GetTimestamp()));
+            if (_admission.ClosedBy is { } failure)
+                return ValueTask.FromException<CommandResult>(failure);
+            _sessions.RenewIfIdle();
+            _admission.Add(command, completion);
             // A single command is sent at once; concurrent commands are batched.
             if (_window.IsAlone)
-                Flush();
+                _batcher.Flush();
             else
-                ScheduleFlush();
+                _batcher.ScheduleFlush();
         }
 
         return cancellation.CanBeCanceled ? new(WaitAsync(completion, cancellation)) : new(completion.Task);
@@ -113,62 +144,177 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
         ArgumentNullException.ThrowIfNull(sink);
         foreach (var command in commands.Span)
         {
-            if (command.Length > _maxCommandBytes)
-                return ValueTask.FromException(Failures.TooLarge(command.Length, _maxCommandBytes));
+            if (command.Length > _limits.MaxCommandBytes)
+                return ValueTask.FromException(Failures.TooLarge(command.Length, _limits.MaxCommandBytes));
         }
 
         if (cancellation.IsCancellationRequested)
             return ValueTask.FromCanceled(cancellation);
 
-        Submission? waiting = null;
+        Submission? waiting;
         lock (_lock)
         {
-            if (_ended is not null)
-                return ValueTask.FromException(_ended);
-            RenewAfterIdle();
-            var admitted = MayAppend ? Math.Min(_window.Room, commands.Length) : 0;
-            for (var i = 0; i < admitted; i++)
-                Append(commands.Span[i], sink, tag, i);
-            if (admitted < commands.Length)
-                _waiting.Enqueue(waiting = new Submission(sink, commands, tag, _time.GetTimestamp()) { Admitted = admitted });
-            Flush();
+            if (_admission.ClosedBy is { } failure)
+                return ValueTask.FromException(failure);
+            _sessions.RenewIfIdle();
+            waiting = _admission.AddMany(commands, sink, tag);
+            _batcher.Flush();
         }
 
         return waiting is null ? ValueTask.CompletedTask : new(WaitAsync(waiting, cancellation));
     }
 
-    public void LinkDown(ReplicaLink link)
+    /// <summary>Presents the grant again after a denied query: the session may have expired, which only a command detects.</summary>
+    /// <returns>Whether to retry the query.</returns>
+    public async Task<bool> UseGrantAgainAsync(HotStuffClientException denied, CancellationToken cancellation)
     {
+        if (_options.Credentials is not { } credentials || !GrantPresenter.IsGrantMissing(denied))
+            return false;
+        var identity = _batcher.Identity;
+        Task begun;
         lock (_lock)
-            _segments.Reroute(link);
+        {
+            _sessions.RenewIfIdle();
+            begun = _admission.IsPaused ? Begun : Task.CompletedTask;
+        }
+
+        await WaitForSessionAsync(begun, cancellation);
+        if (identity != _batcher.Identity)
+            return true;
+        try
+        {
+            await SubmitAsync(credentials.UseIn(Committee.Chain, Client), cancellation);
+        }
+        catch (HotStuffClientException exception) when (exception.Reason == ClientFailure.SessionExpired)
+        {
+            // The thread that reported the expiry begins the next session before releasing the lock.
+            lock (_lock)
+                begun = Begun;
+            await WaitForSessionAsync(begun, cancellation);
+        }
+
+        return true;
     }
 
-    /// <summary>Handles timeouts and resends.</summary>
+    public void Replied(ReplicaLink link, Replies replies) => CountReplies(link, replies, link.Deliveries);
+
+    public void Rejected(ReplicaLink link, Rejected rejected)
+    {
+        if (rejected.FirstSequence > CommandSegment.MaxSequence || rejected.Count > int.MaxValue)
+            return;
+
+        var deliveries = link.Deliveries;
+        lock (_lock)
+        {
+            _rejections++;
+            if (_window.Find((long)rejected.FirstSequence, (int)rejected.Count) is not { } segment)
+                return;
+
+            if (rejected.IsPostponement())
+            {
+                segment.WasOverloaded |= _sender.TryPostpone(segment, link, TimeSpan.FromMilliseconds(rejected.RetryAfterMs));
+                return;
+            }
+
+            var position = _links.Current.PositionOf(link);
+            if (position < 0 || (Format.HasSignedCommands && WireValues.Digest(rejected.Commands) != segment.Commands))
+                return;
+            _sender.TryPostpone(segment, link, TimeSpan.Zero);
+            if (rejected.Reason == ClientProtocol.Rejected.Types.Reason.Expired)
+                SignAgain(segment, position, WireValues.Height(rejected.Height));
+            else
+                CountRejection(segment, position, deliveries);
+            _batcher.Flush();
+        }
+
+        deliveries.Flush(_delivering);
+    }
+
+    /// <summary>Fails commands that have timed out, and retries the batches that are due. A periodic timer calls this.</summary>
     public void Tick()
     {
         var deliveries = new Deliveries();
         lock (_lock)
         {
-            foreach (var segment in _segments.TakeTimedOut())
+            foreach (var segment in _sender.TakeTimedOut())
             {
                 var failure = segment.WasOverloaded ? ClientFailure.Overloaded : ClientFailure.TimedOut;
                 _window.Fail(segment, failure, isFinal: false, deliveries);
             }
 
-            // Only SubmitAsync times out here. SubmitManyAsync waits until canceled.
-            foreach (var submission in _waiting)
-            {
-                var isOld = _time.GetElapsedTime(submission.CreatedAt) >= _options.OverallTimeout;
-                if (isOld && submission.Owner is TaskCompletionSource<CommandResult>)
-                    Abandon(submission, ClientFailure.TimedOut, deliveries);
-            }
-
-            Admit();
-            Flush();
-            _segments.SendDue();
+            _admission.AbandonTimedOut(deliveries);
+            _admission.Admit();
+            _batcher.Flush();
+            _sender.SendDue();
         }
 
         deliveries.Flush(_delivering);
+    }
+
+    /// <summary>Opens the session on a new connection, and sends the batches that were waiting for one.</summary>
+    public void LinkUp(ReplicaLink link)
+    {
+        lock (_lock)
+        {
+            if (_batcher.Identity is { } identity)
+                link.Open(identity);
+            if (_links.Current.PositionOf(link) < 0)
+                return;
+            TakeHeight(link);
+            _limits.Update(_links.Current);
+            _sender.SendDue();
+            _sender.ResendTo(link);
+        }
+    }
+
+    public void LinkDown(ReplicaLink link)
+    {
+        lock (_lock)
+            _sender.Reroute(link);
+    }
+
+    /// <summary>
+    /// Enters a later epoch and resends commands in flight, since votes from different epochs cannot be combined. Replicas deduplicate.
+    /// </summary>
+    public void Enter(EpochLinks next)
+    {
+        List<(ReplicaLink Link, Replies Replies)> early;
+        var deliveries = new Deliveries();
+        lock (_lock)
+        {
+            if (next.Epoch <= _links.Current.Epoch)
+                return;
+            _links.Enter(next);
+            _window.Enter(next.Committee.OneHonest);
+            _window.MaxSpan = next.Configuration.Limits.ClientWindow;
+            _window.Replicas = next.Committee.Size;
+            _window.RollBackTo(next.Start);
+            _heights.Enter(next.Committee, next.Start);
+            _sender.ClearRejections();
+            _limits.Update(next);
+            _admission.AbandonOversized(_limits.MaxCommandBytes, deliveries);
+            foreach (var link in next.All)
+            {
+                TakeHeight(link);
+                _sender.ResendTo(link);
+            }
+
+            early = _early.TakeAll();
+        }
+
+        deliveries.Flush(_delivering);
+        foreach (var (link, replies) in early)
+            CountReplies(link, replies, deliveries);
+    }
+
+    /// <summary>Resends to a replica that entered the epoch after the client: its answers now count.</summary>
+    public void Entered(ReplicaLink link)
+    {
+        lock (_lock)
+        {
+            if (link.ClaimedEpoch == _links.Current.Epoch && _links.Current.PositionOf(link) >= 0)
+                _sender.ResendTo(link);
+        }
     }
 
     /// <summary>Fails all current and future commands.</summary>
@@ -177,29 +323,17 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
         var deliveries = new Deliveries();
         lock (_lock)
         {
-            _ended = new HotStuffClientException(ClientFailure.Closed, "the client was disposed");
-            Flush();
-            foreach (var segment in _segments.TakeAll())
-                _window.Fail(segment, ClientFailure.Closed, isFinal: true, deliveries);
-            foreach (var submission in _waiting)
-                Abandon(submission, ClientFailure.Closed, deliveries);
-            _waiting.Clear();
+            _admission.ClosedBy = new HotStuffClientException(ClientFailure.Closed, "the client was disposed");
+            _batcher.Flush();
+            _batcher.FailAll(ClientFailure.Closed, deliveries);
+            _admission.AbandonAll(ClientFailure.Closed, deliveries);
         }
 
         deliveries.Flush(_delivering);
     }
 
-    /// <summary>Wipes the session key. The session and its links must have ended.</summary>
-    public void Dispose() => _identity?.Dispose();
-
-    void IThreadPoolWorkItem.Execute()
-    {
-        lock (_lock)
-        {
-            _isFlushScheduled = false;
-            Flush();
-        }
-    }
+    /// <summary>Wipes the session key. Call <see cref="End"/> and close the links first.</summary>
+    public void Dispose() => _batcher.Identity?.Dispose();
 
     private static async Task<CommandResult> WaitAsync(TaskCompletionSource<CommandResult> completion, CancellationToken cancellation)
     {
@@ -220,103 +354,113 @@ internal sealed partial class CommandSession : IThreadPoolWorkItem, IDisposable
         lock (_lock)
         {
             if (submission.Done.TrySetCanceled(cancellation))
-                Abandon(submission, ClientFailure.Canceled, deliveries);
+                submission.Abandon(ClientFailure.Canceled, deliveries);
         }
 
         deliveries.Flush(_delivering);
     }
 
-    // Everything below runs under the lock.
-    private static void Abandon(Submission submission, ClientFailure failure, Deliveries deliveries)
+    /// <summary>Counts replies signed by a validator in the client's epoch. Replies of later epochs wait.</summary>
+    private void CountReplies(ReplicaLink link, Replies replies, Deliveries deliveries)
     {
-        if (submission.IsAbandoned)
+        if (_batcher.Identity is not { } identity || BufferIfEarly(link, replies))
+            return;
+        // Read the time before verification, during which the command may be decided and the client become idle.
+        var received = _options.TimeProvider.GetTimestamp();
+        var current = _links.Current;
+        if (_verifier.Verify(current, link, identity, replies) is not { } batch)
             return;
 
-        submission.IsAbandoned = true;
-        for (var i = submission.Admitted; i < submission.Commands.Length; i++)
-            deliveries.Add(submission.Owner, new CommandOutcome(0, submission.Tag, i, default, default, failure));
-        var unsent = Failures.OfWaiting(failure);
-        submission.Done.TrySetException(submission.Admitted == 0 ? unsent : Failures.AfterEarlierSend(unsent));
-        _ = submission.Done.Task.Exception;
-    }
-
-    private void Append(ReadOnlyMemory<byte> command, object owner, long tag, int index)
-    {
-        if (!_isOpen)
-            Open();
-
-        // A command with a receipt is sent alone, so that the receipt reveals no other command.
-        var receipt = owner as ReceiptRequest;
-        if (_builder is { Count: > 0 }
-            && (receipt is not null || _builder.Count >= _maxBatchCommands || _builder.SizeWith(command) > _maxBatchBytes))
+        var position = current.PositionOf(link);
+        lock (_lock)
         {
-            SealBatch();
-        }
+            // Meanwhile a new session may have reused the sequence numbers, or a new epoch may have begun.
+            if (identity != _batcher.Identity || current != _links.Current)
+                return;
 
-        _builder!.Add(_window.Add(owner, tag, index), command);
-        if (receipt is not null)
-            SealBatch(receipt);
-    }
-
-    private void SealBatch(ReceiptRequest? receipt = null)
-    {
-        var segment = _builder!.Take(_time.GetTimestamp());
-        segment.Receipt = receipt;
-        _window.Attach(segment);
-        _segments.Add(segment);
-    }
-
-    private void Admit()
-    {
-        while (!_isBeginning && _waiting.TryPeek(out var submission))
-        {
-            var isCanceled = submission.Owner is TaskCompletionSource<CommandResult> { Task.IsCompleted: true };
-            var isUnwanted = isCanceled || submission.IsAbandoned;
-            while (!isUnwanted && submission.Admitted < submission.Commands.Length && _window.Room > 0)
+            _repliesCounted++;
+            _sessions.RecordUse(received);
+            _links.Suggest(link.Replica, replies.HasNextProposer ? replies.NextProposer : null);
+            if (batch is [.., { Execution: { } execution }])
+                _heights.Report(position, execution.Height);
+            for (var i = 0; i < batch.Length; i++)
             {
-                Append(submission.Commands.Span[submission.Admitted], submission.Owner, submission.Tag, submission.Admitted);
-                submission.Admitted++;
+                if (_window.Find(batch[i].FirstSequence, batch[i].Count) is { Receipt: { } wanted } segment)
+                    wanted.Add(segment, current.Epoch, link.Replica, new Signature(replies.Signature.Memory), batch, i);
+                _window.Vote(position, batch[i], deliveries);
             }
 
-            if (!isUnwanted && submission.Admitted < submission.Commands.Length)
-                return;
-            _waiting.Dequeue();
-            submission.Done.TrySetResult();
+            if (_window.IsSpent && Format.ExpiresSessions)
+                _sessions.Renew(deliveries);
+            _admission.Admit();
+            _batcher.Flush();
+        }
+
+        deliveries.Flush(_delivering);
+    }
+
+    /// <summary>Returns whether the replies are from a later epoch, and buffers those if they fit.</summary>
+    private bool BufferIfEarly(ReplicaLink link, Replies replies)
+    {
+        var epoch = WireValues.Epoch(replies.Epoch);
+        if (epoch <= _links.Current.Epoch)
+            return false;
+        lock (_lock)
+        {
+            if (epoch <= _links.Current.Epoch)
+                return false;
+            _early.Add(link, replies, Committee);
+            return true;
         }
     }
 
-    private void ScheduleFlush()
+    private bool IsNeeded(SegmentResults[] batch)
     {
-        if (_isFlushScheduled)
+        lock (_lock)
+        {
+            foreach (var results in batch)
+            {
+                if (_window.Needs(results))
+                    return true;
+            }
+
+            return false;
+        }
+    }
+
+    // Everything below runs under the lock.
+    private void TakeHeight(ReplicaLink link)
+    {
+        // A salvage may have rolled the chain back below an earlier epoch's height.
+        if (Format.ExpiresSessions && link.Welcome is { } welcome && WireValues.Epoch(welcome.Epoch) >= _links.Current.Epoch)
+            _heights.Report(_links.Current.PositionOf(link), WireValues.Height(welcome.Height));
+    }
+
+    private void SignAgain(PendingSegment segment, int position, Height height)
+    {
+        _heights.Report(position, height);
+        _batcher.Identity!.Refresh(segment, height);
+    }
+
+    /// <summary>
+    /// Ends the session once f+1 replicas reject a batch: replicas execute at most one window of commands beyond a gap in the sequence
+    /// numbers.
+    /// </summary>
+    /// <remarks>
+    /// The outcome of the batch stays unknown. A rejection concerns one copy under the current limits. An earlier copy may have run, and a
+    /// faulty gateway can keep its copy until an epoch allows it.
+    /// </remarks>
+    private void CountRejection(PendingSegment segment, int position, Deliveries deliveries)
+    {
+        segment.RefusedBy.Add(position);
+        if (segment.RefusedBy.Count < Committee.OneHonest)
             return;
-        _isFlushScheduled = true;
-        _options.Runtime.Queue(this);
+
+        _window.Fail(segment, ClientFailure.SessionExpired, isFinal: true, deliveries);
+        if (Format.ExpiresSessions)
+            _sessions.Renew(deliveries);
+        else
+            _admission.ClosedBy ??= Failures.Gap(segment.FirstSequence, segment.Count);
+        _admission.Admit();
     }
-
-    private void Flush()
-    {
-        if (_builder is { Count: > 0 })
-            SealBatch();
-        _segments.SendNew();
-    }
-}
-
-/// <summary>Commands that wait for capacity in the window.</summary>
-internal sealed class Submission(object owner, ReadOnlyMemory<ReadOnlyMemory<byte>> commands, long tag, long createdAt)
-{
-    /// <summary>Recipient of the outcomes.</summary>
-    public object Owner { get; } = owner;
-
-    public ReadOnlyMemory<ReadOnlyMemory<byte>> Commands { get; } = commands;
-
-    public long Tag { get; } = tag;
-
-    public long CreatedAt { get; } = createdAt;
-
-    public int Admitted { get; set; }
-
-    public bool IsAbandoned { get; set; }
-
-    /// <summary>Completes when all commands are in flight; fails if abandoned.</summary>
-    public TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

@@ -1,0 +1,94 @@
+namespace HotStuff.Client.Sessions;
+
+/// <summary>Numbers the commands of the current session, packs them into signed batches, and passes those to the sender.</summary>
+/// <remarks>Callers hold <paramref name="gate"/>, the lock of <see cref="CommandSession"/>, except to read the identity.</remarks>
+internal sealed class CommandBatcher(
+    ClientOptions options, Lock gate, LinkPool links, BatchLimits limits, CommandWindow window, SegmentSender sender) : IThreadPoolWorkItem
+{
+    private readonly TimeProvider _time = options.TimeProvider;
+    private volatile ClientIdentity? _identity;
+    private SegmentBuilder? _builder;
+    private bool _isOpen;
+    private bool _isFlushScheduled;
+
+    /// <summary>The identity of the current session; null before the first session.</summary>
+    public ClientIdentity? Identity => _identity;
+
+    /// <summary>Switches to a new session. Its first command opens it at the replicas, unless <see cref="OpenSession"/> has.</summary>
+    public void SwitchTo(ClientIdentity identity)
+    {
+        _identity = identity;
+        _builder = new SegmentBuilder(identity);
+        _isOpen = false;
+        sender.Identity = identity;
+    }
+
+    public void OpenSession()
+    {
+        _isOpen = true;
+        foreach (var link in links.Kept)
+            link.Open(_identity!);
+    }
+
+    /// <summary>Adds a command to the current batch. <paramref name="owner"/> receives its outcome.</summary>
+    public void Append(ReadOnlyMemory<byte> command, object owner, long tag, int index)
+    {
+        if (!_isOpen)
+            OpenSession();
+
+        // A command with a receipt is sent alone, so that the receipt reveals no other command.
+        var receipt = owner as ReceiptRequest;
+        if (_builder is { Count: > 0 }
+            && (receipt is not null || _builder.Count >= limits.MaxBatchCommands || _builder.SizeWith(command) > limits.MaxBatchBytes))
+        {
+            SealBatch();
+        }
+
+        _builder!.Add(window.Add(owner, tag, index), command);
+        if (receipt is not null)
+            SealBatch(receipt);
+    }
+
+    /// <summary>Ends the current batch, and sends all new batches.</summary>
+    public void Flush()
+    {
+        if (_builder is { Count: > 0 })
+            SealBatch();
+        sender.SendNew();
+    }
+
+    /// <summary>Flushes on the thread pool. Commands that arrive until then share the batch.</summary>
+    public void ScheduleFlush()
+    {
+        if (_isFlushScheduled)
+            return;
+        _isFlushScheduled = true;
+        options.Runtime.Queue(this);
+    }
+
+    /// <summary>Fails all commands in flight, including those of the current batch, and stops their retries.</summary>
+    public void FailAll(ClientFailure failure, Deliveries deliveries)
+    {
+        if (_builder is { Count: > 0 })
+            SealBatch();
+        foreach (var segment in sender.TakeAll())
+            window.Fail(segment, failure, isFinal: true, deliveries);
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        lock (gate)
+        {
+            _isFlushScheduled = false;
+            Flush();
+        }
+    }
+
+    private void SealBatch(ReceiptRequest? receipt = null)
+    {
+        var segment = _builder!.Take(_time.GetTimestamp());
+        segment.Receipt = receipt;
+        window.Attach(segment);
+        sender.Add(segment);
+    }
+}

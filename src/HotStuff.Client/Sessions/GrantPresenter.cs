@@ -1,0 +1,66 @@
+using HotStuff.StateMachine;
+
+namespace HotStuff.Client.Sessions;
+
+/// <summary>Presents the client's grant, which must be the first command of each session on a chain with authorities.</summary>
+/// <remarks><paramref name="gate"/> is the lock of <see cref="CommandSession"/>.</remarks>
+internal sealed class GrantPresenter(ClientOptions options, Lock gate, CommandBatcher batcher, AdmissionQueue admission)
+{
+    // Replicas limit the grants per block.
+    private const int MaxAttempts = 10;
+
+    /// <summary>Whether the replicas denied a request because they know no grant of the session.</summary>
+    public static bool IsGrantMissing(HotStuffClientException problem) => IsDenied(problem, RightsCommand.NoGrant);
+
+    /// <summary>
+    /// Presents the grant in a new session. Other commands wait until the task completes, because they could overtake the grant. Requires
+    /// the lock.
+    /// </summary>
+    public async Task PresentAsync(ClientIdentity identity, ClientCredentials credentials)
+    {
+        admission.IsPaused = true;
+        for (var attempt = 1; ; attempt++)
+        {
+            var completion = new TaskCompletionSource<CommandResult>(TaskCreationOptions.RunContinuationsAsynchronously);
+            lock (gate)
+            {
+                if (identity != batcher.Identity || admission.ClosedBy is not null)
+                    return;
+                batcher.Append(credentials.UseIn(options.Genesis.ChainId, identity.Client), completion, tag: 0, index: 0);
+                batcher.ScheduleFlush();
+            }
+
+            try
+            {
+                await completion.Task;
+                ReleaseWaiting(identity);
+                return;
+            }
+            catch (HotStuffClientException problem) when (
+                attempt < MaxAttempts && (problem.Reason != ClientFailure.Denied || IsDenied(problem, RightsCommand.TooManyGrants)))
+            {
+                // The answer was lost, or the block had too many grants.
+            }
+            catch
+            {
+                ReleaseWaiting(identity);
+                throw;
+            }
+        }
+    }
+
+    private static bool IsDenied(HotStuffClientException problem, string reason) =>
+        problem.Reason == ClientFailure.Denied && problem.Message.EndsWith(reason, StringComparison.Ordinal);
+
+    private void ReleaseWaiting(ClientIdentity identity)
+    {
+        lock (gate)
+        {
+            if (identity != batcher.Identity)
+                return;
+            admission.IsPaused = false;
+            admission.Admit();
+            batcher.Flush();
+        }
+    }
+}

@@ -1,0 +1,127 @@
+namespace HotStuff.Client.Sessions;
+
+/// <summary>Begins a client's sessions, and replaces a session that has expired or may have expired while it was idle.</summary>
+/// <remarks>Callers hold <paramref name="gate"/>, the lock of <see cref="CommandSession"/>.</remarks>
+internal sealed class SessionLifecycle(
+    ClientOptions options,
+    Lock gate,
+    LinkPool links,
+    ChainHeights heights,
+    QuerySender queries,
+    CommandWindow window,
+    CommandBatcher batcher,
+    AdmissionQueue admission,
+    GrantPresenter grants)
+{
+    // By default replicas keep the 10,000 most recent sessions, so 10 s is safe at 1,000 new sessions per second.
+    private static readonly TimeSpan MaxIdle = TimeSpan.FromSeconds(10);
+
+    private readonly TimeProvider _time = options.TimeProvider;
+    private long _usedAt;
+
+    /// <summary>Completes when the session may submit commands, or fails with the replicas' reason.</summary>
+    public Task Begun { get; private set; } = Task.CompletedTask;
+
+    public void Begin(ClientIdentity identity)
+    {
+        batcher.SwitchTo(identity);
+        _usedAt = _time.GetTimestamp();
+        admission.IsPaused = false;
+        Begun = options.Credentials is { } credentials ? Observed(grants.PresentAsync(identity, credentials)) : Task.CompletedTask;
+    }
+
+    /// <summary>Records the timestamp of a reply, which shows that the replicas still served the session.</summary>
+    public void RecordUse(long timestamp) => _usedAt = Math.Max(_usedAt, timestamp);
+
+    /// <summary>
+    /// Replaces a session that replicas no longer serve. Commands in flight fail: they may have executed, so resending is unsafe.
+    /// </summary>
+    public void Renew(Deliveries deliveries)
+    {
+        batcher.FailAll(ClientFailure.SessionExpired, deliveries);
+        BeginNext();
+    }
+
+    /// <summary>
+    /// Renews an idle session that replicas may have evicted. New commands wait. None is in flight, so none executes twice.
+    /// </summary>
+    public void RenewIfIdle()
+    {
+        var mayExpire = options.Genesis.Limits.Format.ExpiresSessions;
+        if (!mayExpire || admission.IsPaused || !window.IsEmpty || _time.GetElapsedTime(_usedAt) < MaxIdle)
+            return;
+        admission.IsPaused = true;
+        Begun = Observed(RenewAfterIdleAsync());
+    }
+
+    // Only the first session is always awaited, by ConnectAsync. When a later one fails, so do its commands.
+    private static Task Observed(Task begun)
+    {
+        _ = begun.ContinueWith(
+            failed => _ = failed.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+        return begun;
+    }
+
+    private async Task RenewAfterIdleAsync()
+    {
+        try
+        {
+            await queries.AskHeightsAsync(TakeHeights);
+        }
+        catch (HotStuffClientException)
+        {
+            // Too few replicas are reachable. Waiting commands are sent later, or time out.
+        }
+
+        var begun = Task.CompletedTask;
+        lock (gate)
+        {
+            if (admission.ClosedBy is not null)
+                return;
+            admission.IsPaused = false;
+            _usedAt = _time.GetTimestamp();
+            // If the chain has not advanced, the session cannot have been evicted.
+            if (heights.Known != window.Executed)
+            {
+                BeginNext();
+                begun = Begun;
+            }
+
+            admission.Admit();
+            batcher.Flush();
+        }
+
+        await begun;
+    }
+
+    /// <summary>Records reported heights; true if they suffice.</summary>
+    private bool TakeHeights(EpochLinks replicas, IReadOnlyList<NodeStatus?> statuses)
+    {
+        lock (gate)
+        {
+            if (admission.ClosedBy is not null)
+                return true;
+            if (replicas != links.Current)
+                return false;
+            var stated = 0;
+            for (var position = 0; position < statuses.Count; position++)
+            {
+                if (statuses[position] is not { } status || status.Epoch < replicas.Epoch)
+                    continue;
+                heights.Report(position, status.Committed);
+                stated++;
+            }
+
+            return stated >= replicas.Committee.OneHonest;
+        }
+    }
+
+    /// <summary>Requires that all commands are decided.</summary>
+    private void BeginNext()
+    {
+        window.Restart();
+        var old = batcher.Identity;
+        Begin(ClientIdentity.Signed(options.Genesis.ChainId, heights));
+        old?.Dispose();
+    }
+}
