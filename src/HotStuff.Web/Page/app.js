@@ -14,17 +14,17 @@ import { Tooltip } from './tooltip.js';
 import { duration } from './words.js';
 
 const BLOCKS = 24;
-/** How often texts and charts are looked at, in milliseconds. */
+/** Refresh intervals in milliseconds: the caption, the tables and charts, and the lanes with reduced motion. */
 const TELL = 80;
 const SLOW = 250;
 const STILL = 500;
-/** A machine that is slow to draw gets half the frames for a while. In milliseconds. */
+/** If frames take longer than SLUGGISH, the lanes are drawn at most every HALF, for the duration of RECOVER. In milliseconds. */
 const SLUGGISH = 26;
 const HALF = 30;
 const RECOVER = 10_000;
 const POINTS = 120;
 
-/** The page around a history: draws it, moves through it, and tells about it. The same for a live cluster and for a simulated run. */
+/** The user interface for a history: drawing, playback and narration. Used for both live clusters and simulated runs. */
 export class App {
   /**
    * @param {import('./history.js').History} history
@@ -51,7 +51,7 @@ export class App {
       timeouts: new Chart(canvas('timeout-chart'), this.palette, { colour: 'trouble', bars: true }),
     };
     this.calm = matchMedia('(prefers-reduced-motion: reduce)');
-    /** What a live node says of its blocks; a finished run and the past are told by the occurrences alone. @type {?import('./blocks.js').Block[]} */
+    /** The blocks as a live node reports them. For a finished run or a past time, blocks are reconstructed from occurrences. @type {?import('./blocks.js').Block[]} */
     this.nodeBlocks = null;
     this.before = undefined;
     this.slow = -Infinity;
@@ -63,13 +63,13 @@ export class App {
     prepareTheme(byId('theme'), () => this.#recolour());
   }
 
-  /** Begins to draw. */
+  /** Starts the render loop. */
   run() {
     requestAnimationFrame((now) => this.#frame(now));
   }
 
   #frame(now) {
-    // The browser asks for no frames while the page is hidden; then this long pause is not played.
+    // The browser renders no frames while the page is hidden. Limit the step, so that playback skips that pause.
     const elapsed = Math.min(100, now - (this.before ?? now));
     this.before = now;
     const { player } = this;
@@ -93,7 +93,7 @@ export class App {
     requestAnimationFrame((next) => this.#frame(next));
   }
 
-  /** How long a moving picture may stand, in milliseconds. */
+  /** The minimum time between redraws during playback, in milliseconds. */
   #pace(now, elapsed) {
     if (this.calm.matches) return STILL;
     this.interval += (elapsed - this.interval) * 0.1;
@@ -110,7 +110,7 @@ export class App {
     const { width } = this.metrics;
     const span = POINTS * width;
     this.charts.rate.show(buckets.map(({ commands }) => (1000 * commands) / width), span);
-    // Views that passed too fast to be told one by one lasted so long on average.
+    // If views passed too quickly to be reported individually, use their average duration.
     this.charts.views.show(buckets.map(({ views, longest }) => Math.max(longest, views > 0 ? width / views : 0)), span);
     this.charts.timeouts.show(buckets.map(({ timeouts }) => timeouts), span);
   }

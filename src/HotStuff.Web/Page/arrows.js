@@ -1,21 +1,21 @@
 const ROOMY = 5;
 const MOST = 900;
 
-/** Messages that are drawn whatever the rate: those of trouble. */
+/** Messages of a view change, which are drawn at any message rate. */
 const RARE = new Set(['complaint', 'timeoutCertificate']);
 
-/** Which are drawn when there is room, and how thick. */
+/** The kinds of messages that are drawn if there is enough space, and their line widths. */
 const WIDTHS = { proposal: 1.6, vote: 1, complaint: 1.6, timeoutCertificate: 1.8, nextView: 1, commands: 0.7, fetch: 0.7, inquiry: 0.5, recollection: 0.5 };
 
 /**
- * Draws messages as arrows from when and where they are sent to when and where they are heard; those under way end at now.
+ * Draws each message as an arrow from its sender to its receiver. Messages in flight end at the current time.
  * @param {import('./lanes.js').Field} field
  * @param {import('./timeline.js').Timeline<import('./history.js').Message>} messages
- * @param {number} detail pixels for each occurrence
+ * @param {number} detail pixels per occurrence
  */
 export function drawArrows(field, messages, detail) {
   const { items } = messages;
-  // Messages are sorted by when they were sent; one that is seen may have left before what is seen begins.
+  // Messages are sorted by send time, and a visible one may have been sent before the visible range.
   const first = messages.countTo(field.from - 0.5 * (field.to - field.from));
   const last = messages.countTo(field.to);
   const only = detail >= ROOMY && last - first < MOST ? null : RARE;
@@ -32,7 +32,7 @@ function drawArrow(field, message) {
   const start = { x: x(message.at), y: y(message.from) + lane / 2 };
   const heard = lost ? message.at + 0.02 * (to - field.from) : message.heard;
   const whole = { x: x(heard), y: y(message.to) + lane / 2 };
-  // A lost message gets half the way.
+  // The arrow of a lost message ends halfway.
   const part = Math.min(lost ? 0.5 : 1, heard > message.at ? (to - message.at) / (heard - message.at) : 1);
   const end = { x: start.x + (whole.x - start.x) * part, y: start.y + (whole.y - start.y) * part };
   if (end.x < field.left) return;

@@ -6,10 +6,10 @@ const NUMBER = 22;
 const SAYS = { crashed: 'is down', silent: 'is silent', paused: 'is paused' };
 
 /**
- * Draws the views of a replica: a band for each, in the colour of its leader, full where the replica leads itself.
+ * Draws a replica's views as bands in the colour of their leaders. A band is darker if the replica itself leads.
  * @param {import('./lanes.js').Field} field
  * @param {object} lane
- * @param {number} index of the lane, from above
+ * @param {number} index the lane's position from the top
  */
 export function drawBands(field, lane, index) {
   const { g, palette, left, right, x, y, from, to } = field;
@@ -19,7 +19,7 @@ export function drawBands(field, lane, index) {
   let free = left;
   for (let i = Math.max(0, lane.entries.countTo(from) - 1); i < items.length && items[i].at <= to; i++) {
     const end = i + 1 < items.length ? Math.min(x(items[i + 1].at), right) : right;
-    // Several views share a pixel: one of them stands for all.
+    // If several views share a pixel, draw only one of them.
     if (end < free + 0.75) continue;
     const start = Math.max(free, x(items[i].at));
     const { leader, view, kind, views } = items[i];
@@ -44,7 +44,7 @@ export function drawBands(field, lane, index) {
 }
 
 /**
- * Draws the views that brought nothing: across all lanes, from their beginning until the next view.
+ * Draws each failed view across all lanes, from its start until the next view.
  * @param {import('./lanes.js').Field} field
  * @param {import('./timeline.js').Timeline<import('./narration.js').Change>} changes
  */
@@ -52,7 +52,7 @@ export function drawChanges(field, changes) {
   const { g, palette, history, left, right, x, y, from, to } = field;
   let free = -Infinity;
   for (const change of changes.items) {
-    // A view is known to have failed from its first timeout on.
+    // A view counts as failed only after its first timeout.
     if (change.to < from || change.at > to) continue;
     const start = Math.max(left, x(change.from));
     const end = Math.min(right, x(change.to));
@@ -77,7 +77,7 @@ export function drawChanges(field, changes) {
 }
 
 /**
- * Draws when a replica was not there: crashed, silent or paused.
+ * Shades the period in which a replica was crashed, silent or paused.
  * @param {import('./lanes.js').Field} field
  * @param {object} lane
  * @param {number} index
@@ -95,7 +95,7 @@ export function drawOutage(field, lane, index, outage) {
 }
 
 /**
- * Says in an outage what it is, above all else that is drawn.
+ * Labels an outage with its kind. Call this after the marks are drawn, so that the label is on top.
  * @param {import('./lanes.js').Field} field
  * @param {object} lane
  * @param {number} index
@@ -125,7 +125,7 @@ function boxOf({ x, y, left, right, lane }, index, outage) {
   return { left: start, width: Math.min(right, x(outage.to)) - start, top: y(index) + 1, height: lane - 1 };
 }
 
-/** Views of which nothing but their number is known. */
+/** Draws a range of views for which only the count is known. */
 function drawMany({ g, palette, lane }, start, end, top, views) {
   g.fillStyle = palette.line;
   g.globalAlpha = 0.6;
@@ -153,7 +153,7 @@ function drawLabel({ g, palette, lane }, start, end, top, view, leader, own) {
 
 const hatches = new Map();
 
-/** A pattern of slanted lines, made once for each colour. */
+/** A pattern of diagonal lines, cached per colour. */
 function hatch(g, colour) {
   let pattern = hatches.get(colour);
   if (!pattern) {

@@ -5,7 +5,7 @@ export const STATES = ['proposed', 'certified', 'locked', 'committed'];
 
 /** @typedef {{id: string, parent: ?string, height: number, view: number, proposer: ?number, commands: ?number, state: string}} Block */
 
-/** The blocks as the occurrences tell of them, with the time at which each came into each state: so that the chain can be shown as it was at any moment. */
+/** Reconstructs blocks from occurrences. It records when each block reached each state, so that the chain can be shown at any past time. */
 export class Blocks {
   constructor() {
     /** @type {Map<string, object>} */
@@ -33,7 +33,7 @@ export class Blocks {
   }
 
   /**
-   * The newest blocks at a moment, the highest first.
+   * The newest blocks at a given time, highest first.
    * @param {number} at
    * @param {number} most
    * @returns {Block[]}
@@ -42,7 +42,7 @@ export class Blocks {
     const seen = [];
     const all = [...this.known.values()];
     for (let i = all.length - 1; i >= 0 && seen.length < most; i--) {
-      // Of some only a certificate was heard: where they belong is not known.
+      // Skip blocks that are known only from a certificate, because their height is unknown.
       if (all[i].proposed <= at && all[i].height !== null) seen.push(all[i]);
     }
     const state = (block) => STATES.findLast((name) => block[name] <= at);
@@ -56,7 +56,7 @@ export class Blocks {
     block.proposer ??= o.kind === 'proposed' ? o.replica : o.other;
     block.commands ??= o.count;
     block.proposed = Math.min(block.proposed, o.at);
-    // A block stands on its parent's certificate.
+    // A proposal carries its parent's certificate.
     const parent = this.known.get(o.parent);
     if (parent) parent.certified = Math.min(parent.certified, o.at);
   }

@@ -4,17 +4,17 @@ import { setText } from './element.js';
 import { compact } from './charts.js';
 import { duration } from './words.js';
 
-/** How long a sentence that matters stays, and how often the voice speaks at most, in real milliseconds. */
+/** How long an important sentence stays, and the minimum interval between screen reader announcements, in real milliseconds. */
 const HOLD = 5_000;
 const SPEAK = 2_000;
 const READABLE = 1_500;
 const FAST = 3;
 
-/** Says in one sentence what happens: in sight, and for those who listen no faster than one message in two seconds. */
+/** Describes current events in one sentence, on screen and for screen readers (at most one announcement in two seconds). */
 export class Caption {
   /**
-   * @param {HTMLElement} text what is seen
-   * @param {HTMLElement} voice a polite live region
+   * @param {HTMLElement} text the visible caption
+   * @param {HTMLElement} voice an ARIA live region with politeness "polite"
    * @param {import('./narration.js').Narration} narration
    * @param {import('./metrics.js').Metrics} metrics
    * @param {import('./player.js').Player} player
@@ -47,7 +47,7 @@ export class Caption {
     const sentence = narration.at(player.head, HOLD * player.speed);
     if (sentence && sentence.weight >= TROUBLE && player.head - sentence.at <= HOLD * player.speed) return sentence;
     const { views, commands } = this.metrics.rates(player.head, Math.max(1, Math.min(20, Math.round(2_000 / this.metrics.width))));
-    // Ordinary views that pass faster than people read are told together.
+    // Summarize normal views if they pass too quickly to read about each.
     if (player.isLive && player.speed === 1) {
       if (views > FAST) return { weight: ROUTINE, text: `${compact(views)} views per second, ${duration(1000 / views)} each, every one with its own leader; ${compact(commands)} commands commit per second.` };
       if (!sentence || player.head - sentence.at > HOLD) return { weight: ROUTINE, text: RESTING };

@@ -7,14 +7,14 @@ const BOX = { width: 106, height: 58, gap: 30, rise: 74 };
 const TOP = 16;
 const MOST_ROWS = 2;
 
-/** The sign of each state, besides its line and its colour. */
+/** A symbol for each state, in addition to its outline and colour. */
 const SIGNS = { proposed: '?', certified: 'QC', locked: 'lock', committed: '✓' };
 
-/** Shows the newest blocks as a chain, with the branches that lost below. */
+/** Shows the newest blocks as a chain, with abandoned branches below it. */
 export class Chain {
   /**
-   * @param {HTMLElement} box where the drawing goes
-   * @param {HTMLElement} rows where the same goes as rows of a table
+   * @param {HTMLElement} box the container of the drawing
+   * @param {HTMLElement} rows the table body that lists the same blocks
    * @param {import('./palette.js').Palette} palette
    */
   constructor(box, rows, palette) {
@@ -80,7 +80,7 @@ export class Chain {
   }
 }
 
-/** What the legend shows of the states. @returns {HTMLElement[]} */
+/** The legend's entries for the block states. @returns {HTMLElement[]} */
 export function stateKeys() {
   const lessons = {
     proposed: 'a leader has proposed it, and it may still be abandoned',
@@ -91,7 +91,7 @@ export function stateKeys() {
   return STATES.map((state) => element('li', {}, element('span', { class: `key ${state}` }, SIGNS[state]), element('span', {}, element('b', {}, state), `: ${lessons[state]}`)));
 }
 
-/** Puts each block into the column of its height and the row of its branch; the branch that goes on is above. */
+/** Assigns each block a column by height and a row by branch. The main branch is the top row. */
 function place(blocks) {
   const byId = new Map(blocks.map((block) => [block.id, block]));
   const rank = (block) => STATES.indexOf(block.state);

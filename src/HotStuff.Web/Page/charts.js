@@ -4,7 +4,7 @@ const LEFT = 46;
 const BOTTOM = 18;
 const TOP = 8;
 
-/** A small chart of one figure over time. */
+/** A small chart of one metric over time. */
 export class Chart {
   /**
    * @param {HTMLCanvasElement} canvas
@@ -18,8 +18,8 @@ export class Chart {
   }
 
   /**
-   * @param {Array<?number>} values one for each stretch of time; null where there is none
-   * @param {number} span the time that they cover, in milliseconds
+   * @param {Array<?number>} values one per time bucket; null if a bucket has no value
+   * @param {number} span the time that all values cover, in milliseconds
    */
   show(values, span) {
     const { width, height } = this.canvas.getBoundingClientRect();
@@ -89,14 +89,14 @@ export class Chart {
   }
 }
 
-/** 1,234,567 in few letters: "1.2 M". */
+/** Abbreviates a number: 1,234,567 becomes "1.2 M". */
 export function compact(value) {
   if (value >= 1_000_000) return `${(value / 1_000_000).toFixed(1)} M`;
   if (value >= 10_000) return `${(value / 1000).toFixed(0)} k`;
   return value < 10 && value % 1 !== 0 ? value.toFixed(1) : number(value);
 }
 
-/** The least round number that is not below a value: an axis that does not change with every frame. */
+/** Rounds a value up to a round number, so that the axis does not change with every frame. */
 function ceiling(value) {
   if (value <= 2) return 2;
   const power = 10 ** Math.floor(Math.log10(value));

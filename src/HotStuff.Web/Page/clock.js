@@ -1,8 +1,8 @@
-/** Clocks that differ by less than this are taken for the same, in milliseconds: then messages between replicas keep their order. */
+/** Clocks that differ by less than this many milliseconds share one offset, so that messages between replicas keep their order. */
 const SAME = 60;
 const STEADY = 5;
 
-/** Places the times of frames on the page's time line. Frames arrive soon after they were made, so the least delay seen tells how a replica's clock is apart from the page's. */
+/** Maps frame times to the page's timeline. Frames arrive soon after they are created, so the minimum observed delay estimates the offset between a replica's clock and the page's. */
 export class Clock {
   constructor() {
     /** @type {Map<number, number>} */
@@ -11,10 +11,10 @@ export class Clock {
   }
 
   /**
-   * What to add to the times of a replica's frame.
+   * Returns the offset to add to the times in a replica's frame.
    * @param {number} replica
-   * @param {number} at when the frame was made, by the replica's clock
-   * @param {number} arrived when it arrived, by the page's
+   * @param {number} at when the frame was created, by the replica's clock
+   * @param {number} arrived when the frame arrived, by the page's clock
    */
   shift(replica, at, arrived) {
     const least = Math.min(arrived - at, this.least.get(replica) ?? Infinity);

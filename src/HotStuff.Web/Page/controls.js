@@ -2,11 +2,11 @@ import { SPEEDS } from './player.js';
 import { byId, element, setText } from './element.js';
 import { duration, moment } from './words.js';
 
-/** A view change is worth so much time before it and this pace. */
+/** Playback of a view change starts early by this fraction of its duration, and by at least LEAST_LEAD milliseconds. */
 const LEAD = 0.35;
 const LEAST_LEAD = 30;
 
-/** The buttons, the slider and the keys that move the player. */
+/** The buttons, slider and keyboard shortcuts that control the player. */
 export class Controls {
   /**
    * @param {import('./player.js').Player} player
@@ -28,7 +28,7 @@ export class Controls {
     this.update();
   }
 
-  /** Shows where the player is. */
+  /** Shows the player's position and state. */
   update() {
     const { player } = this;
     setText(this.play, player.plays ? 'Pause' : 'Play');
@@ -44,14 +44,14 @@ export class Controls {
     this.change.toggleAttribute('disabled', this.narration.changes.items.length === 0);
   }
 
-  /** Plays the latest view change up to now slowly; in a finished run the first when there is none before. */
+  /** Replays the last view change before the current position in slow motion. If there is none, replays the first one. */
   showChange() {
     const { items } = this.narration.changes;
     const { player } = this;
     const change = items.findLast((one) => one.from < player.head - LEAST_LEAD) ?? items[0];
     if (!change) return;
     const length = Math.max(LEAST_LEAD, (Number.isFinite(change.to) ? change.to : player.end) - change.from);
-    // At a pace at which it lasts some three to six seconds.
+    // Choose a speed at which the view change takes about three to six seconds.
     const pace = SPEEDS.findLast((speed) => speed <= length / 3_000) ?? SPEEDS[0];
     player.playFrom(change.from - Math.max(LEAST_LEAD, length * LEAD), pace);
   }
@@ -73,7 +73,7 @@ export class Controls {
   #press(event) {
     if (event.ctrlKey || event.metaKey || event.altKey || !(event.target instanceof Element)) return;
     const { target } = event;
-    // Fields use these keys themselves, and a button is pressed by the space bar.
+    // Form fields handle these keys themselves, and the space bar activates a focused button.
     if (target.closest('select, input, textarea') && !(event.key === ' ' && target === this.slider)) return;
     if (event.key === ' ' && target.closest('button, summary, a')) return;
     const action = this.#keys[event.key];

@@ -1,7 +1,7 @@
 /**
- * Makes an element.
- * @param {string} name of the tag
- * @param {Record<string, string|number|boolean|null>} [attributes] null and false are left out
+ * Creates an HTML element.
+ * @param {string} name the tag name
+ * @param {Record<string, string|number|boolean|null>} [attributes] attributes with the value null or false are omitted
  * @param {...(Node|string)} children
  * @returns {HTMLElement}
  */
@@ -10,8 +10,8 @@ export function element(name, attributes = {}, ...children) {
 }
 
 /**
- * Makes an element of a drawing.
- * @param {string} name of the tag
+ * Creates an SVG element.
+ * @param {string} name the tag name
  * @param {Record<string, string|number|boolean|null>} [attributes]
  * @param {...(Node|string)} children
  * @returns {SVGElement}
@@ -21,7 +21,7 @@ export function drawn(name, attributes = {}, ...children) {
 }
 
 /**
- * The element of the page with an id, which is there.
+ * Returns the element with an id. Throws if there is none.
  * @param {string} id
  * @returns {HTMLElement}
  */
@@ -32,7 +32,7 @@ export function byId(id) {
 }
 
 /**
- * Sets a text only when it changes: what stays is not laid out again, nor read out again.
+ * Sets a node's text only if it differs, to avoid another layout and another announcement by screen readers.
  * @param {Node} node
  * @param {string|number} text
  */

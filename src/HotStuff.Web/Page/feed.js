@@ -1,9 +1,9 @@
 const FORGET = 5_000;
 
 /**
- * What the page hears from a node.
+ * Callbacks for the events of a node.
  * @typedef {object} Hearers
- * @property {(cluster: object) => void} cluster once, and again after each connection
+ * @property {(cluster: object) => void} cluster called after each connection or reconnection
  * @property {(frame: object) => void} frame
  * @property {(node: object) => void} node
  * @property {(blocks: object[]) => void} blocks
@@ -11,10 +11,10 @@ const FORGET = 5_000;
  * @property {(state: 'connecting'|'live'|'reconnecting'|'asleep') => void} state
  */
 
-/** The node's events, as long as somebody looks at the page: a page that is hidden for a while lets go, so that replicas need not report. */
+/** Subscribes to the node's events while the page is visible. A page that stays hidden disconnects, so that replicas can stop reporting. */
 export class Feed {
   /**
-   * @param {string} base the address of the API
+   * @param {string} base the base URL of the API
    * @param {Hearers} hearers
    */
   constructor(base, hearers) {
@@ -56,7 +56,7 @@ export class Feed {
     if (evidence) this.hearers.evidence(evidence);
   }
 
-  /** The answer; null when the node is gone, which the event source notices, too. */
+  /** Returns the parsed response; null if the node is unreachable, which the event source also detects. */
   async #ask(what) {
     try {
       const answer = await fetch(`${this.base}/${what}`);
@@ -68,7 +68,7 @@ export class Feed {
 
   #lose() {
     this.hearers.state('reconnecting');
-    // The browser tries again by itself, unless the answer was no stream: then it is up to the page.
+    // The browser reconnects automatically, unless the response was not an event stream. In that case the page must retry.
     if (this.events.readyState === EventSource.CLOSED) this.#retryLater();
   }
 

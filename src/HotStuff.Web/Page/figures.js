@@ -11,7 +11,7 @@ const STATES = {
   replay: 'simulated run',
 };
 
-/** The line of figures at the top of the page. */
+/** The row of key metrics at the top of the page. */
 export class Figures {
   /**
    * @param {import('./history.js').History} history

@@ -1,5 +1,5 @@
 /**
- * The mark of each kind: a shape of its own, so that none is told by its colour alone.
+ * The colours of marks. Each kind of mark also has its own shape, so that colour is never the only difference.
  * @typedef {object} Ink
  * @property {string} leader the colour of the replica that leads the view
  * @property {string} plain ordinary marks
@@ -7,7 +7,7 @@
  * @property {string} done commits
  * @property {string} trouble timers and complaints
  * @property {string} alarm timeout certificates and evidence
- * @property {string} paper what lies under the marks
+ * @property {string} paper the background
  */
 
 /** @typedef {(g: CanvasRenderingContext2D, r: number, ink: Ink) => void} Glyph draws around the origin within the radius r */

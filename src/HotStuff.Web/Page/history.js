@@ -7,12 +7,12 @@ const RARE = 400;
 
 /** @typedef {{id: number, name: string}} Member */
 /** @typedef {{chain: string, protocol: string, signatures: string, leaders: string, n: number, f: number, quorum: number, self: ?number, replicas: Member[]}} Cluster */
-/** @typedef {{at: number, view: number, leader: ?number, kind: string, views?: number}} Entry from then on the replica is in the view; kind `many`: in views of which only the number is known */
-/** @typedef {{at: number, from: number, to: number, heard: ?number, kind: string, view: number, text: ?string}} Message a message sent at `at`; never heard: lost */
+/** @typedef {{at: number, view: number, leader: ?number, kind: string, views?: number}} Entry the replica is in this view from `at` onwards; kind `many` stands for several views of which only the count is known */
+/** @typedef {{at: number, from: number, to: number, heard: ?number, kind: string, view: number, text: ?string}} Message a message sent at `at`; `heard` is null if it was lost */
 /** @typedef {{at: number, replica: ?number, kind: string, text: string}} Note */
-/** @typedef {{from: number, to: number, kind: 'crashed'|'silent'|'paused'}} Outage `to` is infinite while it lasts */
+/** @typedef {{from: number, to: number, kind: 'crashed'|'silent'|'paused'}} Outage `to` is Infinity while the outage lasts */
 
-/** What one replica did, as far as it is remembered. */
+/** The recent history of one replica. */
 class Lane {
   constructor(id, name, share) {
     this.id = id;
@@ -27,7 +27,7 @@ class Lane {
   }
 
   /**
-   * The view that it was in at a time, and the leader of that; undefined before it was heard.
+   * The replica's view at a given time, and that view's leader; undefined before the replica's first report.
    * @param {number} at
    * @returns {{view: number, leader: number}|undefined}
    */
@@ -37,7 +37,7 @@ class Lane {
     return undefined;
   }
 
-  /** The outage that lasts. @returns {Outage|undefined} */
+  /** The ongoing outage. @returns {Outage|undefined} */
   get outage() {
     const last = this.outages[this.outages.length - 1];
     return last && last.to === Infinity ? last : undefined;
@@ -63,8 +63,8 @@ class Lane {
 }
 
 /**
- * What is known of all replicas: the model that everything on the page shows. Frames of different replicas come in any order; listeners get occurrences and notes in the order of time, when
- * {@link settle} says that nothing earlier will come.
+ * The history of all replicas: the data model of the whole page. Frames of different replicas arrive in any order. Listeners receive occurrences and notes in chronological order, once
+ * {@link settle} declares that no earlier ones will arrive.
  */
 export class History {
   /** @param {Cluster} cluster */
@@ -92,9 +92,9 @@ export class History {
   }
 
   /**
-   * Adds what a replica did in a moment.
+   * Adds a frame, which reports what one replica did during a short interval.
    * @param {object} frame a FeedFrame
-   * @param {number} shift what its times are behind the page's, in milliseconds
+   * @param {number} shift the offset from the replica's clock to the page's, in milliseconds
    */
   addFrame(frame, shift = 0) {
     const lane = this.byId.get(frame.replica);
@@ -105,10 +105,10 @@ export class History {
     if (!frame.paused || lane.outage?.kind !== 'paused') lane.rises(at - frame.span);
     if (frame.paused) lane.falls(at, 'paused');
     const views = before ? Math.max(0, frame.view - before.view) : 0;
-    // Only the newest of many views are in the frame.
+    // If many views passed, the frame contains only the newest.
     if (frame.omitted > 0) lane.entries.add({ at: at - frame.span, view: frame.view, leader: null, kind: 'many', views });
     for (const one of frame.occurrences) this.#addOccurrence(lane, { ...one, at: one.at + shift, replica: frame.replica });
-    // Where the entry was left out, the frame's end says which view is the latest.
+    // If the occurrence that entered the latest view was omitted, take the view from the frame itself.
     if (lane.entries.newest?.view !== frame.view) lane.entries.add({ at, view: frame.view, leader: frame.leader, kind: 'entered' });
     const kept = { ...frame, at, views, occurrences: frame.occurrences.length };
     lane.frames.add(kept);
@@ -132,7 +132,7 @@ export class History {
   }
 
   /**
-   * Tells the listeners what happened up to a time; nothing earlier is to come.
+   * Passes all occurrences and notes up to a given time to the listeners. No earlier ones are expected afterwards.
    * @param {number} until
    */
   settle(until) {
@@ -146,9 +146,9 @@ export class History {
   }
 
   /**
-   * Says which replicas have been silent since their last frame.
+   * Marks replicas as silent if their last frame is too old.
    * @param {number} now
-   * @param {number} patience how long a silence is none yet, in milliseconds
+   * @param {number} patience how long a replica may send no frame, in milliseconds
    */
   hearSilence(now, patience) {
     for (const lane of this.lanes) {
@@ -159,7 +159,7 @@ export class History {
     }
   }
 
-  /** All occurrences in the order of time: for going through them one by one. */
+  /** All occurrences in chronological order, for stepping through them. */
   inOrder() {
     return this.lanes.flatMap((lane) => lane.occurrences.items).sort((one, other) => one.at - other.at);
   }

@@ -1,11 +1,11 @@
 import { inPhase, many, nameOf, short } from './words.js';
 
 /**
- * One thing that a replica did or that happened to it. `at` is in milliseconds on the page's time line.
+ * An event at one replica. `at` is in milliseconds on the page's timeline.
  * @typedef {object} Occurrence
  * @property {number} at
  * @property {string} kind one of {@link kinds}
- * @property {number} replica whose
+ * @property {number} replica the replica that reported it
  * @property {number} view
  * @property {?number} other
  * @property {?string} block
@@ -18,17 +18,17 @@ import { inPhase, many, nameOf, short } from './words.js';
 /**
  * How a kind of occurrence is shown.
  * @typedef {object} Kind
- * @property {string} title its name in the legend
- * @property {string} lesson what it is, for somebody who has never seen the protocol
- * @property {(o: Occurrence) => string} tell what happened, in one sentence
- * @property {number} row where in a lane: 0 what the replica says, 1 what it hears, 2 certificates, 3 what it holds for good
- * @property {number} rank 0 the bustle of ordinary views, 1 worth a mark among many, 2 trouble, never left out
+ * @property {string} title the name in the legend
+ * @property {string} lesson an explanation for readers who do not know the protocol
+ * @property {(o: Occurrence) => string} tell describes one occurrence in a sentence
+ * @property {number} row the row within a lane: 0 sent messages, 1 received messages, 2 certificates, 3 locks and commits
+ * @property {number} rank the priority when space is short: 0 routine, 1 notable, 2 failures, which are always drawn
  */
 
 /** @param {Occurrence} o */
 const load = (o) => (o.count > 0 ? `with ${many(o.count, 'command')}` : 'without commands');
 
-/** All kinds of occurrences, by the name they have in frames; in the order in which the legend teaches them. @type {Record<string, Kind>} */
+/** All kinds of occurrences, by their names in frames, in the order of the legend. @type {Record<string, Kind>} */
 export const kinds = {
   entered: {
     title: 'enters a view',

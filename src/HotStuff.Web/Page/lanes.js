@@ -11,23 +11,23 @@ const ROOM = 560;
 const REACH = 11;
 
 /**
- * How time and replicas lie on the canvas.
+ * The layout of time and replicas on the canvas.
  * @typedef {object} Field
  * @property {CanvasRenderingContext2D} g
  * @property {import('./palette.js').Palette} palette
  * @property {import('./history.js').History} history
- * @property {number} left where the lanes begin, right of their names
- * @property {number} right where now is
+ * @property {number} left the x at which the lanes start, to the right of their names
+ * @property {number} right the x of the current time
  * @property {number} width of the canvas
  * @property {number} height of the canvas
- * @property {number} from the earliest time that is seen
- * @property {number} to the latest: the head
- * @property {(at: number) => number} x of a time
- * @property {(lane: number) => number} y the upper end of a lane
+ * @property {number} from the earliest visible time
+ * @property {number} to the latest visible time, which is the playhead
+ * @property {(at: number) => number} x converts a time to its x
+ * @property {(lane: number) => number} y returns the top edge of a lane
  * @property {number} lane the height of a lane
  */
 
-/** Draws what the replicas did as lanes in time, the newest at the right. */
+/** Draws one lane per replica along a time axis, with the newest events on the right. */
 export class Lanes {
   /**
    * @param {HTMLCanvasElement} canvas
@@ -123,7 +123,7 @@ export class Lanes {
     };
   }
 
-  /** How many pixels there are for each occurrence of the busiest lane: decides what can be told apart. */
+  /** Pixels per occurrence in the busiest lane. This determines the level of detail. */
   #detail(field) {
     const most = Math.max(1, ...this.history.lanes.map(({ occurrences }) => occurrences.countTo(field.to) - occurrences.countTo(field.from)));
     return (field.right - field.left) / most;
@@ -178,7 +178,7 @@ export class Lanes {
     g.font = '11px system-ui, sans-serif';
     g.textAlign = 'center';
     g.textBaseline = 'top';
-    // A finished run has a beginning; in a live one it counts how long ago something was.
+    // The axis shows the time since the start of a finished run, or the time before the playhead in a live one.
     const origin = this.player.isLive ? to : 0;
     const first = this.player.isLive ? -Infinity : 0;
     for (let tick = Math.max(first, Math.ceil((from - origin) / step)); tick * step + origin <= to; tick++) {
@@ -224,7 +224,7 @@ export class Lanes {
   }
 }
 
-/** The least of 1, 2, 5, 10, 20, ... that is not below a value. */
+/** Rounds a value up to 1, 2, 5, 10, 20, and so on. */
 function niceStep(value) {
   const power = 10 ** Math.floor(Math.log10(value));
   return [1, 2, 5, 10].map((factor) => factor * power).find((step) => step >= value) ?? 10 * power;

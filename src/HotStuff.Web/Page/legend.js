@@ -5,7 +5,7 @@ import { kinds } from './kinds.js';
 
 const SIZE = 26;
 
-/** The marks with what they mean: a lesson that reads from a view's beginning to a commit, and then what happens when a leader fails. */
+/** Explains the marks in protocol order: from the start of a view to a commit, and then what happens when a leader fails. */
 export class Legend {
   /**
    * @param {HTMLElement} marks

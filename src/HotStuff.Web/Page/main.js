@@ -9,7 +9,7 @@ import { Narration } from './narration.js';
 import { Player } from './player.js';
 import { nameOf } from './words.js';
 
-/** Frames come every tenth of a second; what is drawn is so much behind, so that it moves smoothly. In milliseconds. */
+/** Frames arrive every 100 ms. The display lags by this many milliseconds, so that it moves smoothly. */
 const BEHIND = 250;
 const SETTLED = 200;
 const SILENT = 700;
@@ -17,7 +17,7 @@ const WATCH = 100;
 
 const now = () => performance.timeOrigin + performance.now();
 
-/** The page of a running node: what its feed tells goes into a history, which is followed. */
+/** The page of a running node. It adds the node's feed to a history, and follows the end of that history. */
 class Live {
   constructor() {
     this.clock = new Clock();
@@ -36,7 +36,7 @@ class Live {
     setInterval(() => this.#watch(), WATCH);
   }
 
-  /** The node that answers may be another than before, and of another chain: then everything begins again. */
+  /** After a reconnection, a different node may respond. If it belongs to another chain, the page reloads. */
   #meet(cluster) {
     this.clock = new Clock();
     if (this.history?.cluster.chain === cluster.chain) return;
@@ -64,7 +64,7 @@ class Live {
   #watch() {
     if (!this.history) return;
     this.history.settle(now() - SETTLED);
-    // Without a connection nobody can be heard, and silence means nothing.
+    // Without a connection no frames arrive, so silence says nothing about a replica.
     if (now() - this.connected > SILENT) this.history.hearSilence(now(), SILENT);
   }
 }

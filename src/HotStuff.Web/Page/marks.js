@@ -1,7 +1,7 @@
 import { glyphs } from './glyphs.js';
 import { kinds } from './kinds.js';
 
-/** From so many pixels for each occurrence on, each gets its mark; below, only what matters does. */
+/** Thresholds in pixels per occurrence. From ROOMY upwards all marks are drawn, from CROWDED the notable ones, and below that only failures. */
 const ROOMY = 7;
 const CROWDED = 2.5;
 const ROWS = 4;
@@ -16,13 +16,13 @@ const ROWS = 4;
  */
 
 /**
- * Draws what a replica did as marks.
+ * Draws a replica's occurrences as marks.
  * @param {import('./lanes.js').Field} field
  * @param {object} lane
- * @param {number} index of the lane, from above
- * @param {number} detail pixels for each occurrence
- * @param {?import('./kinds.js').Occurrence} selected is drawn however many there are
- * @returns {Mark[]} what was drawn
+ * @param {number} index the lane's position from the top
+ * @param {number} detail pixels per occurrence
+ * @param {?import('./kinds.js').Occurrence} selected drawn at any level of detail
+ * @returns {Mark[]} the marks that were drawn
  */
 export function drawMarks(field, lane, index, detail, selected) {
   const least = detail >= ROOMY ? 0 : detail >= CROWDED ? 1 : 2;
@@ -40,7 +40,7 @@ export function drawMarks(field, lane, index, detail, selected) {
     if (!kind || (kind.rank < least && occurrence !== selected)) continue;
     const row = field.lane < 56 ? kind.row >> 1 : kind.row;
     const at = field.x(occurrence.at);
-    // What happens at once stands side by side, as long as it stays near its time.
+    // Place simultaneous marks side by side, unless that moves a mark too far from its time.
     const x = at < ends[row] && ends[row] - at < nudge ? ends[row] : at;
     if (x < ends[row] && occurrence !== selected) continue;
     ends[row] = x + 2 * r + 1;
@@ -60,7 +60,7 @@ export function drawMarks(field, lane, index, detail, selected) {
 }
 
 /**
- * Draws a ring around the mark that is selected.
+ * Draws a ring around the selected mark.
  * @param {import('./lanes.js').Field} field
  * @param {Mark} mark
  */
@@ -76,7 +76,7 @@ function rowCentre(lane, row) {
   return lane < 56 ? lane * (0.3 + 0.4 * row) : lane * (0.16 + 0.185 * row);
 }
 
-/** Who leads the view of an occurrence, as the replica's own entries tell. */
+/** Returns a function that finds the leader of an occurrence's view, according to this replica. */
 function leaders(lane) {
   const { entries } = lane;
   return (occurrence) => {
@@ -86,7 +86,7 @@ function leaders(lane) {
   };
 }
 
-/** Where views pass too fast to be told apart: a bar for each stretch, the higher the more views passed in it. */
+/** Used when views pass too quickly to draw individually: one bar per frame, whose height shows the rate of views. */
 function drawDensity(field, lane, index) {
   const { g, palette, x, y, from, to } = field;
   const bottom = y(index) + field.lane - 2;

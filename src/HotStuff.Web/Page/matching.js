@@ -1,7 +1,7 @@
 const OPEN = 4_000;
 
 /**
- * Finds the messages between replicas: what one said and another heard. For the live feed, where each replica tells its own side only.
+ * Reconstructs messages by matching a send at one replica with a receipt at another. In the live feed, each replica reports only its own side.
  */
 export class Matching {
   /** @param {(message: import('./history.js').Message) => void} found */

@@ -1,13 +1,13 @@
 const NOTHING = { commands: 0, timeouts: 0 };
 
-/** @typedef {{at: number, commands: number, views: number, longest: number, timeouts: number}} Bucket what happened in one stretch of time that begins at `at` */
+/** @typedef {{at: number, commands: number, views: number, longest: number, timeouts: number}} Bucket the counts of one interval, which starts at `at` */
 
-/** Counts what happens in stretches of equal length, for the charts. */
+/** Counts events in time buckets of equal width, for the charts. */
 export class Metrics {
   /**
-   * @param {number} width of a stretch, in milliseconds
-   * @param {number} most how many are kept
-   * @param {boolean} fromStart whether counters are seen from their beginning: a live cluster has counted long before
+   * @param {number} width the duration of a bucket, in milliseconds
+   * @param {number} most how many buckets are kept
+   * @param {boolean} fromStart whether the counters start at zero; those of a live cluster are already running when the page opens
    */
   constructor(width, most, fromStart) {
     this.width = width;
@@ -32,7 +32,7 @@ export class Metrics {
   frame(frame) {
     const before = this.last.get(frame.replica);
     this.last.set(frame.replica, frame);
-    // Counters begin again with the process.
+    // Counters reset when the process restarts.
     const known = before ?? (this.fromStart ? NOTHING : frame);
     const since = (counter) => Math.max(0, frame[counter] - known[counter]);
     const bucket = this.#bucket(frame.at);
@@ -42,9 +42,9 @@ export class Metrics {
   }
 
   /**
-   * The stretches up to a moment, oldest first, without gaps.
+   * The buckets up to a given time, oldest first, without gaps.
    * @param {number} at
-   * @param {number} count how many at most
+   * @param {number} count the number of buckets
    * @returns {Bucket[]}
    */
   upTo(at, count) {
@@ -52,7 +52,7 @@ export class Metrics {
     return Array.from({ length: count }, (_, i) => {
       const number = last - count + 1 + i;
       const bucket = this.buckets.get(number);
-      // All replicas execute the same: the one that shows most tells what the cluster did.
+      // All replicas execute the same commands, so the highest count represents the cluster.
       const most = (counts) => Math.max(0, ...counts.values());
       return bucket
         ? { at: number * this.width, commands: most(bucket.commands), views: most(bucket.views), longest: bucket.longest, timeouts: bucket.timeouts }
@@ -61,9 +61,9 @@ export class Metrics {
   }
 
   /**
-   * What happens in a second, on average over the last whole stretches.
+   * Commands and views per second, averaged over the last complete buckets.
    * @param {number} at
-   * @param {number} over how many of them
+   * @param {number} over the number of buckets
    */
   rates(at, over) {
     const whole = this.upTo(at - this.width, over);

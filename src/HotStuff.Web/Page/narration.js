@@ -3,17 +3,17 @@ import { duration, inPhase, list, many, nameOf, short } from './words.js';
 
 const SENTENCES = 2_000;
 const VIEWS = 500;
-/** A view that lasted longer began at rest: its timers did not run from its beginning. In milliseconds. */
+/** A view that lasted longer than this many milliseconds started while the cluster was idle, so its timers did not run all the time. */
 const RESTED = 30_000;
 
-/** How much a sentence matters: ordinary views, what is worth stopping at, trouble and its end, and a view change as a whole. */
+/** The importance of a sentence: a normal view, a notable event, a failure or recovery, and the summary of a view change. */
 export const ROUTINE = 0;
 export const NOTABLE = 1;
 export const TROUBLE = 2;
 export const CHANGE = 3;
 
 /** @typedef {{at: number, weight: number, text: string}} Sentence */
-/** @typedef {{at: number, from: number, to: number, view: number, next: number}} Change a view that failed, from when it began to when the next one did; `to` is infinite while nobody has moved on */
+/** @typedef {{at: number, from: number, to: number, view: number, next: number}} Change a failed view, from its start to the start of the next view; `to` is Infinity until a replica enters that view */
 
 const WHY_COMMITTED = {
   chained: 'three blocks of consecutive views are certified',
@@ -22,7 +22,7 @@ const WHY_COMMITTED = {
   fast: 'a quorum voted for it',
 };
 
-/** Puts what happens into plain words, from occurrences in the order of time. */
+/** Describes occurrences in plain English. They must arrive in chronological order. */
 export class Narration {
   /** @param {import('./history.js').History} history */
   constructor(history) {
@@ -38,9 +38,9 @@ export class Narration {
   }
 
   /**
-   * The sentence for a moment: the latest one, but one that matters more holds its place for a while.
+   * The sentence to show at a given time: the latest one, unless a more important one is still recent.
    * @param {number} at
-   * @param {number} hold for how long, in milliseconds of the time line
+   * @param {number} hold how long an important sentence stays, in milliseconds of the timeline
    * @returns {?Sentence}
    */
   at(at, hold) {
@@ -78,7 +78,7 @@ export class Narration {
         this.#say(o.at, ROUTINE, `${who} leads view ${o.view} and proposes block ${short(o.block)} ${o.count > 0 ? `with ${many(o.count, 'command')}` : 'without commands, so that the blocks below it can commit'}.`);
         break;
       case 'voted':
-        // With fast all replicas collect the votes.
+        // In the fast protocol, all replicas collect the votes.
         if (this.history.cluster.protocol !== 'fast') view.collector = o.other;
         break;
       case 'certified':
@@ -118,7 +118,7 @@ export class Narration {
     this.#say(o.at, TROUBLE, `${nameOf(o.replica)} has waited ${waited} in view ${view.number}: ${this.#suspicion(view)}. It stops voting, and complains to the next leader.`);
   }
 
-  /** Who did not do what: the leader of the view, or the one of the next that was to collect its votes. */
+  /** Names the likely cause of a timeout: the view's leader did not propose, or the next leader did not collect the votes. */
   #suspicion(view) {
     if (!view.proposed) return `${view.leader == null ? 'its leader' : nameOf(view.leader)} proposes nothing`;
     return view.collector == null ? 'its block has no certificate' : `its votes went to ${nameOf(view.collector)}, which leads the next view, and no certificate came back`;
@@ -129,7 +129,7 @@ export class Narration {
       this.#say(o.at, ROUTINE, `${nameOf(o.replica)} has ${this.#quorum()} ${inPhase(o.phase)}votes for block ${short(o.block)} of view ${o.view}, and combines them into a ${inPhase(o.phase) || 'quorum '}certificate.`);
       return;
     }
-    // The complaints carry the last votes of those who complain (docs/protocol.md, modification 3).
+    // Each complaint carries its sender's last vote (docs/protocol.md, modification 3).
     const open = this.changes.items.findLast((change) => change.view === view.number);
     if (open) open.to = Math.min(open.to, o.at);
     const instead = view.collector == null || view.collector === o.replica ? '' : ` that ${nameOf(view.collector)} did not`;
@@ -200,7 +200,7 @@ export class Narration {
   }
 }
 
-/** How long a view had lasted; null when that says nothing. */
+/** The duration of a view so far, as text; null if its start is unknown or the cluster was idle. */
 function waitedFor({ since }, at) {
   return since === undefined || at - since > RESTED ? null : duration(at - since);
 }

@@ -1,6 +1,6 @@
 const LEADERS = 8;
 
-/** The colours of the page as CSS has them, for what is drawn on canvases. Read again when the theme changes. */
+/** The page's CSS colours, for drawing on canvases. They are read again when the theme changes. */
 export class Palette {
   constructor() {
     this.read();
@@ -25,16 +25,16 @@ export class Palette {
   }
 
   /**
-   * The colour of a replica, where it leads.
+   * The colour that identifies a replica as leader.
    * @param {number} replica
    */
   leader(replica) {
-    // Beyond the hand-picked ones: hues by the golden angle, which never come close to each other soon.
+    // Beyond the predefined colours, step the hue by the golden angle, which keeps consecutive hues far apart.
     return this.leaders[replica] ?? `hsl(${(replica * 137.5) % 360} 45% ${this.isDark ? 66 : 44}%)`;
   }
 
   /**
-   * What a mark of a replica is drawn with.
+   * The colours for a mark in a view with the given leader.
    * @param {number} leader
    * @returns {import('./glyphs.js').Ink}
    */

@@ -1,15 +1,15 @@
-/** How fast time may pass: parts of real time. */
+/** Playback speeds, as multiples of real time. */
 export const SPEEDS = [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10];
 
-/** What is seen at once is this much real time at the speed that is played, in milliseconds: the slower, the closer. */
+/** The visible range covers this many milliseconds of playback, so slower playback zooms in. */
 const SIGHT = 10_000;
 const LEAST_SPAN = 20;
 const MOST_SPAN = 120_000;
-/** At which speed somebody steps who has followed a live cluster: marks are far enough from each other. */
+/** The speed that is selected when the user starts stepping through a live cluster. It zooms in far enough to separate the marks. */
 const STEPPING = 0.05;
 const ZOOMS = [0.1, 0.2, 0.5, 1, 2, 5];
 
-/** Where on the time line the page is, and how it moves there: along with a live cluster, or through what is remembered. */
+/** The page's position on the timeline. It either follows a live cluster or plays back the recorded history. */
 export class Player {
   /**
    * @param {import('./history.js').History} history
@@ -42,20 +42,20 @@ export class Player {
     return this.now ? this.now() : this.history.end;
   }
 
-  /** How much time is to be seen at once, in milliseconds. */
+  /** The visible time range that the zoom animation approaches, in milliseconds. */
   get targetSpan() {
     return Math.min(MOST_SPAN, Math.max(LEAST_SPAN, SIGHT * this.speed * this.zoom));
   }
 
-  /** @param {() => void} listener called when somebody changes how it plays */
+  /** @param {() => void} listener called when the playback state changes */
   listen(listener) {
     this.listeners.push(listener);
   }
 
   /**
-   * Lets time pass.
+   * Advances the playhead.
    * @param {number} elapsed real milliseconds
-   * @param {boolean} smooth whether the span may change bit by bit
+   * @param {boolean} smooth whether to animate changes of the visible range
    */
   advance(elapsed, smooth) {
     const target = this.targetSpan;
@@ -68,7 +68,7 @@ export class Player {
     }
   }
 
-  /** Plays, or pauses; a finished run that is at its end begins again. */
+  /** Plays or pauses. A finished run restarts if it is at its end. */
   toggle() {
     if (this.plays) {
       this.pause();
@@ -86,7 +86,7 @@ export class Player {
     this.#changed();
   }
 
-  /** Goes along with a live cluster. */
+  /** Follows a live cluster. */
   follow() {
     if (!this.isLive) return;
     this.follows = true;
@@ -106,7 +106,7 @@ export class Player {
   }
 
   /**
-   * Pauses at the next occurrence, or the one before.
+   * Pauses at the next or previous occurrence.
    * @param {1|-1} direction
    */
   step(direction) {
@@ -137,14 +137,14 @@ export class Player {
     this.setSpeed(neighbour(SPEEDS, this.speed, direction));
   }
 
-  /** @param {1|-1} direction 1 shows more time at once */
+  /** @param {1|-1} direction 1 zooms out */
   changeZoom(direction) {
     this.zoom = neighbour(ZOOMS, this.zoom, direction);
     this.#changed();
   }
 
   /**
-   * Plays from a moment, slowly.
+   * Plays from a given time at a given speed.
    * @param {number} at
    * @param {number} speed
    */

@@ -6,10 +6,10 @@ import { Narration } from './narration.js';
 import { Player, SPEEDS } from './player.js';
 
 const POINTS = 120;
-/** How long a whole run is played by itself, about, in real milliseconds. */
+/** The initial speed is chosen so that the whole run plays within this many real milliseconds. */
 const SITTING = 60_000;
 
-/** The page of a simulated run, which is in the page. */
+/** The page of a simulated run. The run's trace is embedded in the page. */
 function replay() {
   const trace = JSON.parse(byId('trace').textContent);
   document.body.dataset.mode = 'replay';

@@ -3,7 +3,7 @@ import { duration, nameOf, number } from './words.js';
 
 const MOST_EVENTS = 30;
 
-/** The tables: what the lanes show, in words and numbers, and what the node says of itself. */
+/** The tables: a text version of the lanes, and the node's own status. */
 export class Tables {
   /**
    * @param {import('./history.js').History} history
@@ -60,7 +60,7 @@ export class Tables {
     this.#keep(id, rows, ([first, ...rest]) => element('tr', {}, element('th', { scope: 'row' }, String(first ?? '')), ...rest.map((cell) => element('td', {}, String(cell ?? '')))));
   }
 
-  /** Builds a list again only when it says something else than before. */
+  /** Rebuilds a list only if its content has changed. */
   #keep(id, items, build) {
     const now = JSON.stringify(items);
     if (this.shown.get(id) === now) return;

@@ -1,7 +1,7 @@
 const KEY = 'hotstuff-theme';
 
 /**
- * Light or dark: as the system wants, or as the button says.
+ * Sets up the light or dark theme. It follows the system setting until the user presses the button.
  * @param {HTMLElement} button
  * @param {() => void} changed called after the colours have changed
  */
@@ -37,6 +37,6 @@ function remember(theme) {
   try {
     localStorage.setItem(KEY, theme);
   } catch {
-    // The choice holds until the page is closed.
+    // Without storage, the choice lasts until the page is closed.
   }
 }

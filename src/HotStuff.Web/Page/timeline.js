@@ -1,9 +1,9 @@
 /**
- * A bounded list of things that happened, oldest first. Things come nearly in order; what comes late is put where it belongs, and when there is no room the oldest quarter goes.
+ * A bounded list of events, oldest first. Events arrive almost in order, and a late one is inserted at its place. When the list is full, the oldest quarter is dropped.
  * @template {{at: number}} T
  */
 export class Timeline {
-  /** @param {number} capacity the most items, 4 or more */
+  /** @param {number} capacity the maximum number of items, at least 4 */
   constructor(capacity) {
     this.capacity = capacity;
     /** @type {T[]} */
@@ -25,7 +25,7 @@ export class Timeline {
   }
 
   /**
-   * How many items there are up to a time, that included: the index of the first one after it.
+   * The number of items up to and including a given time, which is also the index of the first later item.
    * @param {number} at
    */
   countTo(at) {
@@ -48,7 +48,7 @@ export class Timeline {
   }
 
   /**
-   * The items after one time and up to another.
+   * The items later than `after`, up to and including `to`.
    * @param {number} after
    * @param {number} to
    */

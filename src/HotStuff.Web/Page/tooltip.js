@@ -2,7 +2,7 @@ import { kinds } from './kinds.js';
 import { element } from './element.js';
 import { moment } from './words.js';
 
-/** Explains the mark under the pointer, or the one that is selected. */
+/** Explains the mark under the pointer, or else the selected mark. */
 export class Tooltip {
   /**
    * @param {HTMLElement} box
@@ -24,7 +24,7 @@ export class Tooltip {
     });
   }
 
-  /** Shows what there is to show; called after each drawing. */
+  /** Shows or hides the tooltip. Called after each redraw. */
   update() {
     const mark = (this.pointer && this.lanes.markAt(this.pointer.x, this.pointer.y)) ?? this.lanes.selection;
     this.box.hidden = !mark;

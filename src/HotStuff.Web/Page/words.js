@@ -24,7 +24,7 @@ export function number(value) {
 }
 
 /**
- * A duration as people say it: "0.8 ms", "540 ms", "2.4 s", "3 min 20 s".
+ * Formats a duration: "0.8 ms", "540 ms", "2.4 s", "3 min 20 s".
  * @param {number} ms
  */
 export function duration(ms) {
@@ -36,14 +36,14 @@ export function duration(ms) {
 }
 
 /**
- * A moment of a run: "512.4 ms" of a simulated one.
+ * Formats a time within a simulated run: "512.4 ms".
  * @param {number} ms
  */
 export function moment(ms) {
   return `${ms.toFixed(ms < 100 ? 2 : 1)} ms`;
 }
 
-/** @param {?string} block a hash; its first six digits tell blocks apart well enough to talk about them */
+/** @param {?string} block a hash; its first six digits are enough to identify a block on the page */
 export const short = (block) => (block ? block.slice(0, 6) : 'unknown');
 
 function round(value, digits) {
@@ -53,7 +53,7 @@ function round(value, digits) {
 const PHASES = { prepare: 'prepare ', preCommit: 'pre-commit ', commit: 'commit ' };
 
 /**
- * The phase of a vote or certificate, to be put before the word; nothing where the protocol has one phase only.
+ * The phase as a prefix for "vote" or "certificate"; empty if the protocol has only one phase.
  * @param {?string} phase
  */
 export const inPhase = (phase) => PHASES[phase] ?? '';
