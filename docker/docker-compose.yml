@@ -1,4 +1,5 @@
-# A cluster in containers: two seeds of the management cluster, four replicas, and on request a client, Prometheus and Grafana. Keys are made once, into a volume.
+# A cluster in containers: two seeds of the management cluster, four replicas, and optionally a client, Prometheus and Grafana.
+# Keys are generated once, and stored in a volume.
 #   cd docker
 #   docker compose up -d --build
 #   docker compose exec replica-1 pbm cluster show
@@ -6,10 +7,10 @@
 #   docker compose kill replica-2
 #   docker compose run --rm client
 #   docker compose up -d prometheus grafana
-#   docker compose down            (add -v to remove keys and data as well: both, never one of them)
+#   docker compose down            (add -v to remove keys and data too; never remove only one of the two)
 name: hotstuff
 
-# The service keys builds it, once for all.
+# The service "keys" builds this image for the seeds and replicas.
 x-image: &image
   image: hotstuff
   pull_policy: never
@@ -20,7 +21,7 @@ x-environment: &environment
   HOTSTUFF__OPS__BIND_HOST: 0.0.0.0
   HOTSTUFF__OPS__SEEDS: seed-1:4053,seed-2:4053
   HOTSTUFF__OPS__SECRET_FILE: /keys/ops.secret
-  # Health for everybody; page and metrics for who shows the token.
+  # Health checks are public. The live page and the metrics require the token.
   HOTSTUFF__HTTP__HOST: 0.0.0.0
   HOTSTUFF__HTTP__TOKEN_FILE: /keys/http.token
 
@@ -49,7 +50,7 @@ x-replica: &replica
   restart: unless-stopped
 
 services:
-  # Makes the keys of all replicas and ends. Where they belong to different people, each makes his own: hotstuff keygen --distributed.
+  # Generates the keys of all replicas and exits. If the replicas have different owners, each generates its own keys: hotstuff keygen --distributed.
   keys:
     image: hotstuff
     build:
@@ -77,7 +78,7 @@ services:
     <<: *seed
     command: ["seed", "--host", "seed-2", "--bind-host", "0.0.0.0"]
 
-  # A replica that was replaced has REPLICA_N=0 in the file .env.
+  # After you replace replica N, set REPLICA_N=0 in the file .env.
   replica-0:
     <<: *replica
     deploy: { replicas: "${REPLICA_0:-1}" }
@@ -99,7 +100,7 @@ services:
     command: ["node", "--genesis", "/keys/genesis.json", "--key", "/keys/replica-3.key", "--data", "/data"]
     volumes: ["keys:/keys", "data-3:/data"]
 
-  # Takes the place of another replica: docs/operations.md, "Start a cluster in containers".
+  # Replaces another replica. See docs/operations.md, "Start a cluster in containers".
   replica-4:
     <<: *replica
     profiles: ["replacement"]
@@ -123,7 +124,7 @@ services:
   prometheus:
     image: prom/prometheus
     profiles: ["monitoring"]
-    # The owner of the token's file.
+    # The user that owns the token file.
     user: "1654"
     command: ["--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.path=/tmp/prometheus"]
     volumes: ["./prometheus:/etc/prometheus:ro", "access:/keys:ro"]
@@ -139,12 +140,12 @@ services:
 
 volumes:
   keys:
-  # Copies of the genesis file and the HTTP token, for those that need no private keys. A volume stays while a container uses it, and Prometheus and the client go on
-  # beside a "down -v": with the keys in theirs, the keys would stay and the data would not.
+  # Copies of the genesis file and the HTTP token, for services that need no private keys. Prometheus and the client keep running during
+  # "down -v", and a volume in use is not removed. If they mounted "keys", the keys would survive while the data is deleted.
   access:
-  # What the seeds need to be let into the management cluster.
+  # The secret that the seeds need to join the management cluster.
   members:
-  # One for each replica, and kept: what it signed is there.
+  # One volume per replica. Keep it: it records what the replica has signed.
   data-0:
   data-1:
   data-2:

@@ -1,8 +1,9 @@
 #!/bin/bash
-# Tries the compose file for real: forms the cluster, takes seeds and replicas away under load in the ways that containers can be lost, and looks whether everything is as docs/operations.md says.
+# Tests the Compose file with real containers. It starts the cluster, then kills, disconnects, pauses and stops seeds and replicas under
+# load, and checks that the cluster behaves as docs/operations.md describes.
 #   docker/try.sh                      with Docker
 #   ENGINE=podman COMPOSE=podman-compose docker/try.sh
-# Where no container engine is, it says so and ends with 0. Everything that it made is removed at the end.
+# Without a container engine, it prints a message and exits with 0. At the end it removes the containers and volumes that it created.
 set -uo pipefail
 cd "$(dirname "$0")"
 engine=${ENGINE:-docker}
@@ -22,17 +23,17 @@ inside() { $engine exec "$(container "$1")" "${@:2}"; }
 healthy() { inside "$1" healthcheck; }
 put() { inside replica-0 hotstuff kv put "$1" "$2" --genesis /keys/genesis.json; }
 get() { inside replica-0 hotstuff kv get "$1" --genesis /keys/genesis.json --read linearizable | grep -q "$2"; }
-# Not through a pipe: the command ends with 1 then.
+# No pipe here: the command exits with 1 if the key has no value, which would fail the pipeline.
 has_no_value() { [[ $(inside replica-0 hotstuff kv get "$1" --genesis /keys/genesis.json 2>&1) == *"no value"* ]]; }
-# Commands of the load are executed, as a replica that nothing was done to tells.
+# The number of executed commands according to replica-0, which this script never disturbs.
 commands() { inside replica-0 pbm hotstuff status --json | grep -io '"commands_\?executed": *[0-9]*' | grep -o '[0-9]*$'; }
-goes_on() { local before after; before=$(commands) && sleep 5 && after=$(commands) && [ "$after" -gt "$before" ]; }
+makes_progress() { local before after; before=$(commands) && sleep 5 && after=$(commands) && [ "$after" -gt "$before" ]; }
 members() { inside "$1" pbm cluster show | grep -c "| $2 |"; }
 height() { inside "$1" pbm hotstuff status --json | grep -io '"executed_\?height": *[0-9]*' | grep -o '[0-9]*$'; }
 caught_up() { local a b; a=$(height replica-0) && b=$(height "$1") && [ $((a - b)) -le 2 ]; }
 reads() { inside replica-0 bash -c "exec 3<>/dev/tcp/$1/8080; printf 'GET $2 HTTP/1.0\r\nHost: $1\r\n$3\r\n' >&3; head -1 <&3" | grep -o ' [0-9][0-9][0-9] ' | tr -d ' '; }
 answers() { [ "$(reads "$1" "$2" "${4:-}")" = "$3" ]; }
-# The same way in that the HTTP port answers is closed there.
+# Another container can reach the HTTP port, but not the port for operator commands.
 refuses_commands() { inside replica-0 bash -c "exec 3<>/dev/tcp/replica-1/8080 && ! (exec 4<>/dev/tcp/replica-1/9110)" 2> /dev/null; }
 shows() { local shown; shown=$(inside "$1" pbm cluster show) && grep -q "$2" <<< "$shown"; }
 lacks() { local shown; shown=$(inside "$1" pbm cluster show) && ! grep -q "$2" <<< "$shown"; }
@@ -41,7 +42,7 @@ restarted() { [ "$(started "$1")" != "$2" ] && healthy "$1"; }
 volumes() { $engine volume ls --format '{{.Name}}' | grep -cE "^${project}_($1)$"; }
 all_members() { [ "$(members replica-1 up)" -eq 6 ] && lacks replica-1 unreachable; }
 
-# By name: Podman does not find containers by an image without a registry.
+# Select by name: Podman cannot filter containers by an image that has no registry.
 remove_load() { $engine ps -a --format '{{.Names}}' | grep -E "^${project}[-_]client" | xargs -r $engine rm -f > /dev/null 2>&1; }
 cleanup() { $engine rm -f "${project}-reader" > /dev/null 2>&1; remove_load; COMPOSE_PROFILES=replacement $compose -p $project down -v > /dev/null 2>&1; rm -f "$log"; }
 trap cleanup EXIT
@@ -52,58 +53,58 @@ for i in 0 1 2 3; do holds "replica-$i is healthy" within healthy replica-$i; do
 [ "$failures" -eq 0 ] || { tail -20 "$log"; exit 1; }
 holds "pbm cluster show has six members" within all_members
 inside replica-1 pbm cluster show
-holds "a seed takes operator commands, too" shows seed-1 "Count: 6 nodes"
+holds "a seed accepts operator commands too" shows seed-1 "Count: 6 nodes"
 holds "a command is executed" put colour green
-holds "and read" get colour green
+holds "its value can be read" get colour green
 
-say "who comes from elsewhere and shows no token reads health and nothing else"
+say "a remote caller without the token can read only the health checks"
 token=$(inside replica-0 cat /keys/http.token)
-holds "health is read" answers replica-1 /healthz 200
-holds "metrics are not" answers replica-1 /metrics 401
-holds "the page is not" answers replica-1 / 401
-holds "metrics are with the token" answers replica-1 /metrics 200 "Authorization: Bearer $token\r\n"
-holds "operator commands are not heard outside the container" refuses_commands
+holds "the health check is readable" answers replica-1 /healthz 200
+holds "the metrics are denied" answers replica-1 /metrics 401
+holds "the live page is denied" answers replica-1 / 401
+holds "the metrics are readable with the token" answers replica-1 /metrics 200 "Authorization: Bearer $token\r\n"
+holds "operator commands are unreachable from outside the container" refuses_commands
 
 say "under load a seed is killed, and comes back"
 $compose -p $project run -d client bench --genesis /keys/genesis.json --rate 200 --duration 3000 --warmup 1 > "$log" 2>&1 || tail -20 "$log"
 $engine kill "$(container seed-1)" > /dev/null
-holds "commands go on" goes_on
-holds "and the seed is shown as unreachable" within shows replica-1 "seed-1.*unreachable"
+holds "commands are still executed" makes_progress
+holds "the seed is shown as unreachable" within shows replica-1 "seed-1.*unreachable"
 $engine start "$(container seed-1)" > /dev/null
 holds "the seed comes back" within all_members
 
 say "a replica is killed, and comes back"
 $engine kill "$(container replica-2)" > /dev/null
-holds "commands go on" goes_on
+holds "commands are still executed" makes_progress
 $engine start "$(container replica-2)" > /dev/null
 holds "it catches up" within caught_up replica-2
 
 say "a replica is killed by an operator command, and started again"
 since=$(started replica-1)
 inside replica-1 pbm hotstuff kill 2> /dev/null
-holds "its process ended and another runs" within restarted replica-1 "$since"
+holds "its process was restarted" within restarted replica-1 "$since"
 holds "it catches up" within caught_up replica-1
 
-say "a replica is cut off, and comes back"
+say "a replica is disconnected, and comes back"
 network=$($engine network ls --format '{{.Name}}' | grep "^${project}" | head -1)
 $engine network disconnect "$network" "$(container replica-3)"
-holds "commands go on" goes_on
+holds "commands are still executed" makes_progress
 $engine network connect --alias replica-3 "$network" "$(container replica-3)"
 holds "it catches up" within caught_up replica-3
 
 say "a replica is frozen, and comes back"
 $engine pause "$(container replica-1)" > /dev/null
-holds "commands go on" goes_on
+holds "commands are still executed" makes_progress
 $engine unpause "$(container replica-1)" > /dev/null
 holds "it catches up" within caught_up replica-1
 holds "all are members again" within all_members
 
 say "a replica is stopped, and leaves the management cluster cleanly"
 $engine stop -t 15 "$(container replica-2)" > /dev/null
-holds "it ended by itself" [ "$($engine inspect -f '{{.State.ExitCode}}' "$(container replica-2)")" = 0 ]
-holds "it is no member any more" within lacks replica-1 replica-2
-holds "commands go on" goes_on
-holds "what was written first is there" get colour green
+holds "it exited with 0" [ "$($engine inspect -f '{{.State.ExitCode}}' "$(container replica-2)")" = 0 ]
+holds "it is no longer a member" within lacks replica-1 replica-2
+holds "commands are still executed" makes_progress
+holds "the first value is still readable" get colour green
 
 say "a replica is replaced by one with keys of its own"
 $engine start "$(container replica-2)" > /dev/null
@@ -111,27 +112,27 @@ holds "it catches up" within caught_up replica-2
 epoch() { inside replica-0 hotstuff epoch "$@"; }
 epoch draft --genesis /keys/genesis.json --replace 3 --hosts replica-4 --out /keys/next.json
 epoch approve /keys/next.json --key /keys/replica-0.key --key /keys/replica-1.key --key /keys/replica-2.key
-# Nothing changes yet, but the others let it connect.
+# The epoch does not change yet, but the other replicas now accept connections from the new one.
 epoch submit /keys/next.json --genesis /keys/genesis.json
 $compose -p $project up -d --no-build replica-4 > "$log" 2>&1 || tail -20 "$log"
-holds "the new one follows, and the next epoch begins" within epoch submit /keys/next.json --genesis /keys/genesis.json
+holds "the new replica catches up, and the next epoch begins" within epoch submit /keys/next.json --genesis /keys/genesis.json
 may_go() { grep -q "r3 may be switched off" <<< "$(epoch status --genesis /keys/genesis.json)"; }
-holds "the old one may go" within may_go
-# As the file .env says it.
+holds "the old replica may be switched off" within may_go
+# An operator would set these in the file .env.
 export COMPOSE_PROFILES=replacement REPLICA_3=0
 $compose -p $project up -d --no-build > "$log" 2>&1 || tail -20 "$log"
 replicas() { $engine ps --format '{{.Names}}' | grep -oE 'replica[-_][0-9]' | tr _ - | sort | tr '\n' ' '; }
 present() { [ "$(replicas)" = "replica-0 replica-1 replica-2 replica-4 " ]; }
-holds "the others run, and the old one does not" present
-holds "commands go on" goes_on
+holds "all replicas run except the old one" present
+holds "commands are still executed" makes_progress
 remove_load
 $compose -p $project down > "$log" 2>&1
 $compose -p $project up -d --no-build > "$log" 2>&1 || tail -20 "$log"
-holds "also after the cluster was stopped and started" present
-holds "what was written first is there" within get colour green
+holds "the same replicas run after a restart of the cluster" present
+holds "the first value is still readable" within get colour green
 
-say "keys and data are removed together, also while something else runs that reads from the cluster"
-# As Prometheus, which belongs to a profile and stays: it holds the volume that the compose file gives it.
+say "keys and data are removed together, even while a monitoring container is running"
+# Stands in for Prometheus, which belongs to a profile, so it keeps running and keeps its volume in use.
 access=$($engine volume ls --format '{{.Name}}' | grep "^${project}_access$")
 $engine run -d --name "${project}-reader" --entrypoint sleep -v "$access:/keys:ro" hotstuff 600 > /dev/null
 $compose -p $project down -v > "$log" 2>&1
@@ -139,8 +140,8 @@ unset COMPOSE_PROFILES REPLICA_3
 holds "neither keys nor data are left" [ "$(volumes 'keys|data-[0-4]')" -eq 0 ]
 $compose -p $project up -d > "$log" 2>&1
 holds "a new cluster forms" within healthy replica-0
-holds "it takes commands" within put shape round
-holds "and has nothing of the old one" has_no_value colour
+holds "it accepts commands" within put shape round
+holds "it has no data of the old cluster" has_no_value colour
 $engine rm -f "${project}-reader" > /dev/null 2>&1
 
 printf '\n%d checks failed\n' "$failures"

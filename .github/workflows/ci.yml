@@ -9,7 +9,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # The version of a build is that of the last tag.
+          # Fetch all history, because the build derives its version from the last tag.
           fetch-depth: 0
       - uses: actions/setup-dotnet@v4
         with:

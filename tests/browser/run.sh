@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Looks at the pages with a real browser. Needs node 20, chromium and a built program; where one of them is missing it says so and ends well.
-# PICTURES=DIR keeps pictures; CHROMIUM=FILE and HOTSTUFF=FILE say what to use.
+# Tests the web pages in a real browser. Needs Node.js 20, Chromium and a built hotstuff. If one is missing, it prints why and exits with 0.
+# PICTURES=DIR saves screenshots. CHROMIUM=FILE and HOTSTUFF=FILE select the binaries.
 set -euo pipefail
 cd "$(dirname "$0")"
 missing() { printf 'skipped: %s\n' "$1"; exit 0; }

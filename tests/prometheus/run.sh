@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Collects from a cluster of four with a real Prometheus, kills a replica and starts it again, and looks whether every documented metric and every expression of dashboard and alerts has data.
-# Tests the alerts first. Needs prometheus, promtool, python 3 and a built program; where one of them is missing it says so and ends well. All is on this machine, in two minutes.
-# BASE_PORT=N moves the 500 ports; HOTSTUFF=FILE says what to use.
+# Runs the unit tests of the alerts. Then scrapes a local cluster of four with a real Prometheus, kills and restarts a replica, and checks
+# that every documented metric and every expression in the dashboard and the alerts has data. Takes two minutes.
+# Needs prometheus, promtool, Python 3 and a built hotstuff. If one is missing, it prints why and exits with 0.
+# BASE_PORT=N sets the first of the 500 ports. HOTSTUFF=FILE selects the binary.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 missing() { printf 'skipped: %s\n' "$1"; exit 0; }
@@ -23,7 +24,7 @@ trap cleanup EXIT
 
 promtool test rules tests/prometheus/alerts.test.yml
 
-# As in docker/prometheus, but for the targets, and the token that this machine need not show.
+# The configuration of docker/prometheus, with local targets and without the token, which local callers do not need.
 targets=$(for i in 0 1 2 3; do printf '"127.0.0.1:%d", ' $((port + 300 + i)); done)
 cp docker/prometheus/alerts.yml "$files"
 sed -e '/authorization:/,/credentials_file:/d' -e '/dns_sd_configs:/,/names:/d' -e "s/targets: .*/targets: [${targets%, }]/" docker/prometheus/prometheus.yml > "$files/prometheus.yml"

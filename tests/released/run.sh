@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Upgrades the replicas of a released chain to this program and goes back, one after the other, as docs/changing-a-cluster.md says. A client sends
-# commands all the time: none may be lost or run twice, and all replicas must end in one state.
+# Starts a chain with a released commit, then upgrades its replicas to this build and rolls them back, one at a time, as described in
+# docs/changing-a-cluster.md. A client submits commands throughout. None may be lost or run twice, and all replicas must reach the same state.
 #
-#     tests/released/run.sh            both releases, all replicas, with changes of the epoch: 5 minutes
-#     tests/released/run.sh --short    the first release, one replica: a minute
+#     tests/released/run.sh            commits 3908e13 and beb443a, all replicas, with epoch changes: 5 minutes
+#     tests/released/run.sh --short    commit 3908e13, one replica: a minute
 #
-# Builds the releases from the git history. RELEASED=DIR keeps them there for the next run. HOTSTUFF=FILE is another program to upgrade to,
-# and BASE_PORT=N moves the 500 ports.
+# Builds those commits from the git history. RELEASED=DIR caches the builds for the next run. HOTSTUFF=FILE selects the binary to upgrade to,
+# and BASE_PORT=N sets the first of the 500 ports.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 fail() { printf 'failed: %s\n' "$1" >&2; exit 1; }
@@ -24,7 +24,7 @@ cleanup() {
 }
 trap 'cleanup 2> /dev/null' EXIT
 
-# Only what runs and operates a replica, not compiled ahead.
+# To save time, builds without the test tools and without ahead-of-time compilation.
 build() {
   [ ! -x "$released/$1/hotstuff" ] || return 0
   printf 'building %s\n' "$1"
@@ -52,18 +52,18 @@ wait_for() {
   local end=$((SECONDS + 60))
   until curl -fs "http://127.0.0.1:$((port + 300 + $1))/readyz" > /dev/null; do
     [ "$SECONDS" -lt "$end" ] || { tail -n 20 "$chain/replica-$1.log" >&2; fail "replica $1 is not ready"; }
-    # A replica that comes back without its data waits for new views, and an idle cluster begins none.
+    # A replica that restarts without its data waits for new views, and an idle cluster starts none.
     "$new" kv put waiting "$SECONDS" --genesis "$chain/genesis.json" > /dev/null 2>&1 || true
   done
 }
-# Both programs count, and each knows what the other has counted.
+# The old and the new client each increment a counter, and must see the other's increments.
 visit() {
   for program in "$old" "$new"; do
     visits=$((visits + 1))
     [ "$("$program" kv incr visits --genesis "$chain/genesis.json")" = "$visits" ] || fail "the counter is not $visits"
   done
 }
-# Lets a replica run another program, with --empty without its data, while a client judges the answers to its commands.
+# Restarts a replica with another binary, while a client checks the responses to its commands. --empty also deletes the replica's data.
 replace() {
   "$new" bench --check --duration 5 --warmup 0 --outstanding 8 --genesis "$chain/genesis.json" > "$chain/load.log" 2>&1 &
   local load=$!
@@ -71,11 +71,11 @@ replace() {
   [ "${3:-}" != --empty ] || rm -r "$chain/data-$1"
   start "$1" "$2"
   wait_for "$1"
-  wait "$load" || { cat "$chain/load.log"; fail "the client got wrong answers or none while replica $1 changed its program"; }
-  # Full blocks, whose commands this program spreads. The releases must get them whole.
+  wait "$load" || { cat "$chain/load.log"; fail "the client got wrong responses or none while replica $1 changed its binary"; }
+  # Fill the blocks, so that this build disseminates their commands separately. The old binaries must still receive complete blocks.
   "$new" bench --payload 1024 --duration 1 --warmup 0 --genesis "$chain/genesis.json" > "$chain/load.log" 2>&1 || {
     cat "$chain/load.log"
-    fail "full blocks failed after replica $1 changed its program"
+    fail "full blocks failed after replica $1 changed its binary"
   }
   visit
 }
@@ -123,7 +123,7 @@ if [ "${1:-}" = --short ]; then
   begin 3908e13
   replace 3 "$new"
   replace 3 "$old"
-  end 'a replica of 3908e13 was upgraded and went back'
+  end 'a replica of 3908e13 was upgraded and rolled back'
   exit
 fi
 
@@ -136,12 +136,12 @@ replace_all "$new"
 change_epoch "$new" 1 shuffled
 stop 3
 if "$old" node --genesis "$chain/genesis.json" --key "$chain/replica-3.key" --data "$chain/data-3" > "$chain/refusal" 2>&1; then
-  fail '3908e13 knows no epochs and runs on data of one'
+  fail '3908e13 does not support epochs, but started on the data of a later epoch'
 fi
-grep -q 'has format 2' "$chain/refusal" || { cat "$chain/refusal"; fail '3908e13 does not say that the data are of a later program'; }
+grep -q 'has format 2' "$chain/refusal" || { cat "$chain/refusal"; fail '3908e13 does not report that the data has a later format'; }
 start 3 "$new"
 wait_for 3
-end '3908e13 was upgraded, went back, was upgraded again and changed its epoch'
+end '3908e13 was upgraded, rolled back and upgraded again, and changed its epoch'
 
 begin beb443a
 change_epoch "$old" 1 shuffled
@@ -150,4 +150,4 @@ replace 3 "$new" --empty
 change_epoch "$new" 2 reputation
 replace_all "$old"
 change_epoch "$old" 3 shuffled
-end 'beb443a was upgraded and went back, with changes of the epoch in between'
+end 'beb443a was upgraded and rolled back, with epoch changes in between'

@@ -20,7 +20,7 @@ x-replica: &replica
     HOTSTUFF__GATEWAY__HOST: 0.0.0.0
 
 services:
-  # Makes the keys once, and ends.
+  # Generates the keys once, and exits.
   keys:
     <<: *image
     entrypoint: ["/bin/sh", "-c"]
