@@ -6,9 +6,9 @@ using HotStuff.StateMachine;
 namespace HotStuff.Benchmarks;
 
 /// <summary>
-/// Loads the key-value store of a running cluster, for measurements of large states. <c>fill GENESIS ENTRIES BYTES</c> writes so many
-/// entries with random values of so many bytes. <c>change GENESIS ENTRIES BYTES RATE SECONDS</c> then writes and reads random ones of them
-/// in turn, so many a second; its latencies count from the time at which a command is due.
+/// Loads the key-value store of a running cluster, for measurements of large states. <c>fill GENESIS ENTRIES BYTES</c> writes ENTRIES
+/// entries with random values of BYTES bytes. <c>change GENESIS ENTRIES BYTES RATE SECONDS</c> then alternately writes and reads random
+/// entries at RATE commands/s. It measures each latency from the time at which the command was due.
 /// </summary>
 internal sealed class Filling(long commands) : IResultSink
 {
@@ -62,7 +62,7 @@ internal sealed class Filling(long commands) : IResultSink
             _all.SetResult();
     }
 
-    /// <summary>A put of so many bytes; a get without them.</summary>
+    /// <summary>A put with a value of the given length, or a get if the length is null.</summary>
     private static byte[] CommandOf(long entry, int? bytes)
     {
         var key = System.Text.Encoding.ASCII.GetBytes(entry.ToString(CultureInfo.InvariantCulture));

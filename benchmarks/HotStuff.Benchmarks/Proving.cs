@@ -7,8 +7,8 @@ using HotStuff.StateMachine;
 namespace HotStuff.Benchmarks;
 
 /// <summary>
-/// What it costs a replica to prove values: <c>prove ENTRIES BYTES</c> writes a snapshot with so many values of so many bytes, makes the
-/// Merkle tree over it, and proves some keys.
+/// Measures a replica's cost of proving values. <c>prove ENTRIES BYTES</c> writes a snapshot with ENTRIES values of BYTES bytes, builds
+/// its Merkle tree, and proves some keys.
 /// </summary>
 internal static class Proving
 {
@@ -33,7 +33,7 @@ internal static class Proving
             var each = Stopwatch.GetElapsedTime(started).TotalMilliseconds / Proofs;
             Console.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{count} entries: {processor.TotalSeconds:0.0} s of processor time, {megabytes:0.0} MB in memory; then {each:0.00} ms for each proof"));
+                $"{count} entries: {processor.TotalSeconds:0.0} s of CPU time, {megabytes:0.0} MB in memory; then {each:0.00} ms for each proof"));
             return 0;
         }
         finally

@@ -8,8 +8,8 @@ using HotStuff.Typed;
 namespace HotStuff.Benchmarks;
 
 /// <summary>
-/// <c>typed</c>: a replica's time for a typed command that changes one of 10,000 rows, in turn with an increment of the key-value store.
-/// Time advances as with 5,000 commands a second, so after the first rounds each command also drops an old answer and an old change.
+/// <c>typed</c>: a replica's time for a typed command that changes one of 10,000 rows, alternating with an increment in the key-value store.
+/// Time advances as at 5,000 commands/s, so after the first rounds each command also drops an old response and an old change.
 /// </summary>
 internal static class TypedCost
 {

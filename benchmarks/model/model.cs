@@ -1,8 +1,9 @@
-// What a command costs, fitted to runs of `hotstuff experiment`, and what follows for replicas that have machines of their own:
+// Fits a cost model to runs of `hotstuff experiment`, and predicts the throughput of replicas on separate machines:
 //   dotnet run benchmarks/model/model.cs -- DIRECTORY...        (directories of results, with a folder raw in each)
-// The processor time of all replicas for a command, in microseconds, with n replicas, a quorum of q, b commands in a view and p bytes in a command:
+// The CPU time of all replicas per command, in microseconds, with n replicas, a quorum of q, b commands in a view and p bytes in a command:
 //   n * (command + byte * p) + n * (view + check * q + bls) / b          check for lists of Ed25519 signatures, bls for threshold signatures
-// (n from 4: below, nobody waits for anybody), and of the clients: send + sendbyte * p + reply * n / b. Saturated, the two take all processors there are; so throughput follows.
+// This holds for n >= 4; in smaller clusters no replica waits for another. The clients' CPU time is send + sendbyte * p + reply * n / b.
+// At saturation, replicas and clients together use all cores, which determines the throughput.
 using System.Globalization;
 using System.Text.Json;
 
@@ -11,7 +12,7 @@ var runs = args.SelectMany(directory => Directory.EnumerateFiles(Path.Combine(di
 var replicas = Fit.Of("replicas, us", ["command", "byte", "view", "check", "bls"], runs, run => run.ReplicaFeatures, run => run.ReplicaMicroseconds);
 var clients = Fit.Of("clients, us", ["send", "sendbyte", "reply"], runs, run => run.ClientFeatures, run => run.ClientMicroseconds);
 var busy = runs.Average(run => run.Throughput * (run.ReplicaMicroseconds + run.ClientMicroseconds) / 1e6);
-Console.WriteLine($"{runs.Count} saturated runs, processors busy {busy:0.00}; throughput measured, and by a model that does not know the run:");
+Console.WriteLine($"{runs.Count} saturated runs, {busy:0.00} CPU cores busy; measured throughput, and the prediction of a model fitted to the other runs:");
 var errors = new List<double>();
 foreach (var run in runs)
 {
@@ -24,7 +25,7 @@ foreach (var run in runs)
 }
 
 Console.WriteLine($"  error: mean {errors.Average():0%}, worst {errors.Max():0%}");
-Console.WriteLine("replicas with two processors each, clients elsewhere, 4,000 commands of 0, 128 and 1,024 bytes in a view, at most:");
+Console.WriteLine("replicas with two CPU cores each, clients elsewhere, 4,000 commands of 0, 128 and 1,024 bytes in a view, at most:");
 foreach (var (signatures, n) in from signatures in (string[])["ed25519", "bls"] from n in (int[])[4, 7, 16, 32] select (signatures, n))
     Console.WriteLine($"  {signatures,-8} n {n,2}  {string.Join("  ", ((int[])[0, 128, 1024]).Select(p => $"{2e6 * n / replicas.At(Run.Features(n, p, 4000, signatures)),9:0}"))}");
 

@@ -76,7 +76,7 @@ internal sealed class ExperimentRun(ExperimentDefinition definition, string dire
             Arguments = planned.Combination.Arguments,
             MeasuredAt = TimeProvider.System.GetUtcNow(),
             Version = ProgramVersion.Text,
-            Machine = $"{Environment.ProcessorCount} processors ({ProcessorModel()}), {RuntimeInformation.OSDescription}, "
+            Machine = $"{Environment.ProcessorCount} CPU cores ({ProcessorModel()}), {RuntimeInformation.OSDescription}, "
                 + $"{RuntimeInformation.FrameworkDescription}",
         };
         try

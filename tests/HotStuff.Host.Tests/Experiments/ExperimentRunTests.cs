@@ -78,7 +78,7 @@ public sealed class ExperimentRunTests : IDisposable
 
         var text = await File.ReadAllTextAsync(page);
         Assert.StartsWith("# Before\n\n<!-- experiment small -->\n`second command`\n", text, StringComparison.Ordinal);
-        Assert.Contains($"on {Environment.ProcessorCount} processors (", text, StringComparison.Ordinal);
+        Assert.Contains($"on {Environment.ProcessorCount} CPU cores (", text, StringComparison.Ordinal);
         Assert.EndsWith("|\n| reputation | low | 10 | 50 | 99 |\n\n<!-- end of small -->\nAfter\n", text, StringComparison.Ordinal);
         await File.WriteAllTextAsync(page, "<!-- experiment small -->\nNotes\n");
         Assert.Throws<ProblemException>(() => Run().WriteSection(plan, page, "third command"));

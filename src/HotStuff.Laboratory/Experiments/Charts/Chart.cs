@@ -193,7 +193,7 @@ internal sealed class Chart(ChartDefinition chart, IReadOnlyList<Chart.Series> s
             return [];
 
         var plot = NewBarPlot(
-            [.. bars.Select(bar => bar.Label)], "processor time (µs/command)", bars.Max(bar => bar.Parts.Sum()), withLegend: true);
+            [.. bars.Select(bar => bar.Label)], "CPU time (µs/command)", bars.Max(bar => bar.Parts.Sum()), withLegend: true);
         foreach (var (level, part) in ProcessorParts.Index())
         {
             var stacked = bars.Select((bar, i) => ((double)i, bar.Parts[..level].Sum(), bar.Parts[..(level + 1)].Sum()));
