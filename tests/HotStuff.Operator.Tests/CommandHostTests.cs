@@ -57,7 +57,7 @@ public sealed class CommandHostTests
         {
             host.Time.Advance(TimeSpan.FromSeconds(91));
             await Task.Delay(Timeout.Infinite, cancellation);
-            throw new InvalidOperationException("it waited for ever");
+            throw new InvalidOperationException("the infinite wait ended without cancellation");
         };
 
         Assert.Equal("the node did not answer in time", (await Assert.ThrowsAsync<CommandProblemException>(() => FirstLineAsync(client, "hotstuff view"))).Message);

@@ -12,7 +12,7 @@ using HotStuff.Typed;
 
 namespace HotStuff.Released.Tests;
 
-/// <summary>What released programs left on disks: keys, genesis, settings and data of whole chains.</summary>
+/// <summary>Opens the files that released versions wrote: keys, genesis files, settings and the data of whole chains.</summary>
 public sealed class StoredDataTests : IAsyncLifetime
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
@@ -21,7 +21,7 @@ public sealed class StoredDataTests : IAsyncLifetime
     private readonly List<ReplicaSigner> _signers = [];
     private readonly List<ReplicaNode> _nodes = [];
 
-    // The first so many replicas move their states to the disk.
+    // The replicas with an index below this number move their state to disk.
     private int _onDisk;
 
     [Theory]

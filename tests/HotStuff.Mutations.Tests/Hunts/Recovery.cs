@@ -61,7 +61,7 @@ internal static class Recovery
             cluster.Replicas[0].Crash();
         cluster.Submit(replaced[0].Id, ModelEpochs.Create(committee, [.. committee.Members], protocol, new Salvage(Salvage.FirstView, from)));
         if (!cluster.RunUntil(() => replaced.All(replica => replica.Epoch.Committee.Epoch == new Epoch(1)), 30 * Arena.Second))
-            throw new InvariantBrokenException("EventualCommit", "the chain does not go on from where operators say");
+            throw new InvariantBrokenException("EventualCommit", "the chain does not continue from the block that the operators chose");
     }
 
     private static (SimulatedCluster Cluster, IReadOnlyList<SimulatedReplica> Replaced) Replace(string protocol, int count)
