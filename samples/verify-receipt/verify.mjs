@@ -22,7 +22,7 @@ const isSigned = (key, signature, ...message) => verify(null, Buffer.concat(mess
 
 // The chain id covers everything in the genesis file but addresses.
 function chainIdOf(genesis) {
-  const clients = genesis.clients === undefined ? [] : ['open']; // Also where authorities give them rights.
+  const clients = genesis.clients === undefined ? [] : ['open']; // Also on chains where authorities grant rights.
   const authorities = [...genesis.clients?.authorities ?? []].sort();
   const limits = ['maxBlockCommands', 'maxBlockBytes', 'maxCommandBytes', 'clientWindow', 'maxSessions', 'snapshotBlocks', 'snapshotBytes'];
   const names = [genesis.chain, genesis.protocol, genesis.leaders, genesis.signatures, ...clients];
@@ -39,10 +39,10 @@ function chainIdOf(genesis) {
     ...genesis.blocks === undefined ? [] : [field(Buffer.from(`b${genesis.blocks}`))]);
 }
 
-// f of 3f+1 validators may be Byzantine; of 5f-1 where blocks commit after one round of votes.
+// f of 3f+1 validators may be Byzantine, or f of 5f-1 if blocks commit after one round of votes.
 const mostFaulty = ({ protocol, validators: { length } }) => Math.floor(protocol === 'fast' ? (length + 1) / 5 : (length - 1) / 3);
 
-// What a file consists of. A value of another kind is refused, and so is a field that is not named here.
+// The schema of the files. A value of another type is rejected, and so is an unknown field.
 const shape = (kind, isGood) => (value, name) => require(isGood(value), `${name} is not ${kind}`);
 const long = shape('a whole number from 0 to 2^53', value => Number.isSafeInteger(value) && value >= 0);
 const integer = shape('a whole number from 0 to 2^31', value => Number.isInteger(value) && value >= 0 && value < 2 ** 31);
@@ -76,10 +76,10 @@ const signedValueShape = (proof, name) => object({
   ...common, block: digest, key: bytes, ...proof.value === undefined ? {} : { value: bytes }, signatures: listOf(object(signed)),
 })(proof, name);
 
-// A quorum of an epoch signed how it ended, and with that who the next validators are.
+// A quorum of an epoch's validators signs the end of the epoch, which also determines the next validators.
 function follow(chain, epoch, number, handover) {
   require(epoch.signatures === 'ed25519', 'epochs of this chain end with BLS signatures, which node cannot check: use hotstuff verify');
-  let position = 19; // behind tag and version
+  let position = 19; // after the tag and the version
   const take = size => handover.subarray(position, position += size);
   const [end, signature] = [take(80), take(take(2).readUInt16BE())]; // epoch, height, closing and opening block
   const body = (take(32), handover.subarray(position));
@@ -123,7 +123,7 @@ function checkCommand(chain, epoch, proof) {
   return `command ${proof.command} was executed at height ${proof.height} with result ${proof.result}`;
 }
 
-// The value of a key, or that it has none by the entries beside it, leads to the root that was signed.
+// The key's entry must hash to the signed Merkle root. If the key has no value, its neighbouring entries prove that.
 function checkValue(chain, epoch, proof) {
   const { key, count, entries } = proof;
   const isBefore = (one, other) => Buffer.compare(hex(one), hex(other)) < 0;
@@ -142,7 +142,7 @@ function checkValue(chain, epoch, proof) {
     require(entry.position < count, 'there are fewer entries');
     for (let at = entry.position, width = count; width > 1; at >>= 1, width = Math.ceil(width / 2)) {
       if ((at ^ 1) >= width)
-        continue; // Who has no neighbour goes up as it is.
+        continue; // A node without a sibling moves up unchanged.
       require(path.length > 0, 'a path is too short');
       hash = sha256(Buffer.of(1), ...at % 2 === 0 ? [hash, path.shift()] : [path.shift(), hash]);
     }
@@ -156,7 +156,7 @@ function checkValue(chain, epoch, proof) {
   return `key ${key} had ${value === undefined ? 'no value' : `the value ${value}`} at height ${proof.height}`;
 }
 
-// With checkpoints of pages, the replicas sign the value itself.
+// With incremental snapshots, the replicas sign the value itself.
 function checkSignedValue(chain, epoch, proof) {
   const { key, value } = proof;
   const shown = value === undefined ? [Buffer.of(0)] : [Buffer.of(1), sha256(hex(value))];

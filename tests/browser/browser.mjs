@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 const CHROMIUM = process.env.CHROMIUM ?? '/usr/bin/chromium';
 const FLAGS = ['--headless', '--no-sandbox', '--disable-gpu', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync'];
 
-/** Starts a browser; answers why there is none as text. */
+/** Starts a browser. If that fails, returns the reason as a string. */
 export async function launch() {
   if (!existsSync(CHROMIUM)) return `no browser at ${CHROMIUM} (apt-get install chromium, or set CHROMIUM)`;
   let playwright;
@@ -18,10 +18,10 @@ export async function launch() {
 }
 
 /**
- * Opens a page, does something with it, and sees that nothing went wrong in it.
+ * Opens a page, runs the body on it, and asserts that the page reported no errors.
  * @param {import('playwright-core').Browser} browser
  * @param {string} url
- * @param {object} options of the page, and `forgives`: what errors may say
+ * @param {object} options the page's options; `forgives` matches the errors that are expected
  * @param {(page: import('playwright-core').Page) => Promise<void>} body
  */
 export async function visit(browser, url, { forgives = /^$/, ...options }, body) {
@@ -40,7 +40,7 @@ export async function visit(browser, url, { forgives = /^$/, ...options }, body)
   }
 }
 
-/** Waits until the page's text says something, and answers what it said then. */
+/** Waits until the page shows the expected text, and returns the text that it showed. */
 export async function says(page, selector, pattern, timeout = 10_000) {
   const said = ([where, source]) => {
     const { textContent } = document.querySelector(where);

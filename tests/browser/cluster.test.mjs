@@ -11,17 +11,17 @@ const BASE = Number(process.env.BASE_PORT ?? 24500);
 const HTTP = BASE + 300;
 /** The replica that serves the page. */
 const SERVER = 0;
-/** What a browser says of a node that is gone. */
+/** The browser's error messages for an unreachable node. */
 const gone = /ERR_CONNECTION_REFUSED|ERR_INCOMPLETE_CHUNKED_ENCODING|ERR_EMPTY_RESPONSE|ERR_CONNECTION_RESET|503/;
 
 const browser = await launch();
 const skip = typeof browser === 'string' ? browser : false;
 const directory = mkdtempSync(join(tmpdir(), 'hotstuff-cluster-'));
-/** Starts the replicas that do not run. */
+/** Starts the replicas that are not running. */
 const up = (...options) => execFileSync(hotstuff, ['up', '--dir', directory, ...options]);
 let load;
 
-/** Ends a replica as an operator does, and tells when its process was gone. */
+/** Kills a replica as an operator would, and returns the time at which its process was gone. */
 async function kill(id) {
   const pid = Number(readFileSync(join(directory, `replica-${id}.pid`), 'utf8').split(' ')[0]);
   spawn(hotstuff, ['pbm', `127.0.0.1:${BASE + 400 + id}`, 'hotstuff', 'kill'], { stdio: 'ignore' });
@@ -29,7 +29,7 @@ async function kill(id) {
   return Date.now();
 }
 
-/** Whether a process runs: one that was killed is in the table of processes until somebody has waited for it. */
+/** Whether a process is running. A killed process stays in the process table as a zombie until it is reaped. */
 function runs(pid) {
   try {
     return !/\) [ZX]/.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
@@ -60,7 +60,7 @@ test('a killed leader: the page names the silent replica and tells the view chan
     await says(page, '#caption', /views per second/, 30_000);
     await page.waitForTimeout(6_000);
     await shoot(page, 'live-busy');
-    // What is told of an earlier hiccup of the machine must not be taken for what the kill brings.
+    // A caption about an earlier stall of the machine must not be mistaken for the effect of the kill.
     await page.waitForSelector('#caption:not(.trouble)', { timeout: 60_000 });
     const leader = await leaderOtherThan(page, SERVER);
     const killing = kill(leader);
@@ -87,12 +87,12 @@ test('a killed leader: the page names the silent replica and tells the view chan
     up();
     await says(page, '#state', /^live$/, 60_000);
     await says(page, '#facts', /ready/);
-    // It joins the management cluster some seconds after it serves.
+    // A replica joins the management cluster a few seconds after it starts serving.
     await says(page, '#members', /akka\.tcp/, 30_000);
   });
 });
 
-/** Who leads now, but not the one that serves the page. */
+/** The current leader, other than the replica that serves the page. */
 async function leaderOtherThan(page, server) {
   for (let i = 0; i < 200; i++) {
     const leader = Number((await page.textContent('#leader')).slice(1));

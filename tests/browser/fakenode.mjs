@@ -10,9 +10,9 @@ const MOST = 64;
 const TIMEOUT = 500;
 const RARE = new Set(['timedOut', 'complained', 'complaintHeard', 'gaveUp', 'viewChanged', 'started', 'accused']);
 
-/** Serves the page's files and a made-up cluster that runs chained HotStuff as the page would see it: to look at the live page without one. */
+/** Serves the page's files and the feed of a fake cluster that runs chained HotStuff, to test the live page without real replicas. */
 export class FakeNode {
-  /** @param {{n?: number, viewMs?: number, port?: number}} options how many replicas, how long an ordinary view lasts, where to listen (0: anywhere) */
+  /** @param {{n?: number, viewMs?: number, port?: number}} options the number of replicas, the duration of a normal view, and the port (0 for any free port) */
   constructor({ n = 4, viewMs = 40, port = 0 } = {}) {
     Object.assign(this, { n, viewMs, port });
     this.replicas = Array.from({ length: n }, (_, id) => ({ id, isUp: true, sequence: 0, view: 1, leader: 1, committed: 0, locked: 0, timeouts: 0, commands: 0, blocks: 0, pending: [], omitted: 0 }));

@@ -20,7 +20,7 @@ after(async () => {
 
 const at = () => `http://127.0.0.1:${node.port}/`;
 
-/** What a browser says of a node that is gone. */
+/** The browser's error messages for an unreachable node. */
 const gone = /ERR_CONNECTION_REFUSED|ERR_INCOMPLETE_CHUNKED_ENCODING|ERR_EMPTY_RESPONSE|ERR_CONNECTION_RESET/;
 
 test('a view change is told, and the silent replica is named', { skip }, async () => {

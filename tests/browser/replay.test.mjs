@@ -23,7 +23,7 @@ after(async () => {
   rmSync(directory, { recursive: true });
 });
 
-/** Sets the slider, as somebody does who drags it. */
+/** Sets the slider as if the user had dragged it. */
 const seek = (page, at) => page.$eval('#time', (slider, value) => {
   slider.value = String(value);
   slider.dispatchEvent(new Event('input'));

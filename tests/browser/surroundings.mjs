@@ -4,13 +4,13 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** The program that is tested. */
+/** The binary under test. */
 export const hotstuff = process.env.HOTSTUFF ?? join(root, 'src/HotStuff.Host/bin/Release/net10.0/hotstuff');
 
-/** Where pictures go; without it none are made. */
+/** The directory for screenshots. If it is not set, none are taken. */
 const pictures = process.env.PICTURES;
 
-/** Takes a picture of what the window shows. */
+/** Takes a screenshot of the window. */
 export async function shoot(page, name) {
   if (!pictures) return;
   mkdirSync(pictures, { recursive: true });

@@ -1,4 +1,4 @@
-"""Asks a Prometheus that collects from a cluster whether it has what the documentation and the dashboard promise. The argument is its address; run.sh starts all of it."""
+"""Checks that Prometheus has data for the documented metrics and the dashboard. The argument is its URL. run.sh starts it and the cluster."""
 
 import json
 import re
@@ -11,7 +11,7 @@ ROOT = Path(__file__).resolve().parents[2]
 ADDRESS = sys.argv[1]
 REPLICAS = 4
 
-# There is no exception before the first, and these replicas have no certificates.
+# These metrics may be absent: no exception may have occurred yet, and these replicas have no certificates.
 MAY_BE_MISSING = {"dotnet_exceptions_total", "hotstuff_expiry_timestamp_seconds"}
 
 failures = 0
@@ -60,14 +60,14 @@ holds("no metric is undocumented", not strangers, ", ".join(sorted(strangers)))
 
 for panel in json.loads((ROOT / "docker" / "grafana" / "dashboards" / "hotstuff.json").read_text())["panels"]:
     for target in panel.get("targets", []):
-        # What shows only what is not 0 may show nothing.
+        # An expression that filters out zeros may have no data.
         found = value(target["expr"].replace("$__rate_interval", "20s"))
         may_be_empty = target["expr"].endswith("> 0") or any(name in target["expr"] for name in MAY_BE_MISSING)
         holds(f"dashboard: {panel['title']}: {target['expr']}", found or may_be_empty)
 
 for group in ask("rules")["groups"]:
     for rule in group["rules"]:
-        # One replica was down for less than an alert waits.
+        # One replica was down, but too briefly for an alert to fire.
         holds(f"alert: {rule['name']} is evaluated and does not fire", rule["health"] == "ok" and rule["state"] != "firing", f"{rule}")
 
 holds("a replica was seen to be down", 0 in numbers("min_over_time(up[2m])"))
