@@ -34,7 +34,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         Links = new LinkPool(options, ReadGuide(options), identity?.Client, this);
         _epochTracker = new EpochTracker(EpochChain.Of(genesis), Links, options.TimeProvider);
         Queries = new QuerySender(options, Links);
-        Commands = new CommandSession(options, Links, _heights, Queries);
+        Commands = new CommandPipeline(options, Links, _heights, Queries);
         if (identity is not null)
             Commands.Begin(identity);
         var period = options.ResendAfter / 4;
@@ -45,7 +45,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
 
     public LinkPool Links { get; }
 
-    public CommandSession Commands { get; }
+    public CommandPipeline Commands { get; }
 
     public QuerySender Queries { get; }
 

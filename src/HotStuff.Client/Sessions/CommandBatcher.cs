@@ -1,7 +1,7 @@
 namespace HotStuff.Client.Sessions;
 
 /// <summary>Numbers the commands of the current session, packs them into signed batches, and passes those to the sender.</summary>
-/// <remarks>Callers hold <paramref name="gate"/>, the lock of <see cref="CommandSession"/>, except to read the identity.</remarks>
+/// <remarks>Callers hold <paramref name="gate"/>, the lock of <see cref="CommandPipeline"/>, except to read the identity.</remarks>
 internal sealed class CommandBatcher(
     ClientOptions options, Lock gate, LinkPool links, BatchLimits limits, CommandWindow window, SegmentSender sender) : IThreadPoolWorkItem
 {

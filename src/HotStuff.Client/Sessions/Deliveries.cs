@@ -3,7 +3,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>
-/// Outcomes collected under the session's lock and delivered outside it. An owner is an <see cref="IResultSink"/> or a
+/// Outcomes collected under the pipeline's lock and delivered outside it. An owner is an <see cref="IResultSink"/> or a
 /// <see cref="TaskCompletionSource{CommandResult}"/> with asynchronous continuations.
 /// </summary>
 internal sealed class Deliveries

@@ -3,7 +3,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>Presents the client's grant, which must be the first command of each session on a chain with authorities.</summary>
-/// <remarks><paramref name="gate"/> is the lock of <see cref="CommandSession"/>.</remarks>
+/// <remarks><paramref name="gate"/> is the lock of <see cref="CommandPipeline"/>.</remarks>
 internal sealed class GrantPresenter(ClientOptions options, Lock gate, CommandBatcher batcher, AdmissionQueue admission)
 {
     // Replicas limit the grants per block.

@@ -5,7 +5,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>
-/// Awaits a command's result and collects signatures for its receipt. <see cref="Add"/> runs under the session's lock, never after
+/// Awaits a command's result and collects signatures for its receipt. <see cref="Add"/> runs under the pipeline's lock, never after
 /// completion.
 /// </summary>
 internal sealed class ReceiptRequest() : TaskCompletionSource<CommandResult>(TaskCreationOptions.RunContinuationsAsynchronously)

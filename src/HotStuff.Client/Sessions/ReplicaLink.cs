@@ -52,7 +52,7 @@ internal sealed class ReplicaLink(
     /// <summary>The timestamp of the replica's last results, or 0. Every working replica sends the results of every batch.</summary>
     public long RepliedAt => Volatile.Read(ref _repliedAt);
 
-    /// <summary>Guarded by the lock of the command session.</summary>
+    /// <summary>Guarded by the lock of the command pipeline.</summary>
     public GatewayLatency Latency { get; } = new();
 
     /// <summary>Whether <see cref="TryAskHandovers"/> awaits an answer.</summary>

@@ -1,7 +1,7 @@
 namespace HotStuff.Client.Sessions;
 
 /// <summary>Begins a client's sessions, and replaces a session that has expired or may have expired while it was idle.</summary>
-/// <remarks>Callers hold <paramref name="gate"/>, the lock of <see cref="CommandSession"/>.</remarks>
+/// <remarks>Callers hold <paramref name="gate"/>, the lock of <see cref="CommandPipeline"/>.</remarks>
 internal sealed class SessionLifecycle(
     ClientOptions options,
     Lock gate,

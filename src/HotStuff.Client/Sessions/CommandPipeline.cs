@@ -17,7 +17,7 @@ namespace HotStuff.Client.Sessions;
 /// One lock guards all stages except the verifier. It is never held while application code runs: outcomes are collected in
 /// <see cref="Deliveries"/> and delivered afterwards.
 /// </remarks>
-internal sealed class CommandSession : IDisposable
+internal sealed class CommandPipeline : IDisposable
 {
     private readonly Lock _lock = new();
     private readonly Lock _delivering = new();
@@ -36,7 +36,7 @@ internal sealed class CommandSession : IDisposable
     private long _rejections;
 
     /// <summary>Submissions require <see cref="Begin"/> first.</summary>
-    public CommandSession(ClientOptions options, LinkPool links, ChainHeights heights, QuerySender queries)
+    public CommandPipeline(ClientOptions options, LinkPool links, ChainHeights heights, QuerySender queries)
     {
         _options = options;
         _heights = heights;
