@@ -19,7 +19,7 @@ internal sealed class BatchAdmission
     // Consensus can lose a batch without notice. A client that still waits after this time has retried, and will retry again.
     private static readonly TimeSpan MaxPending = TimeSpan.FromSeconds(30);
 
-    private readonly GatewayActor.Setup _setup;
+    private readonly GatewaySetup _setup;
     private readonly ConnectedClients _clients;
     private readonly Action<CommandSegment> _lookUp;
     private readonly KeyValuePair<string, object?> _tag;
@@ -31,7 +31,7 @@ internal sealed class BatchAdmission
     /// <paramref name="lookUp"/> asks the executor whether a batch has run. Its answer leads to <see cref="Complete"/> or
     /// <see cref="OnNotExecuted"/>.
     /// </summary>
-    public BatchAdmission(GatewayActor.Setup setup, ConnectedClients clients, Action<CommandSegment> lookUp)
+    public BatchAdmission(GatewaySetup setup, ConnectedClients clients, Action<CommandSegment> lookUp)
     {
         _setup = setup;
         _clients = clients;
@@ -171,7 +171,7 @@ internal sealed class BatchAdmission
     /// <summary>Drops the batches that consensus will not order any more.</summary>
     public void Sweep()
     {
-        var height = _setup.Height?.Value ?? Height.Genesis;
+        var height = _setup.Height.Value;
         foreach (var client in _clients.All)
         {
             foreach (var batch in client.Pending.Values)

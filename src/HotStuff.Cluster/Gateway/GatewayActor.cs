@@ -15,7 +15,7 @@ namespace HotStuff.Cluster;
 /// batches, and <see cref="ResultSender"/> signs the results.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GatewayActor : UntypedActor
+public sealed partial class GatewayActor : UntypedActor
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
 
@@ -27,8 +27,7 @@ public sealed class GatewayActor : UntypedActor
     private IActorRef _executor = ActorRefs.Nobody;
     private IActorRef _proofs = ActorRefs.Nobody;
 
-    /// <summary>Created by <see cref="Props"/>.</summary>
-    public GatewayActor(Setup setup)
+    private GatewayActor(GatewaySetup setup)
     {
         _describeNode = setup.DescribeNode;
         _clients = new ConnectedClients(setup.Format.AuthenticatesConnections, id => _executor.Tell(new ExecutorActor.HighestOf(id)));
@@ -36,42 +35,6 @@ public sealed class GatewayActor : UntypedActor
         _results = new ResultSender(setup.Chain, setup.Format, setup.Signer, setup.Epoch, setup.Traces);
         var self = Self;
         _sweeping = setup.Time.CreateTimer(_ => self.Tell(new Sweep(), ActorRefs.NoSender), null, SweepInterval, SweepInterval);
-    }
-
-    /// <summary>The actor's dependencies.</summary>
-    /// <param name="Chain">The chain id, which signed replies include.</param>
-    /// <param name="Signer">Signs replies.</param>
-    /// <param name="MaxPendingCommands">Limit of unanswered commands.</param>
-    /// <param name="MaxPendingBytes">Limit of the total size of unanswered commands, in bytes.</param>
-    /// <param name="DescribeNode">Adds process information to a status.</param>
-    /// <param name="Traces">Optional command tracing.</param>
-    public sealed record Setup(
-        ChainId Chain,
-        IReplicaSigner Signer,
-        int MaxPendingCommands,
-        long MaxPendingBytes,
-        Func<StatusInquiry, NodeStatus> DescribeNode,
-        CommandTraces? Traces = null)
-    {
-        /// <summary>Whether clients sign their commands and are thus authenticated.</summary>
-        public bool SignedCommands { get; init; }
-
-        internal int Replicas { get; init; } = 1;
-
-        /// <summary>The limits of the first epoch.</summary>
-        internal ProtocolLimits Limits { get; init; } = new();
-
-        // Callers outside this assembly can set the flag, but not the limits.
-        internal ChainFormat Format => new(SignedCommands, Limits.BatchDigests);
-
-        internal ExecutedHeight? Height { get; init; }
-
-        internal TimeProvider Time { get; init; } = TimeProvider.System;
-
-        internal bool RecordsMetrics { get; init; } = true;
-
-        /// <summary>The epoch, which replies include if clients sign their commands.</summary>
-        public Epoch Epoch { get; init; }
     }
 
     /// <summary>Introduces the executor, which is created after the gateway.</summary>
@@ -132,8 +95,7 @@ public sealed class GatewayActor : UntypedActor
     /// </summary>
     private IActorRef StatusSource => _batches.Consensus.IsNobody() ? _executor : _batches.Consensus;
 
-    /// <summary>Props of the actor.</summary>
-    public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new GatewayActor(setup));
+    internal static Props Props(GatewaySetup setup) => ActorProps.Of(() => new GatewayActor(setup));
 
     /// <inheritdoc/>
     protected override void PostStop() => _sweeping.Dispose();

@@ -145,15 +145,21 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
 
     private IActorRef StartGateway(CurrentEpoch current, Func<StatusInquiry, NodeStatus> describe)
     {
-        var props = GatewayActor.Props(new GatewayActor.Setup(
-            genesis.ChainId, current.Signer, settings.Gateway.MaxPendingCommands, settings.Gateway.MaxPendingBytes, describe, _traces)
+        var props = GatewayActor.Props(new GatewaySetup
         {
-            SignedCommands = genesis.Limits.SignedCommands,
-            Replicas = current.Committee.Size,
-            Limits = current.Configuration.Limits,
-            Height = _executed,
-            RecordsMetrics = settings.RecordsMetrics,
+            Chain = genesis.ChainId,
+            Format = genesis.Limits.Format,
             Epoch = current.Committee.Epoch,
+            Signer = current.Signer,
+            Limits = current.Configuration.Limits,
+            Replicas = current.Committee.Size,
+            MaxPendingCommands = settings.Gateway.MaxPendingCommands,
+            MaxPendingBytes = settings.Gateway.MaxPendingBytes,
+            Height = _executed,
+            DescribeNode = describe,
+            RecordsMetrics = settings.RecordsMetrics,
+            Traces = _traces,
+            Time = TimeProvider.System,
         });
         return StartWatched("gateway", props.WithDispatcher(ConsensusSystem.ConsensusDispatcher));
     }

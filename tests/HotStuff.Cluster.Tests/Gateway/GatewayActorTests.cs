@@ -26,7 +26,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     {
         (_executor, _consensus) = (CreateTestProbe(), CreateTestProbe());
         _gateway = Sys.ActorOf(GatewayActor.Props(new GatewayActor.Setup(
-            Genesis.ChainId, TestValidators.Four.Signers[0], MaxPendingCommands: 3, MaxPendingBytes: 400, Describe)
+            Genesis.ChainId, TestValidators.Four.Signers[0], MaxPendingCommands: 3, MaxPendingBytes: 400, Describe).Convert() with
         {
             Time = _time,
         }));
@@ -166,7 +166,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         using var session = ClientSigner.Create(genesis.ChainId, Height.Genesis);
         var height = new ExecutedHeight();
         var gateway = Sys.ActorOf(GatewayActor.Props(
-            new GatewayActor.Setup(genesis.ChainId, replica, MaxPendingCommands: 1, MaxPendingBytes: 400, Describe) { Time = _time, Height = height }));
+            new GatewayActor.Setup(genesis.ChainId, replica, MaxPendingCommands: 1, MaxPendingBytes: 400, Describe).Convert() with { Time = _time, Height = height }));
         gateway.Tell(new GatewayActor.ExecutorReady(_executor));
         gateway.Tell(new ConsensusReady(_consensus));
         var signatures = new ClientSignatures(replica, new MessageVerifier(genesis), new ClientKeys(), () => height.Value);
