@@ -5,7 +5,10 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster;
 
-/// <content>The released way to create the actor. The node uses <see cref="ExecutorSetup"/> instead.</content>
+/// <content>
+/// The released way to create the actor, and the released messages that a program's own gateway may use. The node uses
+/// <see cref="ExecutorSetup"/> and internal messages instead.
+/// </content>
 public sealed partial class ExecutorActor
 {
     /// <summary>Creates the actor.</summary>
@@ -23,6 +26,25 @@ public sealed partial class ExecutorActor
         var committed = setup.Store.CommittedHeight;
         return Akka.Actor.Props.Create(() => new ExecutorActor(setup, committed));
     }
+
+    private void OnReleasedMessage(object message)
+    {
+        switch (message)
+        {
+            case Repeated lookup:
+                _queries.LookUp(lookup.Segment, Sender, ifNotExecuted: lookup);
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    /// <summary>
+    /// Requests the cached results of a batch that may be a duplicate. The reply is <see cref="Executed"/> if all its commands ran.
+    /// Otherwise this message is sent back, and the batch must be ordered.
+    /// </summary>
+    public sealed record Repeated(CommandSegment Segment) : IClientTraffic;
 
     /// <summary>The actor's dependencies.</summary>
     /// <param name="State">The initial state.</param>

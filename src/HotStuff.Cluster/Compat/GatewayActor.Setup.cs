@@ -4,17 +4,29 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
-/// <content>The released way to create the actor. The node uses <see cref="GatewaySetup"/> instead.</content>
+/// <content>
+/// The released way to create the actor, and the released messages that a program's own executor may use. The node uses
+/// <see cref="GatewaySetup"/> and internal messages instead.
+/// </content>
 public sealed partial class GatewayActor
 {
     /// <summary>Creates the actor.</summary>
     public GatewayActor(Setup setup)
         : this(setup.Convert())
     {
+        CreateLookup = segment => new ExecutorActor.Repeated(segment);
     }
 
     /// <summary>Props of the actor.</summary>
     public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new GatewayActor(setup));
+
+    private void OnReleasedMessage(object message)
+    {
+        if (message is ExecutorActor.Repeated notExecuted)
+            _batches.OnNotExecuted(notExecuted.Segment.Key);
+        else
+            Unhandled(message);
+    }
 
     /// <summary>The actor's dependencies.</summary>
     /// <param name="Chain">The chain id, which signed replies include.</param>

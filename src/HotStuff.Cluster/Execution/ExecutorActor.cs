@@ -110,8 +110,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 break;
             case SnapshotActor.PieceTaken:
                 break;
-            case Repeated lookup:
-                _queries.LookUp(lookup, Sender);
+            case LookUpResults lookup:
+                _queries.LookUp(lookup.Segment, Sender, new NotExecuted(lookup.Segment.Key));
                 break;
             case HighestOf highest:
                 Sender.Tell(new Highest(highest.Client, State.HighestExecuted(highest.Client)));
@@ -147,7 +147,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 Sender.Tell(_digests.Complete(inquiry, digest: null));
                 break;
             default:
-                Unhandled(message);
+                OnReleasedMessage(message);
                 break;
         }
     }
@@ -221,10 +221,13 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     }
 
     /// <summary>
-    /// Requests the cached results of a batch that may be a duplicate. The reply is <see cref="Executed"/> if all its commands ran.
-    /// Otherwise this message is sent back, and the batch must be ordered.
+    /// Requests the cached results of a batch that may be a duplicate. The reply is <see cref="Executed"/> if all its commands ran, and
+    /// <see cref="NotExecuted"/> otherwise.
     /// </summary>
-    public sealed record Repeated(CommandSegment Segment) : IClientTraffic;
+    internal sealed record LookUpResults(CommandSegment Segment) : IClientTraffic;
+
+    /// <summary>The client table has no results for this batch, so the batch must be ordered.</summary>
+    internal sealed record NotExecuted(SegmentKey Batch);
 
     /// <summary>A query; the reply is <see cref="Answered"/>.</summary>
     public sealed record Ask(object Asker, long Id, ReadOnlyMemory<byte> Query) : IClientTraffic

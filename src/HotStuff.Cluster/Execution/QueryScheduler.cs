@@ -3,6 +3,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Cluster.Clients;
+using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster;
@@ -46,12 +47,12 @@ internal sealed class QueryScheduler(
     }
 
     /// <summary>Schedules a lookup in the client table like a query: a short request can copy megabytes of results.</summary>
-    public void LookUp(ExecutorActor.Repeated lookup, IActorRef asker)
+    public void LookUp(CommandSegment segment, IActorRef asker, object ifNotExecuted)
     {
-        _ready.Add(lookup.Segment.Client, () =>
+        _ready.Add(segment.Client, () =>
         {
-            var results = state.FindResults(lookup.Segment);
-            asker.Tell(results is null ? lookup : new ExecutorActor.Executed([results]));
+            var results = state.FindResults(segment);
+            asker.Tell(results is null ? ifNotExecuted : new ExecutorActor.Executed([results]));
             backlog.Add(asker, results?.Encoded.Length ?? 0);
         });
         ScheduleNext();

@@ -31,7 +31,7 @@ public sealed partial class GatewayActor : UntypedActor
     {
         _describeNode = setup.DescribeNode;
         _clients = new ConnectedClients(setup.Format.AuthenticatesConnections, id => _executor.Tell(new ExecutorActor.HighestOf(id)));
-        _batches = new BatchAdmission(setup, _clients, segment => _executor.Tell(new ExecutorActor.Repeated(segment)));
+        _batches = new BatchAdmission(setup, _clients, segment => _executor.Tell(CreateLookup(segment)));
         _results = new ResultSender(setup.Chain, setup.Format, setup.Signer, setup.Epoch, setup.Traces);
         var self = Self;
         _sweeping = setup.Time.CreateTimer(_ => self.Tell(new Sweep(), ActorRefs.NoSender), null, SweepInterval, SweepInterval);
@@ -90,6 +90,9 @@ public sealed partial class GatewayActor : UntypedActor
 
     private sealed record Disconnected(ClientConnection Connection, ClientId Client);
 
+    /// <summary>Creates the request for a batch's cached results. Only the released constructor replaces it.</summary>
+    private Func<CommandSegment, object> CreateLookup { get; } = segment => new ExecutorActor.LookUpResults(segment);
+
     /// <summary>
     /// The first actor that a <see cref="StatusInquiry"/> is sent to. The consensus actor does not exist yet during start-up.
     /// </summary>
@@ -114,8 +117,8 @@ public sealed partial class GatewayActor : UntypedActor
             case ExecutorActor.Executed executed:
                 OnExecuted(executed);
                 break;
-            case ExecutorActor.Repeated notExecuted:
-                _batches.OnNotExecuted(notExecuted.Segment.Key);
+            case ExecutorActor.NotExecuted notExecuted:
+                _batches.OnNotExecuted(notExecuted.Batch);
                 break;
             case Sweep:
                 _batches.Sweep();
@@ -165,7 +168,7 @@ public sealed partial class GatewayActor : UntypedActor
                 _proofs = ready.Proofs;
                 break;
             default:
-                Unhandled(message);
+                OnReleasedMessage(message);
                 break;
         }
 

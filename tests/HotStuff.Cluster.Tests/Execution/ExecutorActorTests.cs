@@ -164,7 +164,22 @@ public sealed class ExecutorActorTests : ActorTests
     }
 
     [Fact]
-    public void Repeated_commands_are_answered_from_the_client_table_and_others_handed_back()
+    public void A_lookup_returns_the_results_of_a_batch_or_says_that_it_was_not_executed()
+    {
+        var actor = Start();
+        actor.Tell(new Effect.Commit([_blocks[0], _blocks[1]]));
+        ExpectMsg<ExecutorActor.Executed>();
+
+        actor.Tell(new ExecutorActor.LookUpResults(_blocks[1].Segments[0]), TestActor);
+        Assert.Equal([2], Sums(ExpectMsg<ExecutorActor.Executed>()));
+
+        var fresh = Counting.Segment(7, 2, 2);
+        actor.Tell(new ExecutorActor.LookUpResults(fresh), TestActor);
+        Assert.Equal(fresh.Key, ExpectMsg<ExecutorActor.NotExecuted>().Batch);
+    }
+
+    [Fact]
+    public void The_released_lookup_message_is_answered_from_the_client_table_or_sent_back()
     {
         var actor = Start();
         actor.Tell(new Effect.Commit([_blocks[0], _blocks[1]]));
@@ -183,13 +198,13 @@ public sealed class ExecutorActorTests : ActorTests
         var scheduler = new QueryScheduler(
             new ReplicatedState(new KeyValueStore(), Samples.Limits), Sys.Log, counters: null, new ResultBacklog(), () => { });
         for (var i = 0; i < 100; i++)
-            scheduler.LookUp(new ExecutorActor.Repeated(Counting.Segment(7, 1)), TestActor);
-        scheduler.LookUp(new ExecutorActor.Repeated(Counting.Segment(8, 1)), TestActor);
+            scheduler.LookUp(Counting.Segment(7, 1), TestActor, ifNotExecuted: "flood");
+        scheduler.LookUp(Counting.Segment(8, 1), TestActor, ifNotExecuted: "other");
 
         scheduler.AnswerNext();
         scheduler.AnswerNext();
 
-        Assert.Equal([new ClientId(7), new ClientId(8)], ReceiveN(2).Cast<ExecutorActor.Repeated>().Select(one => one.Segment.Client));
+        Assert.Equal(["flood", "other"], ReceiveN(2).Cast<string>());
     }
 
     [Fact]

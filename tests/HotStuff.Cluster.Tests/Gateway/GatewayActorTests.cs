@@ -150,7 +150,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         Ordered();
         _time.Advance(TimeSpan.FromSeconds(29));
         await client.SendAsync(Segment(1, 1, count: 3));
-        _executor.ExpectMsg<ExecutorActor.Repeated>();
+        _executor.ExpectMsg<ExecutorActor.LookUpResults>();
 
         _time.Advance(TimeSpan.FromSeconds(1));
 
@@ -187,7 +187,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         async Task SubmitAsync(long sequence, long validUntil)
         {
             await client.SendAsync(CommandSegment.Create(genesis.ChainId, session, sequence, new Height(validUntil), [new byte[1]]));
-            _executor.Reply(_executor.ExpectMsg<ExecutorActor.Repeated>());
+            AnswerNotExecuted();
             Assert.Equal(sequence, Ordered().FirstSequence);
         }
     }
@@ -199,7 +199,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         _gateway.Tell(new ExecutorActor.Executed([ResultOf(refused)]) { Took = [TimeSpan.Zero] });
         var client = await ConnectAsync(1);
         await client.SendAsync(refused);
-        _executor.Reply(_executor.ExpectMsg<ExecutorActor.Repeated>());
+        AnswerNotExecuted();
         Ordered(isRetry: true);
 
         await client.SendAsync(Segment(1, 1, count: 3));
@@ -211,11 +211,11 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     {
         var client = await ConnectAsync(1);
         await RetryAsync(client, Segment(1, 1));
-        _executor.Reply(new ExecutorActor.Executed([ResultOf(_executor.ExpectMsg<ExecutorActor.Repeated>().Segment)]));
+        _executor.Reply(new ExecutorActor.Executed([ResultOf(_executor.ExpectMsg<ExecutorActor.LookUpResults>().Segment)]));
         Assert.Equal([1], await RepliesAsync(client));
 
         await RetryAsync(client, Segment(1, 2));
-        _executor.Reply(_executor.ExpectMsg<ExecutorActor.Repeated>());
+        AnswerNotExecuted();
         Assert.Equal(2, Ordered(isRetry: true).FirstSequence);
 
         // The client has lost the first gateway, and makes this one responsible.
@@ -281,13 +281,13 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     {
         var client = await ConnectAsync(1, highest: 10);
         await client.SendAsync(Segment(1, 9));
-        var repeated = _executor.ExpectMsg<ExecutorActor.Repeated>();
-        _executor.Reply(new ExecutorActor.Executed([ResultOf(repeated.Segment)]));
+        var lookup = _executor.ExpectMsg<ExecutorActor.LookUpResults>();
+        _executor.Reply(new ExecutorActor.Executed([ResultOf(lookup.Segment)]));
         Assert.Equal([9], await RepliesAsync(client));
         _consensus.ExpectNoMsg(TimeSpan.Zero);
 
         await client.SendAsync(Segment(1, 10));
-        _executor.ExpectMsg<ExecutorActor.Repeated>(message => Assert.Equal(10, message.Segment.FirstSequence));
+        _executor.ExpectMsg<ExecutorActor.LookUpResults>(message => Assert.Equal(10, message.Segment.FirstSequence));
         await client.SendAsync(Segment(1, 11));
         Assert.Equal(11, Ordered().FirstSequence);
     }
@@ -299,7 +299,26 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         _clients.Add(client);
         _executor.ExpectMsg<ExecutorActor.HighestOf>();
         await client.SendAsync(Segment(1, 7));
+        AnswerNotExecuted();
+        Assert.Equal(7, Ordered().FirstSequence);
+    }
+
+    [Fact]
+    public async Task A_gateway_with_the_released_setup_looks_up_batches_with_the_released_message()
+    {
+        var gateway = Sys.ActorOf(GatewayActor.Props(
+            new GatewayActor.Setup(Genesis.ChainId, TestValidators.Four.Signers[0], MaxPendingCommands: 3, MaxPendingBytes: 400, Describe)));
+        gateway.Tell(new GatewayActor.ExecutorReady(_executor));
+        gateway.Tell(new ConsensusReady(_consensus));
+        await using var listener = await ClientListener.StartAsync(
+            new ClientListenerOptions { Committee = Genesis.Committee, Replica = new ReplicaId(0), Limits = Genesis.Limits },
+            new GatewayActor.Handler(gateway));
+        using var client = await RawClient.GreetAsync(listener, Genesis.ChainId, id: 1);
+        _executor.ExpectMsg<ExecutorActor.HighestOf>();
+
+        await client.SendAsync(Segment(1, 7));
         _executor.Reply(_executor.ExpectMsg<ExecutorActor.Repeated>());
+
         Assert.Equal(7, Ordered().FirstSequence);
     }
 
@@ -316,7 +335,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         await client.SendAsync(FrameType.QueryRequest, new QueryRequest());
 
         // A full mailbox may have dropped the first copy.
-        _executor.Reply(_executor.ExpectMsg<ExecutorActor.Repeated>());
+        AnswerNotExecuted();
         Assert.Equal(Segment(1, 1, count: 3).Encoded.Length, Ordered().Encoded.Length);
         _executor.ExpectMsg<ExecutorActor.Ask>();
         _consensus.ExpectNoMsg(TimeSpan.Zero);
@@ -374,6 +393,9 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
 
         return client;
     }
+
+    private void AnswerNotExecuted() =>
+        _executor.Reply(new ExecutorActor.NotExecuted(_executor.ExpectMsg<ExecutorActor.LookUpResults>().Segment.Key));
 
     private CommandSegment Ordered(bool isRetry = false)
     {
