@@ -15,6 +15,8 @@ public sealed partial class ExecutorActor
     public ExecutorActor(Setup setup, Height committed)
         : this(setup.Convert(), committed)
     {
+        // A program's own gateway does not know AcknowledgeResults, but every actor answers Identify, in mailbox order.
+        _backlog.CreateRequest = bytes => new Identify(new ResultsAcknowledged(bytes));
     }
 
     /// <summary>
@@ -33,6 +35,9 @@ public sealed partial class ExecutorActor
         {
             case Repeated lookup:
                 _queries.LookUp(lookup.Segment, Sender, ifNotExecuted: lookup);
+                break;
+            case ActorIdentity { MessageId: ResultsAcknowledged acknowledged }:
+                OnAcknowledged(acknowledged);
                 break;
             default:
                 Unhandled(message);

@@ -96,32 +96,3 @@ internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Act
         backlog.Add(setup.Gateway, bytes);
     }
 }
-
-/// <summary>
-/// Backpressure from gateway to executor. Signing and sending long results is slower than execution, so unsent results would otherwise fill
-/// the memory.
-/// </summary>
-internal sealed class ResultBacklog
-{
-    private const long MaxBytes = 16 * 1024 * 1024;
-
-    // Bytes between pings to the gateway. Its reply acknowledges all earlier results.
-    private const long BytesToReceipt = MaxBytes / 4;
-
-    private long _bytes;
-    private long _sinceReceipt;
-
-    public bool IsFull => _bytes >= MaxBytes;
-
-    public void Add(IActorRef gateway, long bytes)
-    {
-        _bytes += bytes;
-        _sinceReceipt += bytes;
-        if (_sinceReceipt < BytesToReceipt)
-            return;
-        gateway.Tell(new Identify(_sinceReceipt));
-        _sinceReceipt = 0;
-    }
-
-    public void Acknowledge(ActorIdentity receipt) => _bytes -= (long)receipt.MessageId;
-}

@@ -94,10 +94,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 break;
             case ReplicaEvent.CheckpointFetched:
                 break;
-            case ActorIdentity receipt:
-                _backlog.Acknowledge(receipt);
-                Execute();
-                _queries.ScheduleNext();
+            case ResultsAcknowledged acknowledged:
+                OnAcknowledged(acknowledged);
                 break;
             case Effect.Restart restart:
                 Restart(restart.Root);
@@ -156,6 +154,13 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         _blocks.Execute();
         _queries.OnExecuted();
+    }
+
+    private void OnAcknowledged(ResultsAcknowledged acknowledged)
+    {
+        _backlog.Acknowledge(acknowledged.Bytes);
+        Execute();
+        _queries.ScheduleNext();
     }
 
     /// <summary>An idle chain executes nothing, so only a timer can expire the queries that wait for a block.</summary>

@@ -120,6 +120,9 @@ public sealed partial class GatewayActor : UntypedActor
             case ExecutorActor.NotExecuted notExecuted:
                 _batches.OnNotExecuted(notExecuted.Batch);
                 break;
+            case AcknowledgeResults request:
+                Sender.Tell(new ResultsAcknowledged(request.Bytes));
+                break;
             case Sweep:
                 _batches.Sweep();
                 break;

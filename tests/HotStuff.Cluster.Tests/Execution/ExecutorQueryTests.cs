@@ -95,18 +95,35 @@ public sealed class ExecutorQueryTests : ActorTests
         queries.Ask(new ExecutorActor.Ask(this, 1, KeyValueCommand.Get("n"u8)), TestActor);
         Assert.Equal(0, turns);
 
-        backlog.Acknowledge(new ActorIdentity(Many, TestActor));
+        backlog.Acknowledge(Many);
         queries.ScheduleNext();
         Assert.Equal(1, turns);
     }
 
     [Fact]
-    public void Long_results_of_many_blocks_go_to_the_gateway_as_it_takes_them()
+    public void Execution_pauses_until_the_gateway_has_acknowledged_long_results()
     {
-        var reads = Enumerable.Repeat(KeyValueCommand.Get("a"u8), 100).ToArray();
-        var blocks = TestValidators.Four.Blocks(
-            6, height => [TestValidators.Segment((ulong)height, 1, height == 1 ? [KeyValueCommand.Put("a"u8, new byte[60_000])] : reads)]);
-        Start().Tell(new Effect.Commit([.. blocks]));
+        var received = new List<object>();
+        var setup = Setup(new ReplicatedState(new Fragile(), Samples.Limits)) with { Gateway = Recorder(received.Add) };
+        var actor = ActorOfAsTestActorRef<ExecutorActor>(ExecutorActor.Props(setup));
+        var blocks = BlocksWithLongResults();
+
+        actor.Tell(new Effect.Commit([.. blocks]));
+        Assert.InRange(setup.State.Height.Number, 1, blocks.Count - 1);
+
+        foreach (var request in received.OfType<AcknowledgeResults>().ToList())
+            actor.Tell(new ResultsAcknowledged(request.Bytes));
+        Assert.Equal(blocks.Count, setup.State.Height.Number);
+    }
+
+    [Fact]
+    public void With_the_released_setup_any_actor_receives_the_long_results_of_many_blocks()
+    {
+        var chain = TestValidators.Four.Genesis.ChainId;
+        var setup = new ExecutorActor.Setup(
+            new ReplicatedState(new Fragile(), Samples.Limits), chain, new MemoryStore(chain), TestActor, ActorRefs.Nobody);
+        var blocks = BlocksWithLongResults();
+        ActorOfAsTestActorRef<ExecutorActor>(ExecutorActor.Props(setup)).Tell(new Effect.Commit([.. blocks]));
 
         var clients = new List<ClientId>();
         while (clients.Count < blocks.Count)
@@ -137,6 +154,14 @@ public sealed class ExecutorQueryTests : ActorTests
         actor.Tell(new StatusInquiry(this, 4, WithDigest: false), TestActor);
         Assert.Null(ExpectMsg<StatusInquiry>().Digest);
         Assert.NotNull(before);
+    }
+
+    /// <summary>Six blocks, of which all but the first return 6 MB.</summary>
+    private static IReadOnlyList<Block> BlocksWithLongResults()
+    {
+        var reads = Enumerable.Repeat(KeyValueCommand.Get("a"u8), 100).ToArray();
+        return TestValidators.Four.Blocks(
+            6, height => [TestValidators.Segment((ulong)height, 1, height == 1 ? [KeyValueCommand.Put("a"u8, new byte[60_000])] : reads)]);
     }
 
     private IActorRef Start() =>

@@ -346,6 +346,13 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     }
 
     [Fact]
+    public void The_gateway_acknowledges_the_results_that_it_has_handled()
+    {
+        _gateway.Tell(new AcknowledgeResults(123), _executor);
+        Assert.Equal(123, _executor.ExpectMsg<ResultsAcknowledged>().Bytes);
+    }
+
+    [Fact]
     public async Task Queries_are_answered_by_the_executor()
     {
         var client = await ConnectAsync(1);

@@ -1,0 +1,43 @@
+using Akka.Actor;
+
+namespace HotStuff.Cluster;
+
+/// <summary>
+/// Backpressure from gateway to executor. Signing and sending long results is slower than execution, so unsent results would otherwise fill
+/// the memory. Only the executor uses it.
+/// </summary>
+internal sealed class ResultBacklog
+{
+    private const long MaxBytes = 16 * 1024 * 1024;
+    private const long BytesPerAcknowledgement = MaxBytes / 4;
+
+    private long _bytes;
+    private long _sinceRequest;
+
+    public bool IsFull => _bytes >= MaxBytes;
+
+    /// <summary>Creates the request to acknowledge a number of bytes. Only the executor's released constructor replaces it.</summary>
+    public Func<long, object> CreateRequest { get; set; } = bytes => new AcknowledgeResults(bytes);
+
+    /// <summary>Counts results that were just sent to the gateway.</summary>
+    public void Add(IActorRef gateway, long bytes)
+    {
+        _bytes += bytes;
+        _sinceRequest += bytes;
+        if (_sinceRequest < BytesPerAcknowledgement)
+            return;
+        gateway.Tell(CreateRequest(_sinceRequest));
+        _sinceRequest = 0;
+    }
+
+    public void Acknowledge(long bytes) => _bytes -= bytes;
+}
+
+/// <summary>
+/// Follows <paramref name="Bytes"/> bytes of results into the gateway's mailbox. By the time the gateway receives it, those results are
+/// handled, so it replies with <see cref="ResultsAcknowledged"/> at once.
+/// </summary>
+internal sealed record AcknowledgeResults(long Bytes);
+
+/// <summary>The gateway has handled another <paramref name="Bytes"/> bytes of results.</summary>
+internal sealed record ResultsAcknowledged(long Bytes);
