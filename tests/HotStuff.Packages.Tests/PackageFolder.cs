@@ -7,7 +7,7 @@ namespace HotStuff.Packages.Tests;
 /// <summary>All packages of this build.</summary>
 public sealed class AllPackages() : PackageFolder("HotStuff.Akka.sln");
 
-/// <summary>The package of the program, for this platform only.</summary>
+/// <summary>The packages of the program, for this platform only.</summary>
 public sealed class ProgramPackage() : PackageFolder("src/HotStuff.Host", "-p:OnlyThisPlatform=true");
 
 /// <summary>A folder with this build's packages, and next to it the folder of a user who has installed the program from them.</summary>
@@ -23,8 +23,11 @@ public abstract class PackageFolder(string packed, params string[] options) : IA
     /// <summary>The folder that contains the user's projects.</summary>
     public string UserFolder => _directory.File("user");
 
+    /// <summary>The folder into which the program is installed.</summary>
+    public string ToolFolder => Path.Combine(UserFolder, "tools");
+
     /// <summary>The installed program.</summary>
-    public string Program => Path.Combine(UserFolder, "tools", OperatingSystem.IsWindows() ? "hotstuff.exe" : "hotstuff");
+    public string Program => Path.Combine(ToolFolder, OperatingSystem.IsWindows() ? "hotstuff.exe" : "hotstuff");
 
     /// <summary>The packages' names.</summary>
     public IEnumerable<string> Packages =>
@@ -45,7 +48,7 @@ public abstract class PackageFolder(string packed, params string[] options) : IA
 
         var repository = new Shell(Checkout.Root, new Dictionary<string, string> { ["MinVerVersionOverride"] = Version });
         await repository.RunAsync("dotnet", ["pack", packed, "--no-build", "-c", BuildFacts.Configuration, "-o", Folder, .. options]);
-        await Shell().RunAsync("dotnet", "tool", "install", "hotstuff", "--tool-path", "tools", "--source", Folder);
+        await Shell().RunAsync("dotnet", "tool", "install", "hotstuff", "--tool-path", ToolFolder, "--source", Folder);
     }
 
     /// <inheritdoc/>
@@ -64,6 +67,13 @@ public abstract class PackageFolder(string packed, params string[] options) : IA
         using var archive = ZipFile.OpenRead(PathOf(package));
         using var reader = new StreamReader(archive.GetEntry(file)!.Open());
         return reader.ReadToEnd();
+    }
+
+    /// <summary>The paths of the files in a package.</summary>
+    public string[] FilesOf(string package)
+    {
+        using var archive = ZipFile.OpenRead(PathOf(package));
+        return [.. archive.Entries.Select(entry => entry.FullName)];
     }
 
     /// <summary>Asserts that a package has its metadata, and returns its description.</summary>

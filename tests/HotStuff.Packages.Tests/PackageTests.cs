@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using System.Xml.Linq;
 
 namespace HotStuff.Packages.Tests;
 
@@ -15,10 +16,34 @@ public sealed partial class PackageTests(AllPackages folder) : IClassFixture<All
             .Except(["HotStuff.Host", "HotStuff.CommandLine", "HotStuff.Laboratory", "HotStuff.Simulation", "HotStuff.Analyzers"])
             .Select(library => library == "HotStuff.StateStore" ? "HotStuff.States" : library)
             .Append("hotstuff")
+            .Concat(PlatformPackages().Values)
             .Append("HotStuff.Templates");
 
         Assert.Equal(libraries.ToHashSet(), folder.Packages.ToHashSet());
         Assert.Distinct(folder.Packages.Select(folder.DescriptionOf));
+    }
+
+    [Theory]
+    [InlineData("linux-x64", "linux-x64/librocksdb.so", "linux-x64/libsodium.so", "linux-x64/libSkiaSharp.so", "linux-x64/libHarfBuzzSharp.so")]
+    [InlineData("linux-arm64", "linux-arm64/librocksdb.so", "linux-arm64/libsodium.so", "linux-arm64/libSkiaSharp.so", "linux-arm64/libHarfBuzzSharp.so")]
+    [InlineData(
+        "linux-musl-x64", "linux-x64/librocksdb.so", "linux-x64/librocksdb-musl.so",
+        "linux-musl-x64/libsodium.so", "linux-musl-x64/libSkiaSharp.so", "linux-musl-x64/libHarfBuzzSharp.so")]
+    [InlineData(
+        "linux-musl-arm64", "linux-arm64/librocksdb.so", "linux-arm64/librocksdb-musl.so",
+        "linux-musl-arm64/libsodium.so", "linux-musl-arm64/libSkiaSharp.so", "linux-musl-arm64/libHarfBuzzSharp.so")]
+    [InlineData("osx-x64", "osx-x64/librocksdb.dylib", "osx-x64/libsodium.dylib", "osx/libSkiaSharp.dylib", "osx/libHarfBuzzSharp.dylib")]
+    [InlineData("osx-arm64", "osx-arm64/librocksdb.dylib", "osx-arm64/libsodium.dylib", "osx/libSkiaSharp.dylib", "osx/libHarfBuzzSharp.dylib")]
+    [InlineData("win-x64", "win-x64/rocksdb.dll", "win-x64/libsodium.dll", "win-x64/libSkiaSharp.dll", "win-x64/libHarfBuzzSharp.dll")]
+    [InlineData("any")]
+    public void Each_platform_gets_the_program_with_exactly_its_own_native_libraries(string platform, params string[] libraries)
+    {
+        var files = folder.FilesOf(PlatformPackages()[platform]);
+
+        var native = files.Select(file => file.Split('/')).Where(path => path is [.., "native", _]).Select(path => $"{path[^3]}/{path[^1]}");
+
+        Assert.Contains("tools/net10.0/any/hotstuff.dll", files);
+        Assert.Equal(libraries.Order(StringComparer.Ordinal), native.Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -108,6 +133,11 @@ public sealed partial class PackageTests(AllPackages folder) : IClassFixture<All
 
         Assert.Contains("All 4 replicas have the same state", output, StringComparison.Ordinal);
     }
+
+    /// <summary>For each platform, the package that dotnet tool install selects.</summary>
+    private Dictionary<string, string> PlatformPackages() =>
+        XDocument.Parse(folder.Read("hotstuff", "tools/net10.0/any/DotnetToolSettings.xml")).Descendants("RuntimeIdentifierPackage")
+            .ToDictionary(package => package.Attribute("RuntimeIdentifier")!.Value, package => package.Attribute("Id")!.Value, StringComparer.Ordinal);
 
     [GeneratedRegex("```csharp\n(?<code>.*?)```", RegexOptions.Singleline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Code();
