@@ -90,8 +90,7 @@ public sealed partial class PackageTests(AllPackages folder) : IClassFixture<All
         // No class can have this name, and the program uses Host for something else.
         var name = $"my-{kind}.Host";
         var shell = folder.Shell();
-        string[] hive = ["--debug:custom-hive", Path.Combine(folder.UserFolder, $"hive-{kind}")];
-        await shell.RunAsync("dotnet", ["new", "install", folder.PathOf("HotStuff.Templates"), .. hive]);
+        var hive = await InstallTemplatesAsync(kind);
         await shell.RunAsync("dotnet", ["new", "hotstuff-statemachine", "-o", name, .. options, .. hive]);
         // docs/embedding.md extends the template with these files.
         foreach (var file in (string[])["Commands.cs", "Ledger.cs", "LedgerSnapshot.cs", "BankClient.cs"])
@@ -109,19 +108,38 @@ public sealed partial class PackageTests(AllPackages folder) : IClassFixture<All
     }
 
     [Fact]
-    public async Task A_service_made_from_the_template_passes_its_tests_and_has_the_analyzer()
+    public async Task The_tutorial_can_be_followed_and_gives_the_output_that_it_shows()
+    {
+        var hive = await InstallTemplatesAsync("tutorial");
+        var start = Directory.CreateDirectory(Path.Combine(folder.UserFolder, "tutorial")).FullName;
+        // Base ports end with 0, so the replica's number can follow as the last digit.
+        var page = Checkout.Read("docs/tutorial.md")
+            .Replace("localhost:510", $"localhost:{FreePorts.BasePort() / 10}", StringComparison.Ordinal)
+            .Replace("hotstuff keygen", $"hotstuff keygen --base-port {FreePorts.BasePort()}", StringComparison.Ordinal)
+            .Replace("dotnet new hotstuff-service", $"dotnet new hotstuff-service {hive[0]} '{hive[1]}'", StringComparison.Ordinal);
+        var path = folder.ToolFolder + Path.PathSeparator + Environment.GetEnvironmentVariable("PATH");
+        // With the variable CI, the template's tests would not write the contract.
+        using var terminal = folder.Shell(("PATH", path), ("CI", "")).OpenTerminal();
+        await terminal.TypeAsync($"cd '{start}'");
+
+        await Tutorial.FollowAsync(page, terminal);
+
+        Assert.Empty(await terminal.TypeAsync("jobs -r"));
+    }
+
+    [Fact]
+    public async Task A_service_made_from_the_template_builds_and_has_the_analyzer()
     {
         var shell = folder.Shell();
-        string[] hive = ["--debug:custom-hive", Path.Combine(folder.UserFolder, "hive-service")];
-        await shell.RunAsync("dotnet", ["new", "install", folder.PathOf("HotStuff.Templates"), .. hive]);
+        var hive = await InstallTemplatesAsync("service");
         await shell.RunAsync("dotnet", ["new", "hotstuff-service", "-o", "Acme.Sales", .. hive]);
         await File.AppendAllTextAsync(
             Path.Combine(folder.UserFolder, "Acme.Sales/Acme.Sales/AuctionHouse.cs"),
             "public sealed class Careless : TypedStateMachine { public Guid Id() => Guid.NewGuid(); }");
 
-        var output = await shell.RunAsync("dotnet", "test", "Acme.Sales");
+        var output = await shell.RunAsync("dotnet", "build", "Acme.Sales");
 
-        Assert.Matches("Failed: +0, Passed: +3", output);
+        Assert.Contains("Acme.Sales.Tests.dll", output, StringComparison.Ordinal);
         Assert.Contains("warning HS0002", output, StringComparison.Ordinal);
         Assert.Contains($"--version {folder.Version} ", await File.ReadAllTextAsync($"{folder.UserFolder}/Acme.Sales/Dockerfile"), StringComparison.Ordinal);
     }
@@ -132,6 +150,14 @@ public sealed partial class PackageTests(AllPackages folder) : IClassFixture<All
         var output = await folder.Shell().RunAsync(folder.Program, "demo", "--requests", "500", "--base-port", $"{FreePorts.BasePort()}");
 
         Assert.Contains("All 4 replicas have the same state", output, StringComparison.Ordinal);
+    }
+
+    /// <summary>Installs the templates apart from the user's own, and returns the option with which dotnet new finds them.</summary>
+    private async Task<string[]> InstallTemplatesAsync(string name)
+    {
+        string[] hive = ["--debug:custom-hive", Path.Combine(folder.UserFolder, $"hive-{name}")];
+        await folder.Shell().RunAsync("dotnet", ["new", "install", folder.PathOf("HotStuff.Templates"), .. hive]);
+        return hive;
     }
 
     /// <summary>For each platform, the package that dotnet tool install selects.</summary>

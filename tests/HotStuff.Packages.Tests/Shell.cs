@@ -7,28 +7,14 @@ namespace HotStuff.Packages.Tests;
 /// <param name="environment">Environment variables in addition to those of the tests.</param>
 internal sealed class Shell(string folder, IReadOnlyDictionary<string, string> environment)
 {
-    private static readonly TimeSpan Bound = TimeSpan.FromMinutes(3);
+    /// <summary>The timeout for a command.</summary>
+    public static readonly TimeSpan Bound = TimeSpan.FromMinutes(3);
 
     /// <summary>Runs a program to completion, and fails unless it succeeds in time.</summary>
     /// <returns>The program's output.</returns>
     public async Task<string> RunAsync(string program, params string[] arguments)
     {
-        var info = new ProcessStartInfo(program, arguments)
-        {
-            WorkingDirectory = folder,
-            UseShellExecute = false,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        foreach (var (name, value) in environment)
-            info.Environment[name] = value;
-
-        // A build server would keep running, and hold open the pipes that are read here.
-        info.Environment["MSBUILDDISABLENODEREUSE"] = "1";
-        info.Environment["UseSharedCompilation"] = "false";
-
-        using var process = Process.Start(info)!;
+        using var process = Process.Start(StartInfo(program, arguments))!;
         process.StandardInput.Close();
         var output = process.StandardOutput.ReadToEndAsync();
         var error = process.StandardError.ReadToEndAsync();
@@ -47,5 +33,27 @@ internal sealed class Shell(string folder, IReadOnlyDictionary<string, string> e
         var typed = $"{program} {string.Join(' ', arguments)}";
         Assert.True(process.ExitCode == 0, $"{typed}: exit code {process.ExitCode}\n{written}\n{await error}");
         return written;
+    }
+
+    /// <summary>Starts Bash, for commands that share variables and background processes.</summary>
+    public Terminal OpenTerminal() => new(StartInfo("bash", []));
+
+    private ProcessStartInfo StartInfo(string program, string[] arguments)
+    {
+        var info = new ProcessStartInfo(program, arguments)
+        {
+            WorkingDirectory = folder,
+            UseShellExecute = false,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        foreach (var (name, value) in environment)
+            info.Environment[name] = value;
+
+        // A build server would keep running, and hold open the pipes that are read here.
+        info.Environment["MSBUILDDISABLENODEREUSE"] = "1";
+        info.Environment["UseSharedCompilation"] = "false";
+        return info;
     }
 }
