@@ -10,7 +10,7 @@ namespace HotStuff.Client;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList<NodeStatus?> Replicas)
 {
-    /// <summary>All epochs so far, with their handovers.</summary>
+    /// <summary>All epochs so far, with the <see cref="Handover"/> that proves each change.</summary>
     public EpochChain? Epochs { get; init; }
 
     /// <summary>

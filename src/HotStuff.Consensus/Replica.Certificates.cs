@@ -52,7 +52,7 @@ public sealed partial class Replica
     {
         if (newest.Height <= _tree.Root.Height || (IsClosed && _tree.IsClosed(newest)))
             return;
-        // A quorum without epoch support ignored the change.
+        // Commands were committed above the closing block, so a quorum without support for epochs has ignored the change. Drop it.
         if (IsClosed)
             _change = null;
         if (_tree.IsClosed(newest))
@@ -115,7 +115,7 @@ public sealed partial class Replica
     /// <summary>Schedules a fetch, delayed because certificates often overtake their blocks.</summary>
     private void NoteMissingBlock(QuorumCertificate certificate)
     {
-        // Blocks chosen by statuses are uncertified; peers forward them.
+        // A justify of statuses is not a QC, so its block cannot be fetched as a certified one. Peers forward that block instead.
         if (certificate.View <= _tree.Root.View || certificate.Statement.Phase == Phase.Status)
             return;
         if (_missing is null || certificate.View > _missing.View)

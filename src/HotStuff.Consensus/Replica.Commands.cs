@@ -57,7 +57,7 @@ public sealed partial class Replica
 
     private bool Take(CommandSegment segment, ReplicaEvent.CommandsArrived arrived)
     {
-        // Non-validators see no commits and would forward forever.
+        // A replica that is not a validator takes no commands: it sees no commits, and would forward them forever.
         if (!FitsBlock(segment) || !IsValidator)
             return false;
         return EpochChange.IsChange(segment) ? TakeChange(segment, arrived.PassedOn) : AddToMempool(segment, arrived);
@@ -68,13 +68,13 @@ public sealed partial class Replica
         ? _committee.Contains(peer) && _mempool.Add(segment, peer)
         : _mempool.Add(segment, own: !arrived.PassedOn);
 
-    // An unproposable batch would prevent idling.
+    // A batch that fits into no block is rejected, because it would stay pending and keep the cluster from going idle.
     private bool FitsBlock(CommandSegment segment) =>
         segment.Count <= _options.Limits.MaxBlockCommands
         && segment.Encoded.Length <= _options.Limits.MaxBlockBytes
         && !HasOversizedCommand(segment);
 
-    // Commands from another epoch may be too long.
+    // A command that was accepted under another epoch's limits may be too long for this epoch.
     private bool HasOversizedCommand(CommandSegment segment)
     {
         var allowed = _options.Limits.MaxCommandBytes;

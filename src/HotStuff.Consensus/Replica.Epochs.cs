@@ -9,7 +9,7 @@ public sealed partial class Replica
     /// <summary>Whether the closing block is committed.</summary>
     private bool IsClosed => EpochChange.In(_tree.Root) is not null;
 
-    // Peers respond with a handover or their certificates.
+    // A peer in a later epoch responds with the proof that this epoch has ended, and any other peer with its highest certificates.
     private void RequestCertificates(ReplicaId peer) =>
         _outbox.Add(new Effect.Send(peer, new Inquiry(_self, 0) { InEpoch = _committee.Epoch }));
 
@@ -61,7 +61,7 @@ public sealed partial class Replica
         // The share promises that this replica has the state, so earlier writes must be durable.
         _outbox.Persist();
         var share = _safety.SignEnd(EndStatement.Of(_committee.Chain, _tree.Root, change));
-        // A signer may refuse until its operator resets its record.
+        // The signature is missing if a signer process has refused it, which may last until an operator resets the signer's record.
         var isSigned = share.Share.Signature != Signature.None;
         if (isSigned)
             _outbox.Add(new Effect.Broadcast(share));
@@ -78,7 +78,7 @@ public sealed partial class Replica
             _outbox.Add(new Effect.CombineEnds(statement, _ends.SharesOf(statement)));
         else if (collected == Collected.Equivocation)
             Refuse(Refusal.Equivocation, share.From, View.Genesis);
-        // At least one of the f+1 signers is honest.
+        // One of f+1 signers is honest and has executed the closing block, so this replica may commit that block too.
         if (_ends.CountOf(statement) >= _committee.OneHonest)
             CommitClosingBlock(statement);
     }

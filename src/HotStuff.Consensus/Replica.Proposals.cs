@@ -46,7 +46,8 @@ public sealed partial class Replica
         var block = Block.Create(
             _committee.Chain, _committee.Epoch, view, parent.Height.Next, _clock.TimeAfter(parent), _self, justify, segments, suspensions,
             _options.Limits.BatchDigests);
-        // The view's opening certificate must be persisted first, unless the block carries it.
+        // The proposal may skip the wait for the disk only if its view is reserved and the block carries the certificate that opened the
+        // view. Otherwise that certificate must be persisted first.
         var isReserved = _safety.HasReserved(view) && _rules.ViewOpenedBy(justify) == view;
         if (_safety.SignProposal(block) is not { } proposal)
             return;
@@ -68,7 +69,10 @@ public sealed partial class Replica
             SendVote(vote, block);
     }
 
-    /// <summary>Stays idle if the last block or its QC proves all commands committed. Broadcasting that QC saves a view.</summary>
+    /// <summary>
+    /// Whether the leader stays idle, because the last block or its QC shows that all commands are committed. If only the QC shows it, the
+    /// leader announces the QC, which saves the view that an empty block would take.
+    /// </summary>
     private bool StayIdleOrAnnounce(QuorumCertificate justify, Block parent)
     {
         if (_awaitsLanes)
@@ -143,14 +147,15 @@ public sealed partial class Replica
             Refuse(Refusal.Equivocation, proposal.From, block.View);
             _outbox.Add(new Effect.Report(new DoubleProposal(
                 block.Proposer, first.Signed.Statement, first.Signature, proposal.Signed.Statement, proposal.Signature)));
-            // Others may have voted for the second proposal, and a leader after a timeout must know both.
+            // Only the one-round protocol keeps a second proposal, and only of a past view: other replicas may have voted for it, and a
+            // leader after a timeout must know both blocks.
             if (!_rules.CommitsInOneRound || block.View >= _pacemaker.View)
                 return;
         }
 
         if (block.View < _pacemaker.View)
         {
-            // Late, but perhaps the missing certified block or its ancestor.
+            // The proposal is of a past view, but it may still be the missing certified block or an ancestor of it.
             if (IsTooLate(block))
             {
                 Refuse(Refusal.OldView, proposal.From, block.View);
@@ -239,7 +244,8 @@ public sealed partial class Replica
             return false;
         }
 
-        // Statuses let a Byzantine leader extend its own blocks without honest votes, and trimming would keep such a branch.
+        // With statuses as justifies, a Byzantine leader can extend its own future-dated blocks without any honest vote. Trimming the tree
+        // would keep that branch, so its length is limited here.
         if (!isCertified && _tree.Count >= _options.UncommittedBlocks && _clock.IsFromTheFuture(block)
             && _tree.Uncommitted(parent).Count() >= _options.UncommittedBlocks / 2)
         {

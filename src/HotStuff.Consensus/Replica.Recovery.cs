@@ -13,7 +13,8 @@ public sealed partial class Replica
         }
 
         _recovery.Respond(request, _pacemaker.View);
-        // The sender has missed the votes so far. The others may form the QC without the sender and stay idle.
+        // In the one-round protocol, repeat the last vote for the sender, which has missed it. The others may form the QC without
+        // the sender and go idle.
         if (_rules.CommitsInOneRound)
             ResendVotes(_safety.UncertifiedVotes.TakeLast(1), request.Sender);
     }
@@ -47,7 +48,7 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// Applies the decision once recovery shows whether signatures were lost. The decision replaces lost locks (compare
+    /// Applies the operators' salvage decision once recovery shows whether signatures were lost. The decision replaces lost locks (compare
     /// <see cref="LostLock"/>).
     /// </summary>
     private void FollowSalvage()

@@ -13,7 +13,7 @@ public sealed partial class Replica
         if (_safety.Record != before)
             _outbox.Persist();
 
-        // The last vote is in the complaint.
+        // Resend the uncertified votes except the last one, which the complaint itself carries.
         var earlier = _safety.UncertifiedVotes.SkipLast(1);
         foreach (var collector in _pacemaker.NextCollectors(_self))
         {
@@ -116,7 +116,8 @@ public sealed partial class Replica
             return choice;
         if (_oneRound.JustifyByStatuses(tolerances: 2) is not { } late)
             return null;
-        // Perhaps only Byzantine replicas reported this future-dated block. Wait for more statuses.
+        // The chosen block's time is more than one clock tolerance ahead, and perhaps only Byzantine replicas named it. So wait Delta for
+        // more statuses before extending it.
         if (_deltaExpiredView == view)
             return late;
         WaitDelta();

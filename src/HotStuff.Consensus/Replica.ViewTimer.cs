@@ -3,7 +3,8 @@ namespace HotStuff.Consensus;
 /// <content>The view timer: off while idle, short for disconnected leaders.</content>
 public sealed partial class Replica
 {
-    // Timer starts per view: for leader, deputy and next leader. Flapping peers cannot extend a view further.
+    // The view timer starts at most this often in one view: for the leader, the deputy and the next leader. So peers that keep
+    // disconnecting and reconnecting cannot extend the view further.
     private const int MaxStarts = 3;
 
     // A disconnected leader's block may have reached only some replicas. With takeover, the next leader also counts once votes go to it.
@@ -23,7 +24,10 @@ public sealed partial class Replica
             _forwarding.ForwardWaiting(next, tip, _proposalCount);
     }
 
-    /// <summary>Updates a newly authenticated peer, which may have missed messages.</summary>
+    /// <summary>
+    /// Sends this replica's highest certificates to a newly authenticated peer, which may have missed messages, and asks for what this
+    /// replica may have missed.
+    /// </summary>
     private void OnAuthenticated(ReplicaId peer)
     {
         _disconnected.Remove(peer);

@@ -3,7 +3,7 @@ namespace HotStuff.Consensus;
 /// <content>Votes (paper, algorithm 3, lines 13-15, and algorithm 2, lines 8-30).</content>
 public sealed partial class Replica
 {
-    // Timeout divisor: the certificate timer is short, but longer than a healthy view.
+    // The certificate timer lasts the view timeout divided by this number, which is still longer than a healthy view.
     private const int CertificatesInTimeout = 10;
 
     private void VoteFor(Block block)
@@ -38,7 +38,8 @@ public sealed partial class Replica
     private Refusal? SignVote(Block block, out Vote? vote)
     {
         vote = null;
-        // A status names the block with its proposer's signature.
+        // In the one-round protocol, a status must show the voted block with its proposer's signature, so the replica votes only if it has
+        // that signature.
         var proposal = _latestProposals.GetValueOrDefault(block.Proposer);
         if (_rules.CommitsInOneRound && proposal?.Block.Id != block.Id)
             return Refusal.OldView;
@@ -66,7 +67,10 @@ public sealed partial class Replica
         SendVote(vote, block);
     }
 
-    /// <summary>Reserves the next view in the same write as the vote, so that the proposal need not wait for the disk.</summary>
+    /// <summary>
+    /// If this replica leads the next view, reserves that view in the safety record. The reservation is written together with the vote, so
+    /// the proposal need not wait for the disk.
+    /// </summary>
     private void ReserveTurnAfter(Block voted)
     {
         if (_leaders.LeaderAfter(voted) == _self)
@@ -85,7 +89,7 @@ public sealed partial class Replica
 
         var collector = CollectorOf(vote.Statement.Phase, block);
         SendVote(vote, collector);
-        // With takeover, the deputy replaces a crashed collector.
+        // The proposer needs no second copy of the vote if it is the collector, or if a deputy would replace a crashed collector.
         if (collector == block.Proposer || _leaders.AllowsTakeover)
             return;
         if (_disconnected.Contains(collector))
@@ -117,7 +121,9 @@ public sealed partial class Replica
             _outbox.Add(new Effect.Send(collector, vote));
     }
 
-    /// <summary>Counts this replica's own message once its record is durable.</summary>
+    /// <summary>
+    /// Counts this replica's own vote, complaint or status towards a quorum, now that the safety record that covers it is durable.
+    /// </summary>
     private void OnEcho(ConsensusMessage message)
     {
         _outbox.NoteEchoed();

@@ -62,7 +62,7 @@ internal sealed class ReplicaDriver
     /// <summary>Switches to the replica of a later epoch, restored from a snapshot. Returns its first inputs.</summary>
     public IReadOnlyList<ReplicaEvent> JoinEpoch(Replica next, ClockReading now)
     {
-        // The snapshot may include the batches of any lane.
+        // Discard the batches received as a follower, because the snapshot may already include any of them.
         _earlyBatches.TakeAll();
         return Enter(next, earlier: null, now);
     }

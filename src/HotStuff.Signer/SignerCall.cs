@@ -41,7 +41,9 @@ internal sealed class SignerCall(SignerFrameKind kind, byte[] content)
         }
     }
 
-    /// <summary>Makes the waiting thread the connection's reader.</summary>
+    /// <summary>
+    /// Wakes the thread that waits for this call, and makes it the one that reads the connection's responses for all callers.
+    /// </summary>
     public void MakeReader()
     {
         lock (_lock)

@@ -51,7 +51,8 @@ internal sealed record StatementKind(string Name, string Tag, SigningKey Key, Si
         Proposal,
         Checkpoint,
         End,
-        // A false status is a tolerated Byzantine fault. The accompanying complaint records its promise.
+        // A false status is a tolerated Byzantine fault. A status promises not to vote in earlier views, and the signer records that
+        // promise with the accompanying complaint.
         new("status", "hotstuff/status/1", SigningKey.Identity, SigningPolicy.Free),
         // Clients need f+1 matching replies, so one lying replica is tolerated.
         new("reply", "hotstuff/reply/1", SigningKey.Identity, SigningPolicy.Free),

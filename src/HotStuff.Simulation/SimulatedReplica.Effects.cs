@@ -82,7 +82,7 @@ public sealed partial class SimulatedReplica
     private void Broadcast(Effect.Broadcast broadcast)
     {
         var posted = new Posted(broadcast.Message);
-        // Includes its own id, to reach its twin.
+        // The replica's own id is among the recipients, so that the message reaches its twin.
         foreach (var peer in Epoch.Committee.Members)
         {
             if (!broadcast.Except.Contains(peer))

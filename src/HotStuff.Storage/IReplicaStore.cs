@@ -71,7 +71,7 @@ public interface IEvidenceStore
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IReplicaStore : ISafetyStore, IBlockStore, IEvidenceStore, IDisposable
 {
-    /// <summary>Known handovers, from epoch 0.</summary>
+    /// <summary>The proofs of all known epoch changes, starting with the one that ended epoch 0.</summary>
     IReadOnlyList<Handover> Handovers => [];
 
     /// <summary>Appends the next handover, durable with the next fsync.</summary>

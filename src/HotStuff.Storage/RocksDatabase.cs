@@ -69,9 +69,9 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
 
         try
         {
-            // Reread, now that no other process writes.
+            // Read the vote log again, now that the database's lock keeps other processes from writing it.
             VoteLog.Read(path)?.WriteTo(database._database, path);
-            // Without an fsync per record, lost writes are expected after a power loss.
+            // Detect lost writes only if each record is fsynced. Otherwise they are expected after a power loss.
             if (survivesPowerLoss)
                 database._flushed = new FlushedLog(path, database._database.GetLatestSequenceNumber());
             StoreIdentity.Check(database, chain, replica);

@@ -296,7 +296,7 @@ internal sealed class BlockCache(long maxBytes)
         }
     }
 
-    // The bytes still count until eviction.
+    // A removed block's bytes count against the cache's limit until its turn for eviction comes.
     public void Remove(BlockId id)
     {
         lock (_gate)

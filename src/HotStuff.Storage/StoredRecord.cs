@@ -56,7 +56,7 @@ internal sealed class StoredRecord
         batch.Put(GenerationKey, RocksKeys.Of(_generation + 1), _database.Record);
     }
 
-    /// <summary>Counts a record after it is persisted.</summary>
+    /// <summary>Increments the write count. Call it after a safety record is persisted.</summary>
     public void Advance()
     {
         _generation++;
@@ -64,7 +64,7 @@ internal sealed class StoredRecord
             NoteGeneration();
     }
 
-    /// <summary>Updates the file.</summary>
+    /// <summary>Copies the write count to its file.</summary>
     public void NoteGeneration()
     {
         if (_generation == _noted)

@@ -19,7 +19,7 @@ internal sealed class UncommittedIds
         ids.Add(id);
     }
 
-    /// <summary>Rivals at the committed blocks' heights.</summary>
+    /// <summary>The other blocks at the heights of the committed ones, which can never commit.</summary>
     public IEnumerable<(Height Height, BlockId Id)> Losers(IReadOnlyList<Block> committed)
     {
         foreach (var block in committed)

@@ -58,7 +58,7 @@ internal sealed class CatchUp : IDisposable
     {
         switch (input)
         {
-            // A request made before the last snapshot was fetched would fetch another snapshot.
+            // Ignore a request that was made before the last snapshot was fetched, because it would fetch another snapshot.
             case SyncInput.FetchBlocks fetch when IsIdle && fetch.Wanted.Above >= _lastSnapshot:
                 _downloader.Begin(new Descent(_setup, fetch.Wanted, _offers, Keep));
                 break;

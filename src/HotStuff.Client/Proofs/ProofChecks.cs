@@ -7,7 +7,8 @@ namespace HotStuff.Client;
 internal static class ProofChecks
 {
     /// <summary>
-    /// Follows the handovers from the genesis file to the epoch's configuration; on failure, returns null and a one-line problem.
+    /// Verifies each epoch change (<see cref="Handover"/>) from the genesis file on, and returns the epoch's configuration. On failure,
+    /// returns null and a one-line problem.
     /// </summary>
     public static EpochConfiguration? FindEpoch(
         Genesis genesis, ChainId chain, Epoch epoch, IReadOnlyList<Handover> handovers, out string problem)

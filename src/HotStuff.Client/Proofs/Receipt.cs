@@ -119,8 +119,8 @@ internal sealed record ReceiptContent(
 }
 
 /// <summary>
-/// An identity-key signature over a batch of results, with the digests before and after the receipt's own
-/// (<see cref="SegmentResults.ReceiptsOf"/>).
+/// A replica's identity signature over all results of one reply. To let a third party check it for one result, the digests of the results
+/// before and after that one are included (<see cref="SegmentResults.ReceiptsOf"/>).
 /// </summary>
 internal sealed record ReceiptSignature(
     ReplicaId Replica, ImmutableArray<Digest> Before, ImmutableArray<Digest> After, Signature Signature);

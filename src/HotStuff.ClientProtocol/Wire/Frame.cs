@@ -66,7 +66,10 @@ internal static class Frame
     /// <summary>Frame limit from replica to client.</summary>
     public const int MaxReplyBytes = 16 * 1024 * 1024;
 
-    /// <summary>Handover bytes per answer. A single handover may reach <see cref="MaxHandoversBytes"/>.</summary>
+    /// <summary>
+    /// The usual size limit of a response with epoch changes (<see cref="Handover"/>). A response with only one may reach
+    /// <see cref="MaxHandoversBytes"/>.
+    /// </summary>
     public const int HandoversBytes = 1024 * 1024;
 
     public const int MaxHandoversBytes = 2 * HandoversBytes;

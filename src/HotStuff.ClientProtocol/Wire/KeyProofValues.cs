@@ -8,7 +8,10 @@ namespace HotStuff.ClientProtocol;
 /// <summary>Wire conversion of state proofs. Invalid input yields null, never an exception.</summary>
 internal static class KeyProofValues
 {
-    /// <summary>Replicas take checkpoints at slightly different times, but share one of their last two.</summary>
+    /// <summary>
+    /// A proof is requested for up to this many checkpoints. Replicas take checkpoints at slightly different times, but share one of their
+    /// last two.
+    /// </summary>
     public const int MaxCheckpoints = 2;
 
     public static KeyProof ToWire(

@@ -70,7 +70,7 @@ public sealed class EpochConfiguration
     /// <summary>Finds a validator; null for non-members.</summary>
     public Validator? Find(ReplicaId replica) => Committee.PositionOf(replica) is var position and >= 0 ? Validators[position] : null;
 
-    /// <summary>Creates the validators' quorum signature scheme. The cache is optional.</summary>
+    /// <summary>Creates the validators' quorum signature scheme, with an optional cache of shares that are known to be valid.</summary>
     public IQuorumScheme CreateScheme(IShareCache? known = null) => Terms.CreateScheme(Committee, known);
 
     /// <summary>The validators' identity keys.</summary>

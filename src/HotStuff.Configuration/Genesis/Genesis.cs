@@ -75,7 +75,7 @@ public sealed class Genesis
     /// <exception cref="ConfigurationProblemException">The file cannot be written.</exception>
     public void Save(string path) => ConfigurationFile.Replace(path, GenesisFile.Encode(this));
 
-    /// <summary>Creates the validators' quorum signature scheme. The cache is optional.</summary>
+    /// <summary>Creates the validators' quorum signature scheme, with an optional cache of shares that are known to be valid.</summary>
     public IQuorumScheme CreateScheme(IShareCache? known = null) => Terms.CreateScheme(Committee, known);
 
     /// <inheritdoc/>

@@ -51,7 +51,7 @@ internal sealed class KeyFileSigner(ReplicaSigner keys, string keyFile, KeyFileL
             }
             catch (ConfigurationProblemException)
             {
-                // Another chain may have used this directory.
+                // Skip a file that cannot be loaded: it may belong to another chain that has used this directory.
                 return null;
             }
         }

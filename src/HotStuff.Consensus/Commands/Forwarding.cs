@@ -140,7 +140,7 @@ internal sealed class Forwarding(
                 : mempool.PickOwn(taken, options.OwnBlockCommands / committee.Size, options.OwnBlockBytes / committee.Size);
         }
 
-        // The first batch may exceed the limits.
+        // PickOwn returns its first batch even if that exceeds the limits. Such a batch would not have fitted into the block.
         var missed = mempool.PickOwn(taken, room, bytes);
         return missed is [var first] && (first.Count > room || first.Encoded.Length > bytes) ? [] : missed;
     }
@@ -158,8 +158,8 @@ internal sealed class Forwarding(
     }
 
     /// <summary>
-    /// Counts idle ticks. After two timeouts the forwarded commands are presumably in a fetched snapshot. Otherwise their origin forwards
-    /// them again.
+    /// Counts the ticks of one view in which only forwarded commands are pending. After two timeouts the caller drops these commands,
+    /// because a fetched snapshot presumably includes them. If it does not, their gateway forwards them again.
     /// </summary>
     private void CountIdleTick() =>
         _idle = _idle.View == pacemaker.View ? (_idle.View, _idle.Ticks + 1) : (pacemaker.View, 1);

@@ -35,7 +35,8 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
         var stalledBytes = 0L;
         return waiting =>
         {
-            // Any signature will do, so a client that keeps re-signing a batch cannot keep it ahead of the watermarks.
+            // Propose whichever signed copy of the batch a quorum has received. Otherwise a client that keeps re-signing a batch could keep
+            // it ahead of the watermarks.
             if (lanes.Find(waiting.Segment).FirstOrDefault(entry => entry.Number <= held[entry.Lane.Position]) is { } confirmed)
                 return confirmed.Segment;
             var route = RouteOf(waiting);

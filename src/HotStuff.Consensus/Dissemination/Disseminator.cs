@@ -106,8 +106,8 @@ internal sealed class Disseminator
             // No proposal could refer to a higher number.
             case LaneBatch { Number: > 0 and <= Lane.MaxNumber } batch:
                 var entry = _lanes.Add(_lanes.All[position], batch.Number, batch.Segment, Now);
-                // The leader's copy arrived first and is committed. The next epoch would treat this entry as pending, and no peer would
-                // have it.
+                // The batch may have arrived in a block and been committed already. Drop it then, or the next epoch would treat it as
+                // pending, although no peer has it.
                 if (_mempool.WasCommitted(batch.Segment.Key))
                     _lanes.Remove(entry);
                 Watermarks.Renew();

@@ -1,8 +1,8 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// The latest lane batches that a follower received. The validators start a new epoch before the follower joins them in it, and send each
-/// batch only once.
+/// The latest lane batches that a follower (a replica that does not vote yet) has received. It needs them once it is a validator: the
+/// others start the new epoch before it does, and send each batch only once.
 /// </summary>
 internal sealed class EarlyBatches
 {

@@ -77,7 +77,9 @@ internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNum
         }
     }
 
-    /// <summary>A watermark covers all earlier batches, so a newly connected peer first gets all uncommitted batches.</summary>
+    /// <summary>
+    /// Sends each newly connected peer all uncommitted batches of the lane, because its watermark will stand for all earlier batches too.
+    /// </summary>
     public void UpdateReaders()
     {
         foreach (var peer in context.Committee.Members)

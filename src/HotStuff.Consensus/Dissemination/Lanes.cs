@@ -22,7 +22,9 @@ internal sealed class LaneEntry(Lane lane, long number, CommandSegment segment, 
     public bool IsGone { get => _isGone; set => _isGone = value; }
 }
 
-/// <summary>The uncommitted batches that one gateway has sent to all replicas, by ascending numbers.</summary>
+/// <summary>
+/// One gateway's lane: the uncommitted batches that this gateway has numbered and sent to all replicas, in ascending order.
+/// </summary>
 internal sealed class Lane(int position)
 {
     /// <summary>Leaves room for the offsets of a proposal.</summary>
@@ -64,14 +66,14 @@ internal sealed class Lanes(int count, long maxBytes)
 
     public LaneEntry Add(Lane lane, long number, CommandSegment segment, TimeSpan now)
     {
-        // The gateway has restarted with a clock that was set back.
+        // A number that does not increase means that the gateway has restarted with a clock that was set back. Its lane starts again.
         if (number <= lane.Last)
         {
             Clear(lane);
             lane.Committed = default;
         }
 
-        // Otherwise a gateway could slow every lookup by repeating one batch.
+        // Keep one entry for each batch in a lane. Otherwise a gateway could slow every lookup by repeating one batch.
         if (_byKey.GetValueOrDefault(segment.Key)?.Find(other => other.Lane == lane) is { } repeated)
             Remove(repeated);
         var entry = new LaneEntry(lane, number, segment, now);

@@ -53,7 +53,10 @@ public sealed record EndCertificate(EndStatement Statement, Signature Signature)
     public override string ToString() => $"certificate({Statement})";
 }
 
-/// <summary>Proof of an epoch change, verifiable without blocks. Handovers link the genesis file to the current epoch.</summary>
+/// <summary>
+/// The proof of one epoch change: the old epoch's end certificate and the new configuration. It is verifiable without blocks, so the
+/// handovers of all epochs lead from the genesis file to the current validators.
+/// </summary>
 /// <param name="End">Old epoch's certificate.</param>
 /// <param name="Change">New configuration.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

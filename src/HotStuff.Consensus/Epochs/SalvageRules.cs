@@ -3,13 +3,13 @@ namespace HotStuff.Consensus;
 /// <summary>Rules during a <see cref="Salvage"/>: replicas skip to an ordinary view above all floors.</summary>
 internal sealed class SalvageRules(IProtocolRules rules, SafetyRules safety, BlockTree tree)
 {
-    // View of the last applied decision.
+    // The view of the last salvage decision that was applied to the lock.
     private View _applied;
 
-    // View of the decision that made this process skip views. The record covers all later signatures.
+    // The view to which a salvage decision made this process skip. The safety record covers all signatures from that view on.
     private View _skippedTo;
 
-    /// <summary>Decision in the pending epoch change.</summary>
+    /// <summary>The operators' salvage decision, if the pending epoch change carries one.</summary>
     public Salvage? Decision { get; set; }
 
     /// <inheritdoc cref="Replica.HighestCertified"/>
@@ -23,8 +23,8 @@ internal sealed class SalvageRules(IProtocolRules rules, SafetyRules safety, Blo
         HighestCertified is { } left && left.View >= Decision?.From.View ? left : null;
 
     /// <summary>
-    /// Whether the decision ends a running recovery. Without losses, recovery ends by itself. Losses after the decision still need the
-    /// peers' responses.
+    /// Whether the salvage decision ends a running recovery. It does so only if this replica lost signatures before the decision. With none
+    /// lost, recovery ends by itself, and signatures lost after the decision still need the peers' responses.
     /// </summary>
     public bool EndsRecovery(View highestLost, View current) =>
         Decision is { } salvage && highestLost != View.Genesis && highestLost < salvage.View.Previous

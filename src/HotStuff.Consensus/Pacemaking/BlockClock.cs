@@ -67,7 +67,9 @@ internal sealed class OtherClocks(int needed, TimeSpan tolerated)
 
     private readonly Dictionary<ReplicaId, Comparison> _others = [];
 
-    /// <summary>Minimum offset, positive if peers are ahead; null within tolerance.</summary>
+    /// <summary>
+    /// The clock offset that enough peers reach or exceed, positive if they are ahead; null if it is within the tolerance.
+    /// </summary>
     public TimeSpan? Difference
     {
         get

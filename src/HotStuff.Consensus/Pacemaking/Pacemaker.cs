@@ -6,13 +6,15 @@ namespace HotStuff.Consensus;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Pacemaker(Committee committee, ILeaderElection leaders, PacemakerSettings settings)
 {
-    /// <summary>Blocks until JIT warm-up is over.</summary>
+    /// <summary>The number of blocks after a start for which the longer start timeout applies, while the JIT compiler warms up.</summary>
     public const int BlocksOfStart = 100;
 
-    // Timeout divisor. Leaves enough time for a reconnected or partly reachable leader.
+    // A disconnected leader gets the view timeout divided by this number. That is still enough if it has reconnected or is partly
+    // reachable.
     private const int LostInTimeout = 8;
 
-    // Two with takeover, because a single Byzantine collector could withhold the certificate from the deputy.
+    // The number of leaders that get a view's first complaint. It is two if a deputy can take over, because a single Byzantine collector
+    // could withhold the timeout certificate from the deputy.
     private readonly int _firstCollectors = leaders.AllowsTakeover ? 2 : 1;
 
     // Settings may raise the base timeout without the cap; the cap is then raised to match.
@@ -49,7 +51,7 @@ public sealed class Pacemaker(Committee committee, ILeaderElection leaders, Pace
     /// <summary>Enters a later view; false for any other.</summary>
     public bool Enter(View view, EntryReason reason)
     {
-        // With takeover, a TC counts even if the complaints' votes formed a QC first.
+        // If a deputy can take over, a TC counts even if the votes in the complaints have already formed a QC and opened the view.
         var isNews = view > View || (view == View && leaders.AllowsTakeover);
         if (reason == EntryReason.TimeoutCertificate && isNews && view > _afterTimeout)
         {
@@ -83,7 +85,7 @@ public sealed class Pacemaker(Committee committee, ILeaderElection leaders, Pace
     public IReadOnlyList<ReplicaId> NextCollectors(ReplicaId self)
     {
         _collectors = Math.Min(Math.Max(_collectors + 1, _firstCollectors), committee.Size);
-        // 2n views contain a full rotation.
+        // The leaders of 2n consecutive views include a full rotation, and so every replica.
         return
         [
             .. Enumerable.Range(1, 2 * committee.Size).Select(offset => leaders.LeaderAfterTimeout(View.Plus(offset)))

@@ -22,12 +22,12 @@ public sealed record PacemakerSettings
     public TimeSpan ComplaintRetry { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Leader's wait for higher certificates (<see cref="IProtocolRules.WaitsAfterTimeout"/>). Non-negative; liveness needs two message
-    /// delays.
+    /// How long a new leader waits after a timeout for higher QCs from the other replicas (<see cref="IProtocolRules.WaitsAfterTimeout"/>).
+    /// Must not be negative, and liveness needs at least two message delays.
     /// </summary>
     public TimeSpan Delta { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Wait before fetching a block that may be in flight. Positive.</summary>
+    /// <summary>How long a replica waits before it fetches a missing block, which may still be in flight. Must be positive.</summary>
     public TimeSpan FetchDelay { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>

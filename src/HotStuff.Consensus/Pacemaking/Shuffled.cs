@@ -44,8 +44,8 @@ public sealed class Shuffled(Committee committee) : ILeaderElection
         if (MayLead(order[turn % committee.Size]))
             return order[turn % committee.Size];
 
-        // Pick a substitute far from its own turn. With consecutive turns it could withhold every block from a replica until the cluster
-        // idles.
+        // The scheduled replica is barred, so pick a substitute whose own turn is far away. With consecutive turns it could withhold
+        // every block from a replica until the cluster idles.
         for (var i = 0; i < committee.Size; i++)
         {
             var substitute = order[(turn + (committee.Size / 2) + i) % committee.Size];
@@ -53,7 +53,7 @@ public sealed class Shuffled(Committee committee) : ILeaderElection
                 return substitute;
         }
 
-        // Only with fewer than four replicas.
+        // Reached only with fewer than four replicas, where there may be no substitute.
         return order[turn % committee.Size];
 
         bool MayLead(ReplicaId replica) => replica != deputy && replica != tip.Proposer && !IsSuspended(tip, replica);
@@ -112,7 +112,9 @@ public sealed class Shuffled(Committee committee) : ILeaderElection
         return failed;
     }
 
-    /// <summary>A certified block clears its proposer, unless proposed during the exclusion.</summary>
+    /// <summary>
+    /// Whether a replica's failures are cleared, because it proposed the certified parent block after its exclusion had expired.
+    /// </summary>
     private static bool IsCleared(Suspension suspension, Block parent, bool parentFinished) =>
         parentFinished && suspension.Replica == parent.Proposer && suspension.Until < parent.View;
 

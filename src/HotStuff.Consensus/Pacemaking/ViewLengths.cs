@@ -26,7 +26,7 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
     {
         switch (effect)
         {
-            // An idle replica has no view timer.
+            // A view is measured from the start of its timer. An idle replica runs no view timer, so idle time is not counted.
             case Effect.StartTimer { Timer: { Kind: TimerKind.View, View: var view } } timer when _began?.View != view:
                 (_began, _last) = ((view, now), timer.After);
                 break;
@@ -38,10 +38,11 @@ internal sealed class ViewLengths(PacemakerSettings settings, int viewsInTimeout
                 break;
         }
 
-        // The recovery timeout is the operator's bound on network delay. Waits for lanes are already stretched.
+        // Two timers are not stretched: the recovery timeout is the operator's bound on network delay, and waits for lanes are already
+        // stretched.
         if (effect is not Effect.StartTimer { Timer.Kind: not (TimerKind.Recovery or TimerKind.Lanes) } start)
             return effect;
-        // These timers wait for a message in flight, and a view takes about one round trip.
+        // The Delta and fetch timers wait for a message in flight, so they last at least one typical view, which is about one round trip.
         var min = start.Timer.Kind is TimerKind.Delta or TimerKind.Fetch && viewsInTimeout > 0 ? _median : TimeSpan.Zero;
         var after = Stretch(start.After) > min ? Stretch(start.After) : min;
         return after == start.After ? start : start with { After = after };

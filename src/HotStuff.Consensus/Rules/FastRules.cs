@@ -7,7 +7,8 @@ namespace HotStuff.Consensus;
 /// 2102.07240; Kuznetsov, Tonkikh, Zhang, arXiv 2102.12825).
 /// </summary>
 /// <remarks>
-/// Votes are broadcast, so each replica forms the QC. Statuses replace the lock; <see cref="StatusCertificate"/> has the safety argument.
+/// Votes are broadcast, so each replica forms the QC. There is no lock. Instead, after a timeout each replica sends the new leader its
+/// status, which names the block that it last voted for. <see cref="StatusCertificate"/> has the safety argument.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FastRules : IProtocolRules

@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// View change of the one-round protocol. A block may be committed without a known QC, so the new leader extends the last votes
-/// (<see cref="StatusCertificate"/>).
+/// View change of the one-round protocol (<c>fast</c>). A block may be committed without a known QC, so each replica reports its last vote
+/// in a status, and the new leader extends the block that these statuses choose (<see cref="StatusCertificate"/>).
 /// </summary>
 /// <remarks>Under other protocols it needs no statuses, rejects no block and shortens no timeout.</remarks>
 internal sealed class OneRoundViewChange(

@@ -188,8 +188,8 @@ internal sealed class Recovery(
     }
 
     /// <summary>
-    /// Keeps views running past a peer's floor. Honest floors are at most two views above a certificate. The cap limits a false floor to
-    /// three empty blocks, the cost of any command.
+    /// Keeps views running until they have passed a peer's floor. An honest floor is at most two views above a certificate, so a floor
+    /// above the next view is capped. A false floor thus causes at most three empty blocks, as any command does.
     /// </summary>
     private void ExtendToFloor(View floor, View current)
     {

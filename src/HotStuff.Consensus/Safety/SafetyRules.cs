@@ -92,7 +92,7 @@ public sealed partial class SafetyRules(Committee committee, IProtocolRules rule
             highest = tc.View;
         var floor = new View(Decisions.FloorAbove(highest.Number));
         Record = Record with { Floor = atMost < floor ? atMost.Value : floor };
-        // An earlier lock replacement does not cover this loss.
+        // A replacement of the lock after an earlier loss does not cover the votes lost now, so forget it.
         _lowestJustifyView = null;
     }
 

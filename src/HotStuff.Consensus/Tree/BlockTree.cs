@@ -108,7 +108,8 @@ public sealed class BlockTree
         {
             if (!current.IsEmpty)
                 return false;
-            // Pruned blocks cannot be checked; one more block settles them.
+            // The blocks below the root are pruned, so it is unknown whether they had commands. Assume that they had, which costs at most
+            // one more block.
             if (current.Id == Root.Id)
                 return Root.Height.Number - 1 <= known.Number;
         }

@@ -15,7 +15,7 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
     /// <summary>Messages per heartbeat interval before authentication: enough to authenticate, too few to starve peers.</summary>
     public const int MaxUnauthenticated = 1000;
 
-    // Bounds the memory that the mailbox does not count; the other envelope fields have fixed lengths.
+    // Limits the sender's actor path, whose memory the mailbox does not count. The other envelope fields have fixed lengths.
     private const int MaxSenderBytes = 1024;
 
     private static readonly (string Text, byte[] Bytes)[] KnownManifests =

@@ -46,7 +46,9 @@ internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate,
             Below.Write(UnsafeByteOperations.UnsafeWrap((byte[])[.. head, .. frame.Bytes, .. tail]));
     }
 
-    /// <summary>Disconnects if the remote key was unknown, since it may be known now.</summary>
+    /// <summary>
+    /// Closes the connection if its certificate had an unknown key. The key may be known by now, and a new connection checks it again.
+    /// </summary>
     public void Reconsider()
     {
         if (IsStranger)

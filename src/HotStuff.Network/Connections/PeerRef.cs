@@ -11,7 +11,7 @@ namespace HotStuff.Network;
 internal sealed class PeerRef(IInternalActorRef remote, OutboundConnections links, TimeProvider time, TimeSpan window, long maxBytes)
     : MinimalActorRef
 {
-    // Akka.Remote's bytes of memory per message.
+    // The bytes of memory that Akka.Remote needs for each buffered message, in addition to its payload.
     private const int Overhead = 256;
 
     private readonly Address _peer = remote.Path.Address;
@@ -76,7 +76,7 @@ internal sealed class OutboundConnections : IExtension
 
     public void Add(Address peer, OutboundConnection link) => _connected[(peer.Host, peer.Port)] = link;
 
-    /// <summary>Called when the known keys change.</summary>
+    /// <summary>Closes the connections whose certificate had an unknown key. Call it when the known keys change.</summary>
     public void Reconsider()
     {
         foreach (var link in _connected.Values)

@@ -139,7 +139,7 @@ internal sealed class SocketConnection : ConnectionHandle
     /// <summary>Closes after lingering briefly for queued frames.</summary>
     protected override void Close()
     {
-        // Callers await _closed instead.
+        // The task is not awaited here, because callers await _closed.
         if (Interlocked.Exchange(ref _isClosing, 1) == 0)
             _ = EndAsync();
     }

@@ -202,7 +202,7 @@ public sealed class SocketTransport : Akka.Remote.Transport.Transport
 
     private SocketConnection? TryAdmit(IAssociationEventListener listener, SecuredConnection secured, Address remote)
     {
-        // Closing connections linger, so they have a limit too.
+        // Closing connections linger and do not count against the limit. So also limit all connections, including those, to twice as many.
         var isCrowded = _connections.Count >= 2 * _maxConnections && _connections.Open.Count() < _maxConnections;
         if (isCrowded || !_connections.TryMakeRoom())
         {

@@ -17,7 +17,10 @@ public sealed class Ed25519QuorumScheme : IQuorumScheme
     private readonly IShareCache? _known;
     private long _verifications;
 
-    /// <summary>Imports public share keys of 64 hex digits, in validator order. The cache is optional.</summary>
+    /// <summary>
+    /// Imports public share keys of 64 hex digits, in validator order. Shares that are in <paramref name="known"/>, an optional cache of
+    /// valid shares, are not verified again.
+    /// </summary>
     public Ed25519QuorumScheme(Committee committee, IReadOnlyList<string> shareKeys, IShareCache? known = null)
     {
         if (shareKeys.Count != committee.Size)

@@ -29,7 +29,9 @@ public interface ISignatureSuite
     /// <summary>Imports a 32-byte private share key; null if invalid. The caller wipes the bytes.</summary>
     IShareSigner? ImportShare(ReadOnlySpan<byte> secret);
 
-    /// <summary>Creates the scheme from validated public keys in validator order. The cache is optional.</summary>
+    /// <summary>
+    /// Creates the scheme from validated public keys in validator order, with an optional cache of shares that are known to be valid.
+    /// </summary>
     IQuorumScheme CreateScheme(
         Committee committee, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments, IShareCache? known = null);
 }

@@ -52,7 +52,7 @@ public sealed class Liveness
     /// <summary>Execution deadline in views after GST or submission: several leader rotations.</summary>
     public static long ExecuteWithin(int replicas) => 40 + (10L * replicas);
 
-    /// <summary>The time that a command may take even if more views pass than <see cref="ExecuteWithin"/> allows.</summary>
+    /// <summary>A command is overdue only when both this time and the views of <see cref="ExecuteWithin"/> have passed.</summary>
     internal TimeSpan Grace { get; init; }
 
     /// <summary>Whether a flooding client takes a share of the blocks, and may leave a backlog of its commands.</summary>

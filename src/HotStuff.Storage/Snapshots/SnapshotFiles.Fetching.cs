@@ -70,7 +70,8 @@ internal sealed partial class SnapshotFiles
             }
             catch (IOException)
             {
-                // A resumed download would find its chunks in the page cache, although they never reached the disk.
+                // Discard the download after a failed fsync. If it were resumed, it would find its chunks in the page cache, although they
+                // never reached the disk.
                 file.Dispose();
                 files.RemovePartial();
                 throw;

@@ -22,7 +22,10 @@ internal sealed class Descent(CatchUpSetup setup, Effect.FetchBlocks wanted, Off
 
     public Height Above => wanted.Above;
 
-    /// <summary>The height above which a checkpoint is useful. The protocol may have committed blocks since its request.</summary>
+    /// <summary>
+    /// A checkpoint is useful only above this height. It can exceed <see cref="Above"/>, because the protocol may have committed blocks
+    /// since its request.
+    /// </summary>
     public Height Floor => setup.Store.CommittedHeight > Above ? setup.Store.CommittedHeight : Above;
 
     /// <summary>The number of blocks that were found and not yet taken.</summary>
@@ -90,7 +93,8 @@ internal sealed class Descent(CatchUpSetup setup, Effect.FetchBlocks wanted, Off
             return Outcome.Invalid;
 
         keep([.. chain.Select(block => block.Value)]);
-        // Commits or a snapshot have overtaken this fetch. The protocol asks again if blocks are still missing.
+        // The fetch is obsolete if the blocks are not above the requested height, or if the store has ignored them because the replica has
+        // meanwhile committed their heights or installed a snapshot. The protocol asks again if blocks are still missing.
         _isObsolete |= chain[^1].Value.Height <= Above || setup.Store.Find(head) is null;
         return Outcome.Accepted;
     }

@@ -103,7 +103,8 @@ internal sealed class EpochSubmitCommand : HostCommand
             // The epoch change is in progress, so one poll without responses is not a failure.
             var status = await HotStuffClient.AskStatusAsync(
                 options, includeDigest: false, CurrentReplicas.AnswerBound, cancellation: cancellationToken);
-            // The handover may arrive during a poll, while the responses still come from the old validators.
+            // The client may learn of the new epoch during a poll, while the responses still come from the old validators. So also check
+            // that the responses are those of the new epoch.
             if (HasBegun(next, status) && status.Configuration.Epoch >= next.Configuration.Epoch)
             {
                 if (status.WhyItStands is not { } why)

@@ -117,7 +117,7 @@ internal sealed class ArrivalSchedule
             : new ArrivalSchedule(start, rate, frequency, (double)client / load.Clients, null);
     }
 
-    /// <summary>Returns the next due time and advances.</summary>
+    /// <summary>Returns the time at which the next command is due, and moves the schedule on to the command after it.</summary>
     public long Take()
     {
         var due = Next;
