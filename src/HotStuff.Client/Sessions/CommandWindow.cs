@@ -6,7 +6,10 @@ using HotStuff.StateMachine;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>Ring of commands in flight, indexed by sequence number. Not thread-safe.</summary>
-/// <remarks>f+1 equal votes decide a result. Only a replica's latest vote counts. Replicas are identified by committee position.</remarks>
+/// <remarks>
+/// A result that a replica sends counts as its vote, which has nothing to do with the votes of consensus. f+1 equal votes decide a result.
+/// Only a replica's latest vote counts. Replicas are identified by committee position.
+/// </remarks>
 internal sealed class CommandWindow(int capacity, int needed)
 {
     // Grows in powers of two: most clients never fill their window.

@@ -5,7 +5,8 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>
-/// Follows the epochs from the genesis file by fetching handovers. Handovers are certified, so any replica may supply them. Thread-safe.
+/// Follows the epochs from the genesis file by fetching the proof of each epoch change, a handover. Handovers are certified, so any replica
+/// may supply them. Thread-safe.
 /// </summary>
 internal sealed class EpochTracker(EpochChain chain, LinkPool links, TimeProvider time)
 {

@@ -10,13 +10,16 @@ namespace HotStuff.Client.Sessions;
 /// </summary>
 internal sealed class ReceiptRequest() : TaskCompletionSource<CommandResult>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
-    // Each replica's latest signature, as with votes.
+    // Only each replica's latest signature is kept.
     private readonly Dictionary<ReplicaId, (SegmentResults Results, ReceiptSignature Signature)> _signed = [];
 
     /// <summary>The signers' epoch.</summary>
     public Epoch Epoch { get; private set; }
 
-    /// <summary>Stores a verified signature over a batch if the result at <paramref name="index"/> reports execution.</summary>
+    /// <summary>
+    /// Keeps a replica's verified signature if its reply shows that the sent command was executed. The signature covers all results of the
+    /// reply, which are in <paramref name="batch"/>, and the one at <paramref name="index"/> is this command's.
+    /// </summary>
     public void Add(PendingSegment sent, Epoch epoch, ReplicaId replica, Signature signature, SegmentResults[] batch, int index)
     {
         var results = batch[index];

@@ -100,7 +100,7 @@ internal sealed class QueryCollector(EpochLinks replicas, Height atLeast) : Resp
 
 /// <summary>
 /// Collects the proofs of a key. It succeeds when f+1 replicas send proofs for the same checkpoint, and fails if a quorum has no proof.
-/// The result lacks handovers.
+/// The result does not yet include the proofs of the epoch changes (handovers).
 /// </summary>
 internal sealed class ProofCollector(EpochLinks replicas, ReadOnlyMemory<byte> key, Height atLeast)
     : ResponseCollector<QueryReply, StateProofContent>(replicas)

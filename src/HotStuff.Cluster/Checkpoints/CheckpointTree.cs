@@ -33,7 +33,7 @@ internal sealed class CheckpointTree(SnapshotManifest manifest, EntryTree tree)
 
     private Signature Sign(ProofActor.Setup setup)
     {
-        // A signer process that is unavailable returns no signature.
+        // Sign again in a new epoch, or if the last attempt got no signature because the signer process was unavailable.
         if (_signed is not { } signed || signed.Epoch != setup.Epoch || signed.Signature == Signature.None)
         {
             var statement = SignedBytes.Entries(setup.Chain, setup.Epoch, manifest.Height, manifest.Block, tree.Count, tree.Root);

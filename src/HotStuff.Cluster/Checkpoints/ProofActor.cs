@@ -77,7 +77,7 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
 
         var paged = latest.FindAll(manifest => _setup.Checkpoints?.Has(manifest) == true);
         var missing = latest.Except(paged).FirstOrDefault(manifest => !_trees.Exists(tree => tree.Manifest.Digest == manifest.Digest));
-        // The index of a checkpoint that is being fetched has no entries to read.
+        // Build no tree for an incremental snapshot. One is missing here if it is still being fetched, and it holds only an index.
         if (_building is null && missing is not null && _setup.Checkpoints?.IsPaged(missing) != true)
             Begin(missing, state);
         var proofs = new KeyProofs();

@@ -54,7 +54,7 @@ internal sealed class SnapshotInProgress
             return;
         var piece = _buffers[_pieces++ % _buffers.Length];
         piece.ResetWrittenCount();
-        // After an exception the snapshot would lack entries.
+        // Set first, so that an exception ends the snapshot. If it continued, it would lack entries.
         _isOver = true;
         try
         {

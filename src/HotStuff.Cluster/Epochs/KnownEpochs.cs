@@ -93,7 +93,7 @@ internal sealed class KnownEpochs
     public IReadOnlyList<Validator> LinkedIn(Epoch epoch)
     {
         var linked = new SortedDictionary<ReplicaId, Validator>();
-        // These may be the only live peers of a replica that is several epochs behind.
+        // The latest epoch's validators may be the only live peers of a replica that is several epochs behind.
         foreach (var validator in _chain.Latest.Validators)
             linked[validator.Replica] = validator;
         foreach (var validator in Guests)

@@ -52,7 +52,7 @@ internal sealed class NodeEpochs
         {
             AdmitsMembersOnly = true,
             Secret = secret,
-            // A secret is configured only when all members support it.
+            // A secret is configured only when all members support it, and then they all support TLS too.
             MayKnowNoTls = genesis.Limits.Format.AllowsPlaintextFallback && secret is null,
         };
         ClientKeys = genesis.Limits.SignedCommands ? new ClientKeys() : null;

@@ -65,7 +65,7 @@ internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Act
         _isScheduled = false;
         while (_blocks.Count < BlocksPerRun && _skipped > Queued)
         {
-            // A fetched snapshot has replaced the blocks, and the executor is about to be told so.
+            // A block is missing only if a fetched snapshot has replaced it, and the executor is about to be told so.
             if (setup.Store.FindCommitted(Queued.Next) is not { } next)
                 return;
             _blocks.Enqueue(next);

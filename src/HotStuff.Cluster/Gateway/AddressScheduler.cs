@@ -4,7 +4,10 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Clients;
 
-/// <summary>Limits how much one client address has in consensus. If it is the only one, only batches are counted.</summary>
+/// <summary>
+/// Limits the number and the total size of the batches that one client address has in consensus. While only one address is submitting, only
+/// the number is limited.
+/// </summary>
 /// <remarks>
 /// The mempool orders a gateway's batches first come, first served, so a flood would delay every later batch. An address may therefore
 /// submit only enough to fill the consensus pipeline. Its other batches wait here, in a queue that is fair among its sessions.
@@ -15,7 +18,7 @@ internal sealed class AddressScheduler(TimeProvider time, Action<GatewayBatch> a
     // least one block.
     private const int BlocksInFlight = 6;
 
-    // Sizes are in parts of a block. A batch takes at least one.
+    // Sizes are measured in parts, of which a full block has this many. A batch takes at least one part.
     private const int PartsOfBlock = 512;
 
     // Every replica verifies a batch's signature, and 64 of them take about as long as a full block.
@@ -25,7 +28,7 @@ internal sealed class AddressScheduler(TimeProvider time, Action<GatewayBatch> a
     // sessions could otherwise fill the mailbox ahead of all others.
     private const int MaxBatches = 1024;
 
-    // The weight that earlier executions keep with each new one.
+    // The counts of executed commands are multiplied by this factor at each update, so that recent executions weigh most.
     private const double Decay = 0.99;
 
     // After this time a batch is probably waiting for the network and not for the CPU, so its signature no longer counts.
@@ -70,7 +73,7 @@ internal sealed class AddressScheduler(TimeProvider time, Action<GatewayBatch> a
         _executedInAll = (Decay * _executedInAll) + inAll;
     }
 
-    /// <summary>Forgets idle addresses, which lifts the size limit of the last one.</summary>
+    /// <summary>Forgets idle addresses. Once only one address is left, the total size of its batches is no longer limited.</summary>
     public void Sweep()
     {
         foreach (var (address, sender) in _senders)
@@ -104,7 +107,7 @@ internal sealed class AddressScheduler(TimeProvider time, Action<GatewayBatch> a
 
             var size = PartsOf(batch.Segment);
             var parts = Math.Max(size, PartsOfSignature);
-            // Only the ratios of the charges matter.
+            // The queue measures costs as time, but only compares them, so one part can stand for one millisecond.
             sender.Waiting.Charge(client, TimeSpan.FromMilliseconds(parts));
             sender.Count(batch, parts);
             if (parts > size)

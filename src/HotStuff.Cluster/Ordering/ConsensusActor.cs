@@ -60,7 +60,8 @@ public sealed partial class ConsensusActor : UntypedActor
     /// <inheritdoc/>
     protected override void PostStop()
     {
-        // A step that threw may have proposed without recording it, and an unwritten vote must be stored with its block.
+        // A clean stop releases the view that the safety record has reserved for a proposal. Skip that if a step threw, because it may have
+        // proposed without recording it, or if a vote is unwritten, because it must be stored with its block.
         if (_isInStep || _group is { IsEmpty: false } || _setup.Replica.RecordAtStop is not { } record)
             return;
         try
@@ -94,7 +95,7 @@ public sealed partial class ConsensusActor : UntypedActor
                 _setup.Counters.Refused(Refusal.OverBound);
                 break;
             case PeerEvent { Event.InEpoch: { } epoch } when epoch != _setup.Replica.Epoch:
-                // It was verified before the epoch changed.
+                // The message was verified before the epoch changed.
                 _setup.Counters.Refused(Refusal.WrongEpoch);
                 break;
             case PeerEvent peer:

@@ -12,7 +12,7 @@ internal sealed record ConsensusSetup
     /// <summary>The protocol of the current epoch, recovered and not started.</summary>
     public required Replica Replica { get; init; }
 
-    /// <summary>Combines shares of fast schemes.</summary>
+    /// <summary>Combines signature shares on the consensus thread, if the scheme does that quickly.</summary>
     public required MessageVerifier Verifier { get; init; }
 
     /// <summary>Handles epoch changes; null with a single epoch.</summary>
@@ -30,7 +30,7 @@ internal sealed record ConsensusSetup
 
     public required IActorRef Peers { get; init; }
 
-    /// <summary>Combines shares of slow schemes.</summary>
+    /// <summary>Combines signature shares if the scheme is too slow for the consensus thread.</summary>
     public required IActorRef Crypto { get; init; }
 
     public required IActorRef Pacemaker { get; init; }

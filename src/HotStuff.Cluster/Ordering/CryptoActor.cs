@@ -113,7 +113,8 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
         _waiting.Add(frame);
         if (MayBeInterrupted(frame))
         {
-            // Its rest must be back in the mailbox before the peer's next frame leaves it, or that frame would overtake it.
+            // Verify this frame now. If it is interrupted, its rest must be back in the mailbox before the peer's next frame leaves the
+            // mailbox, or that frame would overtake it.
             Check();
         }
         else if (!_isCheckScheduled)
@@ -136,7 +137,7 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
 
     private void Resume(Interrupted interrupted)
     {
-        // The mailbox has let these frames overtake the interrupted message.
+        // Verify the waiting frames first, because the mailbox has served them ahead of the interrupted message.
         Check();
         var start = _setup.Time.GetTimestamp();
         Deliver(interrupted.NextSlice());
