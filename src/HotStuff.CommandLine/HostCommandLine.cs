@@ -138,7 +138,7 @@ internal sealed class Interruption : IDisposable
     {
         if (_source.IsCancellationRequested)
         {
-            // SIGHUP arrives twice: from the kernel and from the shell.
+            // A second signal terminates the process, except for SIGHUP, which arrives twice: from the kernel and from the shell.
             context.Cancel = context.Signal == PosixSignal.SIGHUP;
             return;
         }

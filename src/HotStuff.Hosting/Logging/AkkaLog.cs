@@ -18,7 +18,7 @@ internal static class AkkaLog
     {
         var logger = loggers.CreateLogger(CategoryOf(entry.LogClass));
         var level = LevelOf(entry.LogLevel());
-        // The text already says what the operator must fix.
+        // Omit the exception of a configuration problem, because the text already says what the operator must fix.
         var cause = entry.Cause is ConfigurationProblemException ? null : entry.Cause;
         if (logger.IsEnabled(level))
             logger.Log(level, default, new Entry(entry, PlainText.Of(text)), cause, static (entry, _) => entry.ToString());
@@ -62,7 +62,7 @@ internal static class AkkaLog
                     fields.Add(new(name, Safe(value)));
             }
 
-            // Last by convention.
+            // By the convention of Microsoft.Extensions.Logging, the template is the last field.
             fields.Add(new("{OriginalFormat}", template));
             return fields;
         }

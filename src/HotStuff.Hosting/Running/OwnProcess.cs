@@ -8,7 +8,7 @@ internal static partial class OwnProcess
 {
     private const int SigKill = 9;
 
-    // The shell's convention.
+    // The exit code that shells report for a process that SIGKILL has ended.
     private const int KilledCode = 128 + SigKill;
 
     /// <summary>Sends SIGKILL, so no handler or flush runs.</summary>

@@ -13,13 +13,13 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
     private static readonly TimeSpan MinFreeze = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxFreeze = TimeSpan.FromMilliseconds(1500);
 
-    // A restarted replica reaches this many writes within two seconds.
+    // The latest write at which a replica is made to crash. A restarted replica reaches this many writes within two seconds.
     private const int LastWrite = 30;
 
-    // Put is called only for fetched blocks, all in one call.
+    // A crash before storing fetched blocks must use the first call of Put, because all fetched blocks are stored in one call.
     private const int LastPut = 1;
 
-    // Each checkpoint causes one write batch.
+    // The latest write batch of the state at which a replica is made to crash. Each checkpoint causes one write batch.
     private const int LastBatch = 3;
 
     // Relative frequencies.

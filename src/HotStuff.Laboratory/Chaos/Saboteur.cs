@@ -16,7 +16,7 @@ internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, V
     private static readonly TimeSpan RecoveryBound = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan CrashBound = TimeSpan.FromSeconds(60);
 
-    // Short, because a replica that missed no blocks never calls Put.
+    // The wait for a crash before storing fetched blocks. It is short, because a replica that missed no blocks never gets there.
     private static readonly TimeSpan PutBound = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FullBound = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(30);

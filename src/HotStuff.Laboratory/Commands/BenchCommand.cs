@@ -6,7 +6,7 @@ namespace HotStuff.Laboratory;
 /// <summary><c>hotstuff bench</c>: loads a cluster, in closed or open loop, and measures it.</summary>
 internal sealed class BenchCommand : HostCommand
 {
-    // Holds a batch with the largest command.
+    // A block of this size holds a batch with the largest command.
     private const int MinBlockBytes = 128 * 1024;
     private const int MaxBlockBytes = 16 * 1024 * 1024;
 

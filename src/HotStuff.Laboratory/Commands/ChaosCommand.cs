@@ -6,7 +6,7 @@ namespace HotStuff.Laboratory;
 /// <summary><c>hotstuff chaos</c>: injects seeded faults into real replica processes.</summary>
 internal sealed class ChaosCommand : HostCommand
 {
-    // Gives snapshots within a few rounds, and view changes that are faster than a process startup.
+    // These values give snapshots within a few rounds, and view changes that are faster than a process startup.
     private const int SnapshotBlocks = 64;
     private const int TimeoutMs = 200;
 

@@ -74,7 +74,7 @@ internal sealed record RawRun
     public string Series(IReadOnlyList<string> axes) =>
         string.Join(", ", axes.Select(axis => Label(axis, Labels.GetValueOrDefault(axis, "?"))));
 
-    // A bare number would be ambiguous.
+    // A value that starts with a digit gets the name of its axis, because a bare number would be ambiguous.
     private static string Label(string axis, string value) => value.Length > 0 && char.IsAsciiDigit(value[0]) ? $"{axis} {value}" : value;
 }
 

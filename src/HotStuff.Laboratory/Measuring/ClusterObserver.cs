@@ -17,7 +17,7 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? byzantine = nu
 
     private const int MaxAsked = 3;
 
-    // Many replicas share a few CPUs.
+    // The response timeout grows with the number of replicas, because they all share a few CPUs.
     private TimeSpan AnswerBound => TimeSpan.FromSeconds(2 + (genesis.Validators.Length / 8));
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);

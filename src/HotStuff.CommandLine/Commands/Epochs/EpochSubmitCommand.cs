@@ -11,7 +11,7 @@ internal sealed class EpochSubmitCommand : HostCommand
     private readonly CurrentReplicas _current = new();
     private readonly Option<double> _wait = NewOption.Seconds("--wait", "How long to wait for the epoch to start", 60, 1, 3600);
 
-    // Without this option, a lying replica could prevent every change of its keys.
+    // Without this option, a replica could prevent every change of its keys by claiming that it lacks the new ones.
     private readonly Option<bool> _force = NewOption.Flag(
         "--force", "Starts the epoch even if replicas are down or lack their new keys; with more than f such replicas, the chain halts");
 
@@ -46,7 +46,8 @@ internal sealed class EpochSubmitCommand : HostCommand
             throw new ProblemException(tooOld);
         if (current.Behind is { } behind)
         {
-            // The new replica may have started without an invitation, in which case the validators reject it.
+            // Announce the epoch with one approval, so that the validators accept the new replica's connections. It may be behind because
+            // it started before they did so.
             var invitation = next.ToInvitation(current.Configuration);
             await HotStuffClient.ProposeEpochAsync(options, invitation, CurrentReplicas.AnswerBound, cancellationToken);
             throw new ProblemException(

@@ -114,7 +114,8 @@ internal sealed class ProvisionCommand : HostCommand
     }
 
     private int? SignerPort(ParseResult arguments) => !arguments.GetValue(_signers) ? null
-        // The second replica's port is free, since each machine runs only one replica.
+        // The signer takes the port that the plan reserves for a second replica's operator commands. Each machine runs only one replica, so
+        // that port is free.
         : arguments.GetValue(_basePort) is { } first ? PortPlan.From(first).Of(1).Command
         : DefaultSignerPort;
 

@@ -32,7 +32,7 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
         : IPAddress.TryParse(validator.Address.Host, out var address) && address.AddressFamily == AddressFamily.InterNetworkV6 ? "::"
         : "0.0.0.0";
 
-    // Unreachable from other machines.
+    // The signer listens on loopback, so that other machines cannot reach it.
     private string SignerAddress =>
         HostNames.WithPort(IsLoopback(validator.Address.Host) ? validator.Address.Host : "127.0.0.1", signerPort ?? 0);
 
