@@ -32,7 +32,7 @@ internal sealed class ChainPoller(IHotStuffClient client)
             try
             {
                 UpTo = _reached is not { } reached ? Height.Genesis : hasMore ? UpTo : await NextHeightAsync(reached, cancellation);
-                // On chains with unsigned commands, replicas may respond from below the requested height.
+                // Check the height of the response. On chains with unsigned commands, replicas may respond from below the requested height.
                 if (await client.QueryAsync(query(UpTo), UpTo, cancellation) is var answer && answer.Height >= UpTo)
                 {
                     _reached = answer.Height;
@@ -44,7 +44,7 @@ internal sealed class ChainPoller(IHotStuffClient client)
                 // The chain is idle or unavailable.
             }
 
-            // A salvage may have lowered the height.
+            // Forget the height and start again, since a salvage may have lowered it.
             _reached = null;
             await Task.Delay(Pause, cancellation);
         }

@@ -291,7 +291,7 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
         {
             if (!await _connection.Commands.UseGrantAgainAsync(denied, cancellation))
                 throw;
-            // The state must include the renewed grant.
+            // Ask again, for a state that is recent enough to include the renewed grant.
             var used = _connection.Commands.Executed;
             return await ask(used > atLeast ? used : atLeast);
         }

@@ -76,13 +76,13 @@ internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClien
         }
         catch (HotStuffClientException exception) when (IsOver(exception.Reason))
         {
-            // Other callers' commands in flight fail too.
+            // End the session, which also fails the commands that other callers have in flight.
             await EndAsync(client);
             throw;
         }
     }
 
-    // On a chain whose sessions expire, the client renews its session itself.
+    // Whether a failure requires a new client. On a chain whose sessions expire, the client renews its session itself.
     private bool IsOver(ClientFailure reason) => reason == ClientFailure.Closed
         || (reason is ClientFailure.SessionExpired or ClientFailure.Rejected && !options.Genesis.Limits.Format.ExpiresSessions);
 

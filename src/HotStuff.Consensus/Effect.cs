@@ -10,10 +10,10 @@ namespace HotStuff.Consensus;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record Effect
 {
-    /// <summary>Write record and block atomically and durably.</summary>
+    /// <summary>Write the safety record and the block atomically and durably.</summary>
     public sealed record Persist(SafetyRecord Record, Block? Block) : Effect;
 
-    /// <summary>Store an unvoted block for peers. Needs no durability.</summary>
+    /// <summary>Store a block that this replica has not voted for, so that peers can fetch it. The write needs no fsync.</summary>
     public sealed record Keep(Block Block) : Effect;
 
     /// <summary>Send to one peer.</summary>

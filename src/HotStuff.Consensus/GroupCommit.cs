@@ -43,7 +43,8 @@ internal sealed class GroupCommit
         _underWrite = _waiting.Count;
         var persists = _waiting.OfType<Effect.Persist>().ToList();
         var record = persists[^1].Record;
-        // A status names the last voted block. After a power loss, the voter can forward that block only if its ancestors are durable too.
+        // In the one-round protocol, also write the queued blocks that got no vote. A status names the last voted block, and after a power
+        // loss the voter can forward that block only if its ancestors are durable too.
         var kept = record.LastVoted is null ? [] : _waiting.OfType<Effect.Keep>().Select(keep => keep.Block);
         return (record, [.. kept, .. persists.Select(persist => persist.Block).OfType<Block>()]);
     }

@@ -10,8 +10,8 @@ public sealed partial class Replica
         if (certificate.Step <= _safety.HighQc.Step)
             return;
         Observe(certificate);
-        // The next proposal carries a view's final QC. Broadcast QCs of earlier phases (paper, algorithm 2, lines 18 and 25), and QCs
-        // collected for a silent leader. In the one-round protocol every replica forms its own.
+        // Broadcast the QC, unless this replica's next proposal will carry it. That leaves the QCs of earlier phases (paper, algorithm 2,
+        // lines 18 and 25), and QCs collected in place of a silent leader. In the one-round protocol every replica forms the QC itself.
         if (_rules.CommitsInOneRound)
             return;
         if (!_rules.EndsView(certificate) || LeaderAfter(certificate) != _self)
@@ -100,7 +100,8 @@ public sealed partial class Replica
         _complaints.Prune(new Step(view, Phase.Generic));
         _outbox.Add(new Effect.EnteredView(view, Leader, reason));
         SendStatus();
-        // The proposer may have withheld the QC from the next leader, and idle peers would not send it.
+        // This replica also sent its vote to the proposer, which may have formed the QC and withheld it from the next leader. Send the QC
+        // to that leader, because idle peers would not.
         if (reason == EntryReason.QuorumCertificate && left == _votedToProposerView && view == left.Next && Leader != _self)
             SendCertificates(Leader);
         if (reason != EntryReason.TimeoutCertificate)

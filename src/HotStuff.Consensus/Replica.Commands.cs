@@ -33,7 +33,7 @@ public sealed partial class Replica
             {
                 refused.Add(segment);
             }
-            // A client that repeats or re-signs a batch causes no traffic.
+            // Forward only a batch that is new, so that a client that repeats or re-signs a batch causes no traffic.
             else if (isNew && _mempool.FindOwn(segment.Key) is { } waiting)
             {
                 added.Add(waiting.Segment);
@@ -50,7 +50,7 @@ public sealed partial class Replica
 
         if (added.Count > 0 && NextProposer != _self)
             _forwarding.Forward(NextProposer, added.ToImmutable());
-        // Commands from an unnamed peer were broadcast.
+        // Start the forwarding timer, unless the commands came from an unnamed peer. Those were broadcast, so the leaders have them.
         if (!_mempool.IsEmpty && (!arrived.PassedOn || arrived.ForwardedBy is not null))
             _forwarding.EnsureTimer();
     }
@@ -63,7 +63,7 @@ public sealed partial class Replica
         return EpochChange.IsChange(segment) ? TakeChange(segment, arrived.PassedOn) : AddToMempool(segment, arrived);
     }
 
-    // A removed member has no share of the mempool or of blocks.
+    // Rejects the batches of a peer that is no longer a validator, since it has no share of the mempool or of blocks.
     private bool AddToMempool(CommandSegment segment, ReplicaEvent.CommandsArrived arrived) => arrived.ForwardedBy is { } peer
         ? _committee.Contains(peer) && _mempool.Add(segment, peer)
         : _mempool.Add(segment, own: !arrived.PassedOn);

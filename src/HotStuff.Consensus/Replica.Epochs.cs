@@ -33,8 +33,8 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// Forwards the change, so that peers start their view timers. Every replica rebroadcasts a salvage, because it skips views that peers
-    /// may still be in.
+    /// Forwards the pending epoch change, so that peers start their view timers. A change with a salvage decision is broadcast by every
+    /// replica, because it makes this replica skip views that its peers may still be in.
     /// </summary>
     private void ForwardChange()
     {

@@ -86,7 +86,7 @@ public sealed partial class Replica
             return false;
         }
 
-        // In the one-round protocol peers have the QC, unless votes were lost.
+        // In the one-round protocol the peers form the QC themselves unless votes were lost, so announce it only after a delay.
         if (_idleAnnouncedView != view && _rules.CommitsInOneRound)
             _outbox.StartTimer(TimerKind.Certificate, _pacemaker.Timeout / CertificatesInTimeout);
         else if (_idleAnnouncedView != view)
@@ -95,13 +95,15 @@ public sealed partial class Replica
         return true;
     }
 
-    // After voting for the view's other leader, this replica could not vote for its own block.
+    // Whether this replica has voted for the block of the view's other leader (the regular leader or the deputy). It then does not propose,
+    // because it could not vote for its own block.
     private bool HasVotedForRival(View view) =>
         _safety.Record.LastVote is { Statement: var vote } && vote.View == view && vote.Block != _safety.Record.LastProposal?.Block;
 
     /// <summary>
-    /// Whether all honest replicas may have voted. Byzantine complaints omit votes, so a TC can form before the QC. Waiting for the
-    /// remaining complaints saves the block and keeps its proposer from being excluded.
+    /// Whether the view has so many votes for one block (n-2f) that the missing ones may still arrive in complaints. Byzantine replicas can
+    /// omit their votes from their complaints, so a TC can form before the QC. Waiting for the remaining complaints saves the block, and
+    /// keeps its proposer from being excluded.
     /// </summary>
     private bool MayBeCertified(View view) => _leaders.AllowsTakeover && _votes.LargestIn(view) >= _committee.Quorum - _committee.MaxFaulty;
 
@@ -118,7 +120,7 @@ public sealed partial class Replica
     {
         var block = proposal.Block;
         var byCertificate = _rules.ViewOpenedBy(block.Justify) == block.View;
-        // Forwarded proposals of past views carry no TC.
+        // A forwarded proposal of a past view carries no TC, so none is required of it.
         var isEarlier = (block.Justify.Statement.Phase == Phase.Status || _salvage.BypassesStatuses(block)) && block.View < _pacemaker.View;
         var byTimeout = proposal.EntryCertificate?.View.Next == block.View || isEarlier;
         if (!byCertificate && !byTimeout)
@@ -189,7 +191,8 @@ public sealed partial class Replica
         VoteFor(block);
     }
 
-    // Old blocks matter only if a QC awaits them or a leader may have to extend them.
+    // Whether a block of a past view is useless. It matters only if it may be a missing certified block or its ancestor, or, in the
+    // one-round protocol, if a leader may have to extend it.
     private bool IsTooLate(Block block) =>
         _rules.CommitsInOneRound ? block.View <= _tree.Root.View : block.View > _missing?.View || _missing is null;
 
@@ -210,11 +213,15 @@ public sealed partial class Replica
         return first;
     }
 
-    // True while the certified block is missing: the proposal is rechecked when it arrives.
+    // Whether the proposer leads the view that the QC opens. It is also true while the certified block is missing, since the proposal is
+    // checked again when that block arrives.
     private bool IsLeaderAfter(QuorumCertificate certificate, ReplicaId proposer) =>
         LeaderAfter(certificate) is not { } leader || leader == proposer;
 
-    /// <summary>Adds a valid block and resumes its orphans. A quorum already checked certified blocks and their ancestors.</summary>
+    /// <summary>
+    /// Adds a block to the tree if it is valid, and then handles the orphans that waited for it. With <paramref name="isCertified"/> it
+    /// skips some checks, because a quorum has already checked a certified block and its ancestors.
+    /// </summary>
     private bool Accept(Block block, bool isCertified = false, bool keeps = false)
     {
         if (_tree.Find(block.Id) is not null)

@@ -5,7 +5,7 @@ public sealed partial class Replica
 {
     private void OnRecoveryRequest(Inquiry request)
     {
-        // Non-validators signed nothing in this epoch.
+        // A replica that is not a validator has signed nothing in this epoch, so it gets only the highest certificates.
         if (!_committee.Contains(request.Sender))
         {
             SendCertificates(request.Sender);

@@ -49,7 +49,7 @@ public sealed partial class Replica
 
     private void Collect(Complaint complaint)
     {
-        // The vote's collector may have crashed or withheld the QC, so count it even after its view.
+        // Count the vote that the complaint carries, even after the vote's view. Its collector may have crashed or withheld the QC.
         if (complaint.LastVote is { } vote && _rules.Phases.Contains(vote.Statement.Phase))
             Collect(vote);
 
@@ -72,7 +72,7 @@ public sealed partial class Replica
 
     private void OnTimeoutCertificateFormed(TimeoutCertificate certificate)
     {
-        // The deputy needs the previous view's TC to take over.
+        // Ignore the TC of a past view, except that of the previous view if a deputy needs it to take over.
         if (certificate.View < _pacemaker.View && !(_leaders.AllowsTakeover && certificate.View.Next == _pacemaker.View))
             return;
         Observe(certificate);

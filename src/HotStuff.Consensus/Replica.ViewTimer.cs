@@ -7,7 +7,8 @@ public sealed partial class Replica
     // disconnecting and reconnecting cannot extend the view further.
     private const int MaxStarts = 3;
 
-    // A disconnected leader's block may have reached only some replicas. With takeover, the next leader also counts once votes go to it.
+    // Whether the view gets the short timeout. The leader counts even after it has proposed, since its block may have reached only some
+    // replicas. If a deputy can take over, the next leader also counts once it collects the votes.
     private bool IsLeaderDisconnected =>
         _disconnected.Count > 0 && (_disconnected.Contains(Leader) || (_leaders.AllowsTakeover && _disconnected.Contains(NextProposer)));
 
@@ -64,9 +65,9 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// Whether f+1 votes show that an honest replica is ahead. A Byzantine leader may have withheld the last block and QC before idling; a
-    /// complaint fetches the certificates. In the one-round protocol current votes count too, since selectively sent votes may have
-    /// completed a QC elsewhere.
+    /// Whether f+1 votes of the next view show that an honest replica is ahead of this one. A Byzantine leader may have withheld the last
+    /// block and QC before the cluster went idle. This replica then complains, and peers respond with their certificates. In the one-round
+    /// protocol, f+1 votes of the current view count too, since votes sent only to other replicas may have completed a QC there.
     /// </summary>
     private bool IsLeftOut() =>
         _votes.LargestIn(_pacemaker.View.Next) >= _committee.OneHonest

@@ -8,7 +8,8 @@ public sealed partial class Replica
 
     private void VoteFor(Block block)
     {
-        // A certified block needs only later-phase votes (VoteForCertified).
+        // Store the block without voting if this replica is no validator, or if the block already has a QC. VoteForCertified casts the
+        // votes of later phases.
         if (!IsValidator || _safety.HighQc.Block == block.Id)
         {
             _outbox.Add(new Effect.Keep(block));
@@ -141,7 +142,7 @@ public sealed partial class Replica
         }
     }
 
-    // The next leader needs the last phase's QC to propose.
+    // The proposer collects the votes of all phases but the last. Those go to the next leader, which needs their QC to propose.
     private ReplicaId CollectorOf(Phase phase, Block block) =>
         _rules.PhaseAfter(phase) is null ? _leaders.LeaderAfter(block) : block.Proposer;
 

@@ -139,14 +139,20 @@ public sealed partial class Replica
     /// <summary>The replica's epoch.</summary>
     public Epoch Epoch => _committee.Epoch;
 
-    /// <summary>This view's leader, or the next view's once the current block is in the tree and its exclusions thus checked.</summary>
+    /// <summary>
+    /// The replica that proposes next. That is this view's leader, until this view's block is in the tree. Then it is the next view's
+    /// leader, which depends on the exclusions in that block.
+    /// </summary>
     public ReplicaId NextProposer =>
         _lastSeen is { } seen && seen.View == _pacemaker.View && _tree.Find(seen.Id) is not null ? _leaders.LeaderAfter(seen) : Leader;
 
     /// <summary>Safety record; must be durable before signatures are sent.</summary>
     public SafetyRecord Record => _safety.Record;
 
-    /// <summary>Record that releases an unused reservation at a clean shutdown, or null.</summary>
+    /// <summary>
+    /// The safety record to write at a clean shutdown, without the view that was reserved for a proposal and not used; null if no view is
+    /// reserved.
+    /// </summary>
     internal SafetyRecord? RecordAtStop => _safety.WithoutReservation;
 
     /// <summary>Last written safety record.</summary>
@@ -322,7 +328,7 @@ public sealed partial class Replica
                     CompleteRecovery();
                 break;
             default:
-                // Stale tick.
+                // The timer belongs to a past view or is no longer needed, so ignore it.
                 break;
         }
     }

@@ -37,7 +37,7 @@ public sealed record CommandResult : CommandAnswer
 {
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
     {
-        // Keep chain names and log lines readable.
+        // Escape as little as possible, to keep chain names and log lines readable.
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 

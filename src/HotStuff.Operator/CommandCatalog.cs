@@ -35,7 +35,7 @@ public sealed class CommandCatalog(IReadOnlyList<ICommandPalette> palettes)
     {
         ArgumentNullException.ThrowIfNull(context);
         var (command, arguments) = Find(words);
-        // Without its operand, a command only shows the current value.
+        // Log changes. A command whose operand is omitted only shows the current value, so it is not logged.
         if (command.Changes && (command.Operand is null || arguments.Operand is not null))
             context.Log.Note($"operator at {caller}: {ResultText.Clean(string.Join(' ', words))}");
         return await command.Handler(context, arguments, cancellation);

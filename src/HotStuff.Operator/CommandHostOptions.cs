@@ -60,7 +60,7 @@ public sealed record CommandHostOptions
                 ? null
                 : CommandSecurity.Load(settings.CertificateFile, settings.CertificateKeyFile, settings.TrustedCertificatesFile),
         };
-        // Host names are resolved and checked when the port opens.
+        // Only an IP address can be checked here. A host name is resolved and checked when the port opens.
         if (IPAddress.TryParse(settings.Host, out var address))
             options.RequireAuthentication(address);
         return options;

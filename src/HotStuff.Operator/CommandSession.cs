@@ -15,7 +15,7 @@ internal sealed class CommandSession(
 
     public bool IsBusy => _isBusy;
 
-    /// <summary>A TimeProvider timestamp.</summary>
+    /// <summary>When the connection became idle, as a TimeProvider timestamp.</summary>
     public long IdleSince => Volatile.Read(ref _idleSince);
 
     /// <summary>Serves the connection. No behaviour of the peer makes it throw.</summary>

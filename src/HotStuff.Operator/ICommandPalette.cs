@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace HotStuff.Operator;
 
-/// <summary>A named group of operator commands, such as <c>cluster</c>.</summary>
+/// <summary>A palette: a named group of operator commands, such as <c>cluster</c>. The term is that of Petabridge.Cmd.</summary>
 /// <remarks>
 /// Commands take words and return a <see cref="CommandAnswer"/>, so another transport can replace <see cref="CommandHost"/>. A
 /// Petabridge.Cmd adapter would make a <c>CommandDefinition</c> of each command in <see cref="OperatorPalettes.All"/>. Its actor would call

@@ -47,7 +47,7 @@ internal sealed class SigningRecordFile : IDisposable
             try
             {
                 var opened = new SigningRecordFile(path, file, owner);
-                // After a crash, the record may not have been fsynced yet.
+                // Write the record again, because after a crash it may not have been fsynced yet.
                 opened.Write(opened.Record);
                 return opened;
             }

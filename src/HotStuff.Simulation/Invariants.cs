@@ -105,14 +105,17 @@ public sealed class Invariants
         }
     }
 
-    /// <summary>The per-thread default. Tests set it to see whether the Dafny model alone finds a violation.</summary>
+    /// <summary>
+    /// Which checkers may fail the simulations of this thread by default. Tests set it to see whether the Dafny model alone finds a
+    /// violation.
+    /// </summary>
     internal static Judges DefaultJudges
     {
         get => s_judges ?? Judges.Both;
         set => s_judges = value;
     }
 
-    /// <summary>Runs a check only for its bookkeeping.</summary>
+    /// <summary>Runs a check so that it updates its state, and ignores any violation that it finds.</summary>
     private static void Ignore(Action check)
     {
         try
@@ -170,7 +173,7 @@ public sealed class Invariants
         if (replica.Replica.Record.HighTc is { } timeout && timeout.Statement.Epoch != replica.Replica.Epoch)
             throw new InvariantBrokenException("OneEpochAtATime", $"{replica.Id} keeps {timeout} in {replica.Replica.Epoch}");
         var @lock = replica.Replica.Record.Lock.View;
-        // A crash may lose only an unpersisted lock.
+        // The lock must never move back, except that a restart may return to the lock on disk.
         var min = started ? replica.Disk.Record?.Lock.View ?? View.Genesis : witness.Lock;
         if (@lock < min || @lock < witness.WrittenLock)
             throw new InvariantBrokenException(
@@ -230,7 +233,7 @@ public sealed class Invariants
     {
         if (witness.LastVote == vote)
             return;
-        // A restored record contains an earlier vote.
+        // After a disk rollback, the record may contain an earlier vote again. That is no new vote.
         if (witness.HasForgotten && witness.Votes.TryGetValue(vote.Step, out var earlier) && earlier == vote)
             return;
         if (witness.LastVote is { } last && vote.Step <= last.Step)
@@ -242,7 +245,9 @@ public sealed class Invariants
         witness.Votes.Add(vote.Step, vote);
     }
 
-    /// <summary>A vote may be resent, even after later votes.</summary>
+    /// <summary>
+    /// Checks that a vote was written to disk before it is used. It need not be the latest one, since votes may be resent.
+    /// </summary>
     private static void RequireVote(SimulatedReplica replica, Witness witness, VoteStatement vote, object signed)
     {
         RequireWritten(witness.Votes.TryGetValue(vote.Step, out var written), replica, signed);
@@ -254,7 +259,7 @@ public sealed class Invariants
     {
         var block = proposal.Block;
         var written = replica.Disk.Record is { } record ? RecordOutline.Of(record) : null;
-        // A group commit may have written a later record already.
+        // The record on disk must name the proposal, reserve its view, or be later: a group commit may have written a later record already.
         var isCovered = written?.Reserved >= block.View || written?.LastProposal?.View > block.View;
         RequireWritten(isCovered || written?.LastProposal?.Block == block.Id, replica, proposal);
         if (witness.LastProposal is { } last && block.Id != last.Id && block.View <= last.View)

@@ -19,7 +19,8 @@ internal sealed class Posted(object message, ReplicaId? sender = null)
 
     public ReplicaEvent? Open(MessageVerifier verifier, out Refusal refusal)
     {
-        // Each epoch has its own verifier, which rejects earlier epoch changes.
+        // Verify again if the receiver is in another epoch than the previous receiver. Each epoch has its own verifier, which rejects
+        // earlier epoch changes.
         if (_verifier != verifier)
             Verify(verifier);
         refusal = _refusal;

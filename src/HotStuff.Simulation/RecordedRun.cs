@@ -46,7 +46,8 @@ internal sealed record RecordedRun(int Replicas, long Steps, long Unknown, strin
             while (replicas.Exists(replica => replica.Step is not null))
             {
                 var refusals = new List<(View View, string Reason)>();
-                // The rejection in the earliest view blocks the other replicas.
+                // If no replica can make a step, report the rejection in the earliest view. The other replicas are probably waiting for
+                // that step.
                 if (!replicas.Aggregate(false, (moved, replica) => ReplaySteps(replica, refusals) || moved))
                     return new RecordedRun(replicas.Count, _steps, _unknown, refusals.MinBy(refusal => refusal.View).Reason);
             }

@@ -27,7 +27,7 @@ public readonly record struct Envelope(ReplicaId From, ReplicaId To, object Mess
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SimulatedCluster
 {
-    // Far above any healthy cluster's load.
+    // A limit on the messages in flight, far above the load of any healthy cluster.
     private const int MaxInFlight = 100_000;
 
     private readonly PriorityQueue<Action, Moment> _agenda = new();
@@ -188,7 +188,10 @@ public sealed class SimulatedCluster
     /// <summary>Schedules an action after a non-negative delay.</summary>
     public void Schedule(TimeSpan after, Action action) => _agenda.Enqueue(action, new Moment(Now.Ticks + after.Ticks, _order++));
 
-    /// <summary>Reserves two recovery request nonces per start.</summary>
+    /// <summary>
+    /// The nonce for the recovery requests of a replica's start; null if recovery is off. Nonces rise by two, because a recovery that
+    /// restarts uses the next number.
+    /// </summary>
     internal UInt128? NextInquiry() => Inquires ? (UInt128)(_inquiries += 2) : null;
 
     /// <summary>Tells the replicas which of their peers are running, after one has started or crashed.</summary>
@@ -238,7 +241,10 @@ public sealed class SimulatedCluster
         });
     }
 
-    /// <summary>The one-round protocol needs a fixed leader per view (<see cref="LeaderElections.DefaultOf"/>).</summary>
+    /// <summary>
+    /// Replaces an election that excludes leaders by round robin in the one-round protocol, which needs a fixed leader per view
+    /// (<see cref="LeaderElections.DefaultOf"/>).
+    /// </summary>
     private static Func<Committee, ILeaderElection> OneOfEachView(Func<Committee, ILeaderElection> leaders) => committee =>
     {
         var wanted = leaders(committee);

@@ -70,7 +70,7 @@ public sealed class SimulatedDisk(ChainId chain)
             isDisputed |= _counts[block.Height] > 1;
         }
 
-        // Most commits have no rivals and can skip this linear scan.
+        // Search for blocks of abandoned branches only if there may be any. Most commits have none, and skip this linear scan.
         var losers = isDisputed ? Losers(before) : [];
         foreach (var loser in losers)
             Remove(loser);

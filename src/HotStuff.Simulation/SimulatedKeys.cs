@@ -8,7 +8,7 @@ namespace HotStuff.Simulation;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SimulatedKeys(Committee Committee, IReadOnlyList<IReplicaSigner> Signers, Func<MessageVerifier> CreateVerifier)
 {
-    // Enough for a simulation; a node's default covers minutes of full load.
+    // How many verified shares a verifier remembers. This is enough for a simulation; a node's default covers minutes of full load.
     private const int RememberedShares = 256;
 
     /// <summary>Makes verifiers for later epochs; null where keys do not change.</summary>

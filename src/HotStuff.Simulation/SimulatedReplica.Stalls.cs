@@ -5,7 +5,7 @@ namespace HotStuff.Simulation;
 /// <content>The two queues of a node: verified messages wait in its mailbox, and effects wait for its disk.</content>
 public sealed partial class SimulatedReplica
 {
-    /// <summary>The epoch may change between the verification of a message and its handling.</summary>
+    /// <summary>Handles a verified message after its wait in the mailbox, unless the epoch has changed meanwhile.</summary>
     private void Enqueue(ReplicaEvent verified)
     {
         if (Stall is not { } stall)
@@ -25,7 +25,10 @@ public sealed partial class SimulatedReplica
 
     private bool WaitsForDisk(Effect effect) => (Stall is not null || !_group.IsEmpty) && !_group.MayDo(effect);
 
-    /// <summary>A write is durable before the replica learns of it, so a crash may or may not lose it.</summary>
+    /// <summary>
+    /// Starts the next group commit. The write becomes durable halfway through its duration, before the replica learns of it, so a crash
+    /// may or may not lose it.
+    /// </summary>
     private void StartWrite()
     {
         if (_group.NextWrite() is null)

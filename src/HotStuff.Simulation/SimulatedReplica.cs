@@ -225,7 +225,7 @@ public sealed partial class SimulatedReplica
         _succession.Note(begin.Handover);
         Array.Clear(_timers);
         var firstInputs = _driver!.BeginEpoch(Recover(stoppedCleanly: begin.KnowsItsPast), begin, Now);
-        // New members may not learn of the epoch otherwise.
+        // Send the handover to the validators that have just joined, since they may not learn of the epoch otherwise.
         foreach (var joined in Epoch.Committee.Members.Where(member => member != Id && !before.Contains(member)))
             _cluster.Send(Node, joined, new Posted(new EpochEnd(Id, begin.Handover)));
         foreach (var input in firstInputs)

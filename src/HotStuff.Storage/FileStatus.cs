@@ -35,7 +35,7 @@ internal static class FileStatus
         return birth;
     }
 
-    // Such files must be written in place, never replaced.
+    // Whether the path is no ordinary file. Such files must be written in place, never replaced.
     public static bool IsPipeOrDevice(string path) =>
         OperatingSystem.IsLinux() && (BinaryPrimitives.ReadUInt16LittleEndian(Read(path).AsSpan(ModeAt)) & TypeMask) != OrdinaryFile;
 

@@ -255,7 +255,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         {
             using var iterator = _database.NewIterator(family);
             var result = read(iterator);
-            // Iterators end silently at a corrupt file.
+            // Throw if the iterator has failed, since an iterator ends silently at a corrupt file.
             Native.Instance.rocksdb_iter_get_error(iterator.Handle);
             return result;
         }

@@ -33,7 +33,7 @@ public sealed class RocksDbStore : IReplicaStore
         _record = new StoredRecord(database, chain);
         _snapshots = new SnapshotFiles(Path.Combine(database.Path, "snapshots"), chain, flushes);
         _files = new BlockFiles(database);
-        // Stored blocks already passed their epoch's limits.
+        // Decode stored blocks with the widest limits, since they already passed those of their own epoch.
         _blocks = new StoredBlocks(database, _files, chain, limits.Largest);
         _files.RequireFrom(_blocks.OldestHeight);
         while (database.Get(RocksKeys.OfHandover(_handovers.Count), database.Record) is { } encoded)
@@ -220,7 +220,7 @@ public sealed class RocksDbStore : IReplicaStore
         }
     }
 
-    // Small steps keep writers' waits short.
+    // Prunes a few blocks. It holds the write lock, so small steps keep the writers' waits short.
     private bool PruneSome(Height end)
     {
         lock (_writing)

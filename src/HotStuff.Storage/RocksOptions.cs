@@ -40,7 +40,7 @@ internal static class RocksOptions
         };
     }
 
-    // Compression would take CPU from the protocol.
+    // Compression is off, because it would take CPU time from the protocol.
     private static ColumnFamilyOptions Family(Cache cache, ulong memtable) => new ColumnFamilyOptions()
         .SetWriteBufferSize(memtable)
         .SetMaxWriteBufferNumber(3)

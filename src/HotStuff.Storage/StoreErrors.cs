@@ -6,7 +6,7 @@ namespace HotStuff.Storage;
 /// <summary>Storage errors, each with cause, location and remedy.</summary>
 internal static class StoreErrors
 {
-    // Recovery makes wiping a store safe, for at most f replicas at once.
+    // The advice to wipe the store is safe for at most f replicas at once, because a replica then recovers its signatures from its peers.
     public static StoreException Damaged(string what, string how, Exception? cause = null) => new(
         $"{what} is damaged ({how}): check the disk, then remove the data directory and start again: the replica asks the others what it "
         + "has signed, and fetches blocks and state from them. Never do this on more than f replicas at a time.",

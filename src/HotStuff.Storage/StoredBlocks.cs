@@ -47,7 +47,7 @@ internal sealed class StoredBlocks
         get
         {
             ReadOnlyMemory<byte> encoded = _database.Get(CertificateKey, _database.Record);
-            // Later commits may have come without a certificate.
+            // The stored certificate counts only if it is for the last committed block. Later commits may have come without one.
             return CertificateCodec.TryRead(ref encoded) is { } certificate && certificate.Block == _tip ? certificate : null;
         }
     }

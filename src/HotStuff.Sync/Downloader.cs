@@ -11,7 +11,7 @@ internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<Sy
     private const int MaxLossesWhileWaiting = 5;
     private const int MaxLostRequests = 256;
 
-    // An invalid response may be quick, but it wastes the link and CPU time.
+    // An invalid response counts as this many timeouts against its peer. It may be quick, but it wastes the link and CPU time.
     private const int TimeoutsChargedForLie = 8;
 
     private const long IdOfNotices = 1;

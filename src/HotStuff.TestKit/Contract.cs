@@ -114,7 +114,7 @@ public static class Contract
         }
         catch (TargetInvocationException)
         {
-            // The constructor rejects empty values.
+            // The record's constructor rejects empty arguments, so the member's value cannot be found this way.
             return null;
         }
     }

@@ -30,7 +30,7 @@ public sealed class WebServer : IAsyncDisposable
     // HttpConnections evicts idle connections when needed.
     private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(620);
 
-    // Live feeds never end by themselves.
+    // How long a shutdown waits for open requests. It is short, because live feeds never end by themselves.
     private static readonly TimeSpan StopBound = TimeSpan.FromSeconds(1);
 
     private readonly WebApplication _application;
@@ -146,7 +146,7 @@ public sealed class WebServer : IAsyncDisposable
             kestrel.AddServerHeader = false;
             // An absolute request target overrides the Host header (RFC 9112, 3.2.2).
             kestrel.AllowHostHeaderOverride = true;
-            // Kestrel also counts closing connections.
+            // Allow twice our own limit, because Kestrel also counts connections that are closing.
             kestrel.Limits.MaxConcurrentConnections = 2 * HttpConnections.MaxConnections;
             kestrel.Limits.KeepAliveTimeout = KeepAlive;
             kestrel.Limits.MaxConcurrentUpgradedConnections = 0;
@@ -166,7 +166,7 @@ public sealed class WebServer : IAsyncDisposable
         });
         builder.Services.AddSingleton<IHostLifetime, NodeLifetime>();
         builder.Services.AddRoutingCore();
-        // The trace id appears in no log.
+        // Omit the trace id from error responses. It appears in no log, so nobody could look it up.
         builder.Services.AddProblemDetails(problems =>
             problems.CustomizeProblemDetails = problem => problem.ProblemDetails.Extensions.Remove("traceId"));
         builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Insert(0, WebJson.Default));

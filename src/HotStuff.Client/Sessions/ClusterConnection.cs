@@ -76,7 +76,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         await Task.WhenAny(_options.Runtime.Relay(_quorum.Task), Task.Delay(MaxWaitForQuorum, _options.TimeProvider, cancellation));
         cancellation.ThrowIfCancellationRequested();
         Commands.Begin(ClientIdentity.Signed(_options.Genesis.ChainId, _heights));
-        // Replicas announce epochs only to open sessions.
+        // Open the session now, because replicas announce new epochs only to open sessions.
         Commands.Open();
         await Commands.WaitForSessionAsync(Commands.Begun, cancellation);
     }

@@ -133,7 +133,7 @@ internal sealed class CommandWindow(int capacity, int needed)
             ref var slot = ref SlotOf(result.Sequence);
             if (slot.Segment is not { } segment || Answer.Of(result, results.Execution, segment) is not { } answer)
                 continue;
-            // A receipt needs an answer to the batch as sent, which honest replicas give.
+            // For a receipt, ignore a reply that does not cover the batch exactly as it was sent. Honest replicas reply to the whole batch.
             if (segment.Receipt is not null && results.Count != segment.Count)
                 continue;
             if (!IsDecidedBy(ref slot, replica, result.Sequence, answer))
@@ -204,7 +204,7 @@ internal sealed class CommandWindow(int capacity, int needed)
             return ++slot.Votes >= _needed;
         }
 
-        // Forgetting a result does not retract an earlier vote.
+        // If a replica has sent a result and later says that it has forgotten it, the result still counts.
         if (answer.Status == CommandStatus.ResultForgotten && HasResultOf(ref slot, replica, sequence))
             return false;
         if (slot.Votes > 0 || slot.HasRivals)

@@ -43,7 +43,7 @@ internal sealed class Deliveries
             }
         }
 
-        // Results keep their reply buffers alive.
+        // Clear the delivered results, which would keep their reply buffers in memory.
         Array.Clear(_outcomes, 0, _count);
         _runs.Clear();
         _count = 0;

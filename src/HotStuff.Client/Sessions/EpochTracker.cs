@@ -24,7 +24,7 @@ internal sealed class EpochTracker(EpochChain chain, LinkPool links, TimeProvide
     /// <summary>The epochs up to and including one that the client has entered.</summary>
     public EpochChain UpTo(Epoch epoch)
     {
-        // The client may enter an epoch just before _chain is updated.
+        // Take the lock to wait for an update in progress: the client may enter an epoch just before _chain is updated.
         lock (_lock)
             return _chain.UpTo(epoch);
     }

@@ -6,7 +6,7 @@ namespace HotStuff.Client.Sessions;
 /// <remarks><paramref name="gate"/> is the lock of <see cref="CommandPipeline"/>.</remarks>
 internal sealed class GrantPresenter(ClientOptions options, Lock gate, CommandBatcher batcher, AdmissionQueue admission)
 {
-    // Replicas limit the grants per block.
+    // How often the grant is presented. One attempt may not suffice, because replicas limit the grants per block.
     private const int MaxAttempts = 10;
 
     /// <summary>Whether the replicas denied a request because they know no grant of the session.</summary>

@@ -35,7 +35,8 @@ internal sealed class ReceiptRequest() : TaskCompletionSource<CommandResult>(Tas
     /// <summary>Builds the receipt after completion. The chain must end at <see cref="Epoch"/>.</summary>
     public ProvenCommand Prove(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> result, EpochChain chain)
     {
-        // Only one answer has f+1 signatures, or the command would have been decided earlier.
+        // Among the replicas that signed this result, take the first f+1 or more that agree on the height. No second height has f+1
+        // signatures, because the command completed as soon as one height had them.
         var same = _signed.Values
             .Where(signed => signed.Results.Find(signed.Results.FirstSequence).Result.Span.SequenceEqual(result.Span))
             .GroupBy(signed => signed.Results.Execution!.Value.Height)

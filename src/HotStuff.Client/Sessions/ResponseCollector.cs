@@ -120,7 +120,7 @@ internal sealed class ProofCollector(EpochLinks replicas, ReadOnlyMemory<byte> k
     {
         if (reply.Outcome == QueryReply.Types.Outcome.Denied)
         {
-            // A lagging replica may not know the client's grant.
+            // Count a denial only from a state of the required height, because a lagging replica may not know the client's grant.
             if (WireValues.Height(reply.Height) >= atLeast && ++_denied >= Replicas.Committee.OneHonest)
                 Completion.TrySetException(Failures.Denied(reply.Result.Span));
             return;

@@ -10,7 +10,7 @@ internal sealed class RetryTimer(ClientOptions options)
     private const int LatenciesInTimeout = 3;
     private const int KeptLatencies = 8;
 
-    // In multiples of ResendAfter.
+    // The cap on the back-off, in multiples of ResendAfter.
     private const int MaxBackoff = 8;
 
     private readonly TimeSpan _resendAfter = ClientOptions.ForTimer(options.ResendAfter);

@@ -41,7 +41,7 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links)
     {
         foreach (var segment in _new)
         {
-            // SendDue may have sent it already.
+            // Skip a batch that SendDue has sent already.
             if (segment.Gateway is null)
                 SendToGateway(segment);
         }

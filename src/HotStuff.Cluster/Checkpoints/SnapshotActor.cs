@@ -117,7 +117,9 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
         return true;
     }
 
-    /// <summary>Each epoch's validators certify their own checkpoints.</summary>
+    /// <summary>
+    /// Whether this replica signs a checkpoint of that epoch. Only the epoch's own validators do, while it is the current one.
+    /// </summary>
     private bool MaySign(Epoch? epoch) => epoch == _setup.Committee.Epoch && _setup.Committee.Contains(_setup.Signer.Replica);
 
     /// <summary>Null if the signer has already signed a conflicting snapshot.</summary>
@@ -140,7 +142,7 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
     {
         if (Find(share.Statement.Height)?.Certificate is { } certificate)
         {
-            // The sender is still collecting shares for a certificate that this replica already has.
+            // Send the certificate to the share's signer, which is still collecting shares for it.
             if (_peers.Find(share.Share.Signer) is { } link)
                 link.Target.Tell(
                     WireEncoder.Encode(

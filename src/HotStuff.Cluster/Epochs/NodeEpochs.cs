@@ -241,7 +241,7 @@ internal sealed class NodeEpochs
         }
         catch (ConfigurationProblemException problem)
         {
-            // Any client can repeat a proposal, and must not fill the log.
+            // Report a problem only if it differs from the last one. Any client can repeat a proposal, and must not fill the log.
             if (Interlocked.Exchange(ref _keyProblem, problem.Message) != problem.Message)
                 KeyFilesChanged?.Invoke(problem.Message, isProblem: true);
             return false;

@@ -163,7 +163,10 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         _queries.ScheduleNext();
     }
 
-    /// <summary>An idle chain executes nothing, so only a timer can expire the queries that wait for a block.</summary>
+    /// <summary>
+    /// Starts the timer that expires the queries that wait for a block. Nothing else would expire them on an idle chain, which executes
+    /// nothing.
+    /// </summary>
     private void WatchQueries()
     {
         if (_isWatchingQueries || !_queries.HasWaiting)

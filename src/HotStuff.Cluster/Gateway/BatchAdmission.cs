@@ -119,7 +119,7 @@ internal sealed class BatchAdmission
             var batch = FindPending(key);
             if (index >= executed.Took.Count)
             {
-                // The results come from the client table.
+                // Nothing was executed, since the results come from the client table, so charge the batch to its connection as overhead.
                 batch?.Connection?.ChargeOverhead(batch.Segment.Encoded.Length + results.Encoded.Length);
                 continue;
             }

@@ -18,10 +18,10 @@ public sealed class ClientListener : IAsyncDisposable
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
 
-    // A new or just answered connection is not idle.
+    // A connection counts as idle only after this time, so a new or just answered one does not.
     private static readonly TimeSpan MinIdle = TimeSpan.FromSeconds(1);
 
-    // A slow reader could flood the log by reconnecting.
+    // The minimum time between warnings. Without it, a slow reader could flood the log by reconnecting.
     private static readonly TimeSpan BetweenWarnings = TimeSpan.FromMinutes(1);
 
     private readonly ClientListenerOptions _options;

@@ -7,7 +7,7 @@ namespace HotStuff.Cluster.Clients;
 /// <param name="added">Called for each session that enters the table.</param>
 internal sealed class ConnectedClients(bool areAuthenticated, Action<ClientId> added)
 {
-    // A client needs one connection, but dead ones may go unnoticed for a while.
+    // The limit per client. A client needs only one connection, but dead ones may go unnoticed for a while.
     private const int MaxConnections = 8;
 
     private readonly Dictionary<ClientId, GatewayClient> _clients = [];

@@ -28,7 +28,7 @@ internal sealed class ExecutionScheduler(int replicas, TimeProvider time, Action
     public void Order(Ticket ticket, CommandSegment segment)
     {
         var isNew = ticket.Segment is null;
-        // The same commands may come again with a signature that is valid for longer.
+        // Keep the latest copy, because the same commands may come again with a signature that is valid for longer.
         ticket.Segment = segment;
         if (ticket.HasBegun)
             order(segment);
@@ -60,7 +60,10 @@ internal sealed class ExecutionScheduler(int replicas, TimeProvider time, Action
         }
     }
 
-    /// <summary>A client within its equal share skips the queue, so other clients cannot block it by filling the limit.</summary>
+    /// <summary>
+    /// Whether the batch keeps its client within an equal share of the limit. Such a batch skips the queue, so other clients cannot block
+    /// it by filling the limit.
+    /// </summary>
     private bool FitsShare(ClientId client, TimeSpan expected)
     {
         var work = _workOf.GetValueOrDefault(client) + expected;

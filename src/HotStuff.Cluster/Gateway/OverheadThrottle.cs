@@ -9,7 +9,7 @@ namespace HotStuff.Cluster.Clients;
 /// <remarks>Reading credit does not limit these requests, because they are answered at once. Paused connections share one rate.</remarks>
 internal sealed class OverheadThrottle(OverheadThrottle.Shared shared, IPAddress address, TimeProvider time)
 {
-    // More than an honest client needs in a burst, even when it retries its whole window.
+    // The tokens that may be spent at once. That is more than an honest client needs, even when it retries its whole window.
     private const double Burst = 256;
 
     // Hashing this many bytes takes about as long as a signature.

@@ -4,11 +4,12 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster.Clients;
 
 /// <summary>
-/// Limits the unanswered commands of a gateway. Beyond the limit there is a reserve of the same size for senders with little load.
+/// Limits the unanswered commands of a gateway. Beyond the limit there is a reserve of the same size, for senders that use at most their
+/// share: the limit divided by the number of senders with unanswered commands.
 /// </summary>
 /// <remarks>
-/// The first half of the reserve is for sessions within an equal share of the limit. Sessions cost an attacker nothing, so the second half
-/// is only for addresses within an equal share.
+/// The first half of the reserve is open to a session that is within its share. An attacker can create sessions at no cost, so the second
+/// half is open only to an IP address that is within its share.
 /// </remarks>
 internal sealed class PendingLimit(int maxCommands, long maxBytes)
 {

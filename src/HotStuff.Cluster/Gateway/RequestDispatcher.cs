@@ -28,7 +28,7 @@ internal sealed class RequestDispatcher(
 
     private const int MaxNotices = 4 * Committee.MaxSize;
 
-    // Operators propose epochs rarely.
+    // A low limit on epoch proposals suffices, because operators propose epochs rarely.
     private const int MaxProposals = 16;
 
     private bool _hasSession;
@@ -181,7 +181,7 @@ internal sealed class RequestDispatcher(
 
     private ClientDisconnect? OnAddressNotices(AddressNotices notices, NodeAddresses addresses)
     {
-        // Each notice costs a signature verification.
+        // Limit the address notices per connection, because each costs a signature verification.
         _notices += notices.Encoded.Count;
         return _notices > MaxNotices ? ClientDisconnect.BadMessage : Reply(FrameType.AddressNotices, addresses.Exchange(notices));
     }

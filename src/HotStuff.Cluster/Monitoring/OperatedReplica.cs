@@ -46,7 +46,7 @@ internal sealed class OperatedReplica(ConsensusSetup setup, TimeProvider time)
             case PeerEvent or ClientEvent:
                 _setup.Counters.WhilePaused();
                 return true;
-            // A peer may authenticate many times during a pause.
+            // Hold this event only once per peer, since a peer may authenticate many times during a pause.
             case ReplicaEvent.PeerProven proven when _held.Contains((proven, sender)):
                 return true;
             case ReplicaEvent local:

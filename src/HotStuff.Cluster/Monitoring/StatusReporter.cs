@@ -37,7 +37,7 @@ internal sealed class StatusReporter(
     /// <summary>Waits until consensus and executor have answered; false if the node stops first.</summary>
     public async Task<bool> HasStartedAsync()
     {
-        // A full mailbox drops the request.
+        // Ask until there is an answer, because a full mailbox drops the request.
         while (!shutdown.HasBegun)
         {
             var answer = actors.Consensus.Ask<StatusInquiry>(new StatusInquiry(this, 0, WithDigest: false), AnswerBound);

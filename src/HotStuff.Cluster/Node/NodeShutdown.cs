@@ -30,9 +30,9 @@ internal sealed class NodeShutdown(SignerLink? signer)
     {
         if (Interlocked.Exchange(ref _hasBegun, 1) != 0)
             return;
-        // Actors blocked on an unavailable signer could not stop.
+        // End the waits for the signer. Actors that are blocked on an unavailable signer could not stop otherwise.
         signer?.StopWaiting();
-        // Callers await WhenStopped instead.
+        // This task is not awaited. Callers await WhenStopped.
         _ = Task.Run(() => RunStepsAsync(failure));
     }
 

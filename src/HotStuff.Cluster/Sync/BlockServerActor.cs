@@ -63,7 +63,7 @@ public sealed partial class BlockServerActor : UntypedActor, IWithTimers
             Timers.StartSingleTimer(NewInterval.Instance, NewInterval.Instance, Interval);
     }
 
-    // The requester drops frames above its epoch's block limit.
+    // The size limit of a response. The requester drops frames above the block limit of its epoch.
     private int MaxBytesIn(Epoch epoch) => Math.Min(_setup.Settings.MaxResponseBytes, WireLimits.MaxBlocksBytes(_setup.LimitsIn(epoch)));
 
     private void Answer(Serve serve)

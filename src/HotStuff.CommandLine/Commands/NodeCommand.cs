@@ -8,7 +8,7 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff node</c>: one replica of the key-value store.</summary>
 internal sealed class NodeCommand : HostCommand
 {
-    // A node that hangs during shutdown would block its parent.
+    // The time limit of a shutdown. Without it, a node that hangs during shutdown would block its parent process.
     private static readonly TimeSpan StopBound = TimeSpan.FromSeconds(8);
 
     private readonly Option<string?> _config = NewOption.OptionalText(

@@ -36,8 +36,8 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
     }
 
     /// <summary>
-    /// Selects batches until no client's next batch fits. The first may exceed the limits, so that a small local block size starves no
-    /// queue.
+    /// Selects batches until no client's next batch fits. The first batch may exceed the limits. Otherwise a replica that is set to propose
+    /// small blocks would never propose a larger batch.
     /// </summary>
     /// <param name="precedence">Whether the first queue gets the first pick, regardless of batch size.</param>
     public ImmutableArray<CommandSegment> Select(bool precedence = false)
@@ -46,7 +46,7 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
         {
             var next = precedence && Began is null ? _contenders[0] : WithSmallestShare();
             var waiting = next.Waiting;
-            // Another origin's copy may have been selected meanwhile.
+            // Skip the batch if another origin's copy of it has been selected meanwhile.
             if (waiting.Batch.SelectedBy == number)
                 next.KeepClient();
             else if (TryTake(waiting))

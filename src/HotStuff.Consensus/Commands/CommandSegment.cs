@@ -7,7 +7,9 @@ namespace HotStuff.Consensus;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SegmentKey(ClientId Client, long FirstSequence, int Count)
 {
-    /// <summary>Clients choose sequence numbers, too (see <see cref="ClientId.GetHashCode"/>).</summary>
+    /// <summary>
+    /// A hash code that resists hash flooding like <see cref="ClientId.GetHashCode"/>, since a client also chooses its sequence numbers.
+    /// </summary>
     public override int GetHashCode() =>
         HashCode.Combine(Client.GetHashCode(), (int)(FirstSequence >> 32), (int)FirstSequence, Count);
 }

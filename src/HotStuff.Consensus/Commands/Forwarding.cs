@@ -16,7 +16,7 @@ internal sealed class Forwarding(
     // Whether commands committed since the last forwarding tick.
     private bool _hasCommittedCommands;
 
-    // Consecutive ticks that skipped forwarding.
+    // The number of consecutive ticks of the forwarding timer on which TrySkipBroadcast skipped the broadcast.
     private int _skippedTicks;
 
     // Ticks in one view with only forwarded commands pending.
@@ -27,7 +27,7 @@ internal sealed class Forwarding(
     private View _forwardedIn;
     private long _ticks;
 
-    /// <summary>Null without dissemination.</summary>
+    /// <summary>The disseminator, which delivers batches through lanes; null if dissemination is off.</summary>
     public Disseminator? Lanes { get; set; }
 
     public void NoteCommitted(Block block) => _hasCommittedCommands |= !block.IsEmpty;
@@ -55,8 +55,9 @@ internal sealed class Forwarding(
 
     /// <summary>Forwards local commands that missed a block to the next leader, so they need not wait a rotation.</summary>
     /// <remarks>
-    /// The block's free space limits the amount, since a backlog is normal under load. A full block without local commands suggests delay
-    /// or censorship: then this replica's fair share is forwarded. A leader that may go idle always gets pending commands.
+    /// This replica forwards only as much as would have fitted into the block, since a backlog is normal under load. If the block is full
+    /// and has no local commands, its leader may be censoring them, so this replica forwards 1/n of a block. If the next leader could go
+    /// idle after this block, it always gets pending commands.
     /// </remarks>
     public void ForwardMissed(ReplicaId next, Block block, long turn)
     {
@@ -69,7 +70,8 @@ internal sealed class Forwarding(
     }
 
     /// <summary>
-    /// Sends commands to a possibly idle leader. Peers' commands go only if no local ones wait, because they use this replica's quota.
+    /// Sends pending commands to a leader that may be idle. Commands that came from peers are sent only if no local ones wait, because the
+    /// leader counts them against this replica's share of its mempool.
     /// </summary>
     public void ForwardWaiting(ReplicaId leader, Block tip, long turn)
     {
@@ -97,8 +99,9 @@ internal sealed class Forwarding(
     }
 
     /// <summary>
-    /// Broadcasts local commands after about half a timeout, so that a quorum times out a silent leader. If only forwarded commands wait,
-    /// sends them to the leader: a Byzantine peer may have told only this replica, to make it complain alone.
+    /// Broadcasts local commands that have waited about half a view timeout, so that a quorum starts its view timers and replaces a silent
+    /// leader. If only commands from peers wait, sends them to the next proposer: a Byzantine peer may have sent them to this replica only,
+    /// to make it complain alone.
     /// </summary>
     public void ForwardOverdue(ReplicaId nextProposer, BlockId certified, long turn)
     {
@@ -146,7 +149,8 @@ internal sealed class Forwarding(
     }
 
     /// <summary>
-    /// Skips the costly broadcast while commands keep committing. Does so for one timeout at most, in case leaders censor.
+    /// Whether to skip the costly broadcast of overdue commands, because other commands are still being committed. It is skipped for one
+    /// view timeout at most, since the leaders may be censoring the overdue ones.
     /// </summary>
     private bool TrySkipBroadcast()
     {

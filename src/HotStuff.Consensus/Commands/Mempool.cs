@@ -13,7 +13,8 @@ public sealed class Mempool
 {
     private const int RememberedCommits = 8_192;
 
-    // One in this many of a replica's blocks gives an origin the first pick. A lower value would favour origins with block-sized batches.
+    // In one of every four blocks that a replica proposes, one origin picks first, whatever the size of its batch. Doing so more often
+    // would favour origins whose batches fill a block.
     private const int TurnsToPrecedence = 4;
 
     private static readonly Comparer<WaitingSegment> ByExpiry = Comparer<WaitingSegment>.Create((one, other) =>
@@ -82,10 +83,14 @@ public sealed class Mempool
     /// </summary>
     public bool Add(CommandSegment segment, ReplicaId? forwardedBy) => Add(segment, forwardedBy is { } peer ? QueueOf(peer) : _own);
 
-    /// <summary>Selects each client's oldest batches in fair shares, without removing them. The first may exceed the limits.</summary>
+    /// <summary>
+    /// Selects each client's oldest batches in fair shares, without removing them. The first batch is selected even if it exceeds
+    /// <paramref name="maxCommands"/> or <paramref name="maxBytes"/>.
+    /// </summary>
     /// <remarks>
-    /// <paramref name="taken"/> holds the batches of uncommitted ancestors. <paramref name="turn"/> numbers this replica's blocks. In some
-    /// blocks a rotating origin gets the first pick, so that large batches do not starve.
+    /// <paramref name="taken"/> holds the batches to leave out, because they are in uncommitted ancestors of the block.
+    /// <paramref name="turn"/> is the number of blocks that this replica has proposed. In every fourth block the origins take turns to pick
+    /// first, so that an origin with large batches does not starve.
     /// </remarks>
     public ImmutableArray<CommandSegment> Pick(IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes, long turn) =>
         Pick(taken, maxCommands, maxBytes, turn, admit: null);
@@ -153,7 +158,10 @@ public sealed class Mempool
         return own;
     }
 
-    /// <summary>Removes batches expired at this height. They would get no votes and prevent idling.</summary>
+    /// <summary>
+    /// Removes the batches that have expired at this height. A block with such a batch would get no votes, and the pending batch would keep
+    /// the cluster from going idle.
+    /// </summary>
     public void Expire(Height height) => TakeExpired(height);
 
     /// <summary>Removes the batches expired at this height, and returns the local ones.</summary>
@@ -174,8 +182,9 @@ public sealed class Mempool
     }
 
     /// <summary>
-    /// Returns the oldest local batches that were already pending at the previous call. One block's worth starts all peers' timers without
-    /// flooding them. Messages can be lost, so a batch is returned again, at most every second call.
+    /// Returns the oldest local batches that were already pending at the previous call, for a broadcast. It returns at most one block's
+    /// worth, which starts the view timers of all peers without flooding them. Messages can be lost, so a batch is returned again, at most
+    /// every second call.
     /// </summary>
     public ImmutableArray<CommandSegment> Overdue(int maxCommands, int maxBytes)
     {

@@ -11,7 +11,7 @@ internal sealed class PendingBatch(TimeSpan arrived)
 
     public List<WaitingSegment> Copies { get; } = new(1);
 
-    /// <summary>The latest selection that took a copy.</summary>
+    /// <summary>The number of the latest <see cref="BlockSelection"/> that took a copy, so that it takes no second one.</summary>
     public long SelectedBy { get; set; }
 
     public WaitingSegment? CopyIn(OriginQueue queue)
@@ -73,6 +73,9 @@ internal sealed class WaitingSegment
     /// <summary>While the copy is <see cref="Delivery.Queued"/>: its position in the fair queue of this replica's lane.</summary>
     public long LanePosition { get; set; }
 
-    /// <summary>Whether the copy was already pending at the last overdue check.</summary>
+    /// <summary>
+    /// Whether an earlier call of <see cref="Mempool.Overdue"/> has seen this copy, so that the next call may return it. Returning the copy
+    /// clears the flag.
+    /// </summary>
     public bool WaitedBefore { get; set; }
 }

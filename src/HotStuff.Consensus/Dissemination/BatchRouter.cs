@@ -47,10 +47,10 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
         };
     }
 
-    /// <summary>Filters a forward down to the batches that the peer will not receive through a lane.</summary>
+    /// <summary>Returns those of the batches to be forwarded that the peer will not receive through a lane.</summary>
     /// <remarks>
-    /// A large volume of batches outside of lanes counts as stalled. Such batches pile up in a lagging replica, and forwarding them all
-    /// would delay its requests for blocks.
+    /// If the batches that are in no lane are large in total, they are rate-limited like stalled ones. Such batches pile up in a lagging
+    /// replica, and forwarding them all would delay its requests for blocks.
     /// </remarks>
     public ImmutableArray<CommandSegment> StillNeeded(ReplicaId peer, ImmutableArray<CommandSegment> segments)
     {
@@ -78,7 +78,10 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
     private Route RouteOf(SegmentKey key) =>
         (mempool.FindOwn(key) ?? mempool.Find(key)?.Copies[0]) is { } waiting ? RouteOf(waiting) : Route.Direct;
 
-    /// <summary>A copy waits only for the lane of its origin. Otherwise any replica could delay any batch that it has seen.</summary>
+    /// <summary>
+    /// Decides how a pending copy reaches the other replicas. Unless it is a client's retry, the copy waits only for the lane of its
+    /// origin. Otherwise any replica could delay any batch that it has seen, by putting it into its own lane.
+    /// </summary>
     private Route RouteOf(WaitingSegment waiting)
     {
         if (sender.IsHeld(waiting))

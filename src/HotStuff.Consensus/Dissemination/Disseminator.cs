@@ -163,7 +163,10 @@ internal sealed class Disseminator
             _lanes.Commit(block, Now);
     }
 
-    /// <summary>Clears this replica's lane: the snapshot may include its batches, and the mempool has dropped them.</summary>
+    /// <summary>
+    /// Clears this replica's lane after a fetched snapshot was installed. The snapshot may include the lane's batches, and the mempool has
+    /// dropped them.
+    /// </summary>
     public void OnSnapshot() => _lanes.Clear(_sender.Lane);
 
     /// <summary>Drops expired batches, which would fill a lane. Local batches that have since been re-signed are sent again.</summary>

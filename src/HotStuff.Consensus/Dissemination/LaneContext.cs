@@ -18,7 +18,7 @@ internal enum PeerLanes
 /// <param name="spreadAbove">The bytes that this replica's link sends in <see cref="ThresholdTime"/>.</param>
 internal sealed class LaneContext(ReplicaId self, long spreadAbove)
 {
-    /// <summary>The time in which the link is assumed to send the threshold's number of bytes.</summary>
+    /// <summary>The dissemination threshold is taken to be the number of bytes that this replica's link sends in this time.</summary>
     public static readonly TimeSpan ThresholdTime = TimeSpan.FromMilliseconds(8);
 
     /// <summary>The upper bound on any wait for a lane, in view timeouts.</summary>
@@ -44,7 +44,7 @@ internal sealed class LaneContext(ReplicaId self, long spreadAbove)
 
     public bool Reads(ReplicaId peer) => LinkTo(peer) == PeerLanes.Reads && Committee.Contains(peer);
 
-    /// <summary>Whether sending a payload to all peers exceeds the threshold.</summary>
+    /// <summary>Whether sending a payload to all peers takes more bytes than the dissemination threshold.</summary>
     public bool IsLarge(long payload) => payload * (Committee.Size - 1) > spreadAbove;
 
     /// <summary>The time in which a link sends a payload to all peers.</summary>

@@ -14,7 +14,8 @@ internal sealed class LaneEntry(Lane lane, long number, CommandSegment segment, 
     public Height ValidUntil { get; } = segment.ValidUntil;
 
     /// <summary>
-    /// Only limits how long the entry is kept. The sender can reset this time by resending, so no timeout counts from it.
+    /// When the entry arrived, which only limits how long it is kept. The sender can reset this time by resending the batch, so no timeout
+    /// counts from it.
     /// </summary>
     public TimeSpan Arrived => arrived;
 
@@ -27,7 +28,7 @@ internal sealed class LaneEntry(Lane lane, long number, CommandSegment segment, 
 /// </summary>
 internal sealed class Lane(int position)
 {
-    /// <summary>Leaves room for the offsets of a proposal.</summary>
+    /// <summary>The highest number in a lane, which leaves room for adding the offsets of a compact proposal.</summary>
     public const long MaxNumber = (long.MaxValue / 2) - 1;
 
     public int Position => position;

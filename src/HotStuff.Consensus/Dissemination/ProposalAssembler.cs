@@ -6,7 +6,8 @@ internal sealed class ProposalAssembler(LaneContext context, Lanes lanes, Protoc
     private const int MaxUnfinishedOfPeer = 2;
     private const int KeptTimeouts = 2;
 
-    // A small message makes this replica copy and hash a whole block. Each proposer has 4 credits; a commit or a timeout refunds one.
+    // A compact proposal is small, but makes this replica copy and hash a whole block, so their rate is limited. Each proposer has 4
+    // credits and spends one per proposal. It regains one when a block of its own commits, and one per view timeout.
     private const int Credits = 4;
 
     private static readonly TimeSpan MinTimer = TimeSpan.FromMilliseconds(1);

@@ -9,7 +9,7 @@ internal sealed class ProposalCompactor(LaneContext context, Lanes lanes, Waterm
 {
     private const int KeptProposals = 4;
 
-    // Each batch's position adds bytes to the message, and a frame has little spare room.
+    // Limits the batches in one Parts message. Each batch's position adds bytes to it, and a frame has little spare room.
     private const int MaxPartsInMessage = 256;
 
     // This replica's proposals, with the batch positions already sent to each peer.

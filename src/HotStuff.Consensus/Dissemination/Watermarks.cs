@@ -2,7 +2,10 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Consensus;
 
-/// <summary>Tells leaders how far this replica has received each lane, and tracks the same watermarks of its peers.</summary>
+/// <summary>
+/// Tells leaders this replica's watermarks, which are the last number that it has received in each lane, and tracks the watermarks of its
+/// peers.
+/// </summary>
 internal sealed class Watermarks(LaneContext context, Lanes lanes)
 {
     private const int MaxRenewals = 8;
@@ -39,7 +42,8 @@ internal sealed class Watermarks(LaneContext context, Lanes lanes)
     }
 
     /// <summary>
-    /// For each lane, the highest number that a quorum has received. Late voters' watermarks count too, so f low ones cannot stall a lane.
+    /// For each lane, the highest number that a quorum has received. It uses the watermarks of all peers, including those whose votes came
+    /// too late for the QC, so f replicas that report low watermarks cannot stall a lane.
     /// </summary>
     public long[] OfQuorum()
     {

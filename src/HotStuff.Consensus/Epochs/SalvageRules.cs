@@ -51,7 +51,10 @@ internal sealed class SalvageRules(IProtocolRules rules, SafetyRules safety, Blo
             ReplaceLockByDecision(salvage);
     }
 
-    /// <summary>Whether a salvage permits complaints without an entry certificate.</summary>
+    /// <summary>
+    /// Whether this is the view just before the one in which a salvage resumes. Replicas skip to it, so complaints about it need no
+    /// certificate that opened it.
+    /// </summary>
     public bool IsLastSkipped(View view) => Decision is { } salvage && salvage.View == view.Next;
 
     public bool Covers(View view) => Decision is { } salvage && salvage.View <= view;
@@ -63,7 +66,8 @@ internal sealed class SalvageRules(IProtocolRules rules, SafetyRules safety, Blo
             || (BypassesStatuses(block) && safety.Record.LastVote?.Statement.View > block.Justify.View));
 
     /// <summary>
-    /// Whether a block bypasses statuses after a salvage. Statuses omit lost votes, so they may choose below a certified block.
+    /// Whether a block of the one-round protocol follows a timeout with a QC as its justify, in place of statuses. A salvage allows this,
+    /// because statuses omit lost votes and so may choose a parent below a certified block.
     /// </summary>
     public bool BypassesStatuses(Block block) =>
         rules.CommitsInOneRound && Covers(block.View)

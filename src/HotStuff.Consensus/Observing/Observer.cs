@@ -39,7 +39,7 @@ public sealed class Observer
         ReplicaEvent.CertificateFormed { Certificate.Value.Statement: var formed } =>
             new Occurrence(OccurrenceKind.Certified, formed.View, Block: formed.Block, Phase: formed.Phase),
         ReplicaEvent.TimeoutCertificateFormed { Certificate.Value: var formed } => new Occurrence(OccurrenceKind.GaveUp, formed.View),
-        // Stale timers have no effects.
+        // A timer of a past view has no effects, and is not shown as a timeout.
         ReplicaEvent.TimerFired { Timer: { Kind: TimerKind.View } timer } when !effects.IsEmpty =>
             new Occurrence(OccurrenceKind.TimedOut, timer.View),
         _ => null,

@@ -56,8 +56,8 @@ internal sealed class BlockClock(Committee committee, ReplicaOptions options, Sa
 
 /// <summary>Estimates the peers' clock offset from their proposal times.</summary>
 /// <remarks>
-/// Delayed proposals, as after a local pause, make peers appear behind. Delays rarely span two windows, so a negative offset must appear in
-/// both.
+/// Delayed proposals, as after a pause of this process, make peers appear to be behind. A delay rarely spans two measuring windows of
+/// <see cref="Window"/>, so a peer counts as behind only if it was behind throughout the current and the previous window.
 /// </remarks>
 /// <param name="needed">Peers that must agree, so that at least one is honest.</param>
 /// <param name="tolerated">Maximum honest clock skew.</param>

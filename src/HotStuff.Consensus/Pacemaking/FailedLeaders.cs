@@ -3,10 +3,14 @@ using System.ComponentModel;
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// Gives failed leaders an eighth of the timeout where they cannot be skipped, as in the one-round protocol. A recovered leader on a slow
-/// network needs more, so every eighth rotation grants the full timeout; after 64 failures, every 64th.
+/// Shortens the view timeout to an eighth for leaders that have failed, where the protocol cannot skip them, as in the one-round protocol.
+/// A leader that has recovered may need longer on a slow network, so it gets the full timeout in every eighth rotation, or in every 64th
+/// once it has failed 64 times.
 /// </summary>
-/// <remarks>The view number selects that rotation. Local counters would differ, and no quorum would wait long enough.</remarks>
+/// <remarks>
+/// The view number determines those rotations. If each replica counted them itself, the counts would differ, and no quorum would wait the
+/// full timeout in the same view.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FailedLeaders
 {

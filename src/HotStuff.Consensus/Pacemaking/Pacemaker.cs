@@ -39,7 +39,7 @@ public sealed class Pacemaker(Committee committee, ILeaderElection leaders, Pace
     /// <summary>Timeout for a disconnected leader. Not extended during warm-up.</summary>
     public TimeSpan TimeoutOfLost => _timeout.Duration / LostInTimeout;
 
-    /// <summary>Whether the current view was abandoned.</summary>
+    /// <summary>Whether this replica has complained about the current view.</summary>
     public bool Complaining => _collectors > 0;
 
     /// <summary>Views ended by TC since the start.</summary>
@@ -75,8 +75,9 @@ public sealed class Pacemaker(Committee committee, ILeaderElection leaders, Pace
     }
 
     /// <summary>
-    /// Recipients of the next complaint: the next leader (two with takeover), plus one per retry (Cogsworth's relays: expected linear cost,
-    /// worst-case liveness).
+    /// The recipients of the next complaint: the next leader (the next two if a deputy can take over), and one more leader with each retry.
+    /// As in the Cogsworth protocol, these leaders act as relays: the expected number of messages is linear, and an honest relay is reached
+    /// even in the worst case.
     /// </summary>
     /// <remarks>
     /// Within one view f+1 relays suffice, since one is honest. Replicas in different views use different relays, so retries eventually

@@ -44,8 +44,8 @@ public sealed class Shuffled(Committee committee) : ILeaderElection
         if (MayLead(order[turn % committee.Size]))
             return order[turn % committee.Size];
 
-        // The scheduled replica is barred, so pick a substitute whose own turn is far away. With consecutive turns it could withhold
-        // every block from a replica until the cluster idles.
+        // The scheduled replica may not lead this view, so pick a substitute whose own turn is far away. A Byzantine replica that led
+        // consecutive views could withhold every block from one replica until the cluster goes idle.
         for (var i = 0; i < committee.Size; i++)
         {
             var substitute = order[(turn + (committee.Size / 2) + i) % committee.Size];
@@ -105,7 +105,7 @@ public sealed class Shuffled(Committee committee) : ILeaderElection
         else if (view > next || proposer != LeaderAfter(parent))
             failed.Add(LeaderAfter(parent));
 
-        // Deputies led the skipped views.
+        // The views between the parent and this block produced no block on this chain, so their deputies have failed too.
         var skipped = Math.Min(view.Number - next.Number, committee.Size);
         for (var i = parentFinished ? 1 : 0; i < skipped; i++)
             failed.Add(LeaderAfterTimeout(next.Plus(i)));
@@ -118,7 +118,10 @@ public sealed class Shuffled(Committee committee) : ILeaderElection
     private static bool IsCleared(Suspension suspension, Block parent, bool parentFinished) =>
         parentFinished && suspension.Replica == parent.Proposer && suspension.Until < parent.View;
 
-    /// <summary>Staggers expiries, so that crashed replicas do not cause consecutive timeouts.</summary>
+    /// <summary>
+    /// Excludes a replica as leader. The length depends on the replica's place in the rotation, so that the exclusions of several crashed
+    /// replicas do not end together and cause consecutive timeouts.
+    /// </summary>
     private Suspension Suspend(ReplicaId replica, View view, int failures)
     {
         failures = Math.Min(failures, MaxFailures);
@@ -131,8 +134,8 @@ public sealed class Shuffled(Committee committee) : ILeaderElection
 }
 
 /// <summary>
-/// Shuffles the validators by hash for each round of n views. This separates one site's replicas, and no faulty set is worst-case in every
-/// round.
+/// Shuffles the validators by hash for each rotation of n views. So the replicas of one site rarely lead one after another, and no set of
+/// faulty replicas gets the worst order in every rotation.
 /// </summary>
 /// <remarks>Thread-safe: cached rounds are immutable and may be computed twice.</remarks>
 internal sealed class RoundOrder(Committee committee)

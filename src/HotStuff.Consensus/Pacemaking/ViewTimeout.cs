@@ -4,8 +4,8 @@ namespace HotStuff.Consensus;
 
 /// <summary>View timeout with exponential back-off.</summary>
 /// <remarks>
-/// Back-off falls per block, not per commit. With several crashed leaders, one commit may cover a whole rotation. Counting commits would
-/// then reach the cap despite progress.
+/// The back-off falls by one step per committed block, not per commit. With several crashed leaders, a whole rotation may have several
+/// timeouts and only one commit, of many blocks. If that commit counted once, the timeout would reach its cap despite progress.
 /// </remarks>
 /// <param name="Base">Duration without back-off.</param>
 /// <param name="Cap">Maximum duration.</param>

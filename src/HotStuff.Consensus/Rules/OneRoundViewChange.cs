@@ -133,14 +133,16 @@ internal sealed class OneRoundViewChange(
             outbox.Add(new Effect.Send(to, new ForwardedProposal(self, proposal)));
     }
 
-    /// <summary>The parent's proposal signature; null for an ordinary QC.</summary>
+    /// <summary>
+    /// The entry of the justify's statuses that names the parent, with its proposer's signature; null if the justify is an ordinary QC.
+    /// </summary>
     private static VotedBlock? SignedIn(QuorumCertificate justify, Block parent) =>
         StatusCertificate.TryRead(justify)?.Statuses.Select(status => status.Last)
             .FirstOrDefault(last => last?.Block == parent.Id && last.View == parent.View);
 
     /// <summary>
-    /// Whether a status matches a local block. Byzantine replicas may name unavailable or future-dated ones. Views up to the last commit no
-    /// longer matter.
+    /// Whether this replica has the block that a status names. A Byzantine replica may name a block that nobody has, or one dated in the
+    /// future. A missing block counts as known if its view is not above the last committed block's, since it no longer matters.
     /// </summary>
     private bool IsKnown(VotedBlock voted, int tolerances)
     {

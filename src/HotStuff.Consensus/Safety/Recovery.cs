@@ -57,7 +57,7 @@ internal sealed class Recovery(
             RequestMissing();
     }
 
-    /// <summary>Asks a newly connected peer, even after recovery completed.</summary>
+    /// <summary>Sends the recovery request to a newly connected peer that has not responded yet, even if recovery has completed.</summary>
     public void RequestUnlessAnswered(ReplicaId peer)
     {
         if (committee.Contains(peer) && Latest is { } round && round.Awaits(peer))
@@ -119,7 +119,8 @@ internal sealed class Recovery(
         (_floorOfPeers > View.Genesis && certificate.View <= _floorOfPeers)
         || (safety.IsBelowFloor && certificate.View <= safety.Record.Floor);
 
-    // Needed when no QC above the floor can form without this replica.
+    // Counts a response towards replacing a lost lock (see LostLock), and returns whether the lock was replaced. That is needed when no QC
+    // above the floor can form without this replica's vote.
     public bool TryReplaceLostLock(Recollection response)
     {
         // The one-round protocol has no lock. Its statuses need the last vote, which no QC replaces.
@@ -198,7 +199,8 @@ internal sealed class Recovery(
         if (floor > _floorOfPeers)
             _floorOfPeers = floor;
 
-        // The response promises no votes below its views, so its certificates must be durable.
+        // Persist before responding. The response promises that this replica no longer votes below the views of its certificates, and that
+        // must hold after a crash too.
         if (outbox.Persisted != safety.Record)
             outbox.Persist();
     }
@@ -241,7 +243,8 @@ internal sealed class LostLock(Committee committee, View floor)
 }
 
 /// <summary>
-/// Each peer's latest signature of each kind, for its recovery. Memory suffices: this covers one lost record, not all at once.
+/// Each peer's latest vote, complaint and proposal, which the peer requests after a start to learn whether its safety record is stale. The
+/// table is kept only in memory, so it helps a peer that lost its record, but not if all replicas restart at the same time.
 /// </summary>
 internal sealed class HeldSignatureTable
 {

@@ -31,8 +31,8 @@ public sealed partial class SafetyRules(Committee committee, IProtocolRules rule
     public SafetyRecord Record { get; private set; } = record;
 
     /// <summary>
-    /// Own votes above the highest QC, oldest first. Keeps f+1, so f consecutive Byzantine leaders cannot evict the preceding vote. Only
-    /// the last is persisted; losing the others is safe.
+    /// This replica's votes above the highest QC, oldest first, for resending. It keeps f+1, so that the votes in f consecutive views with
+    /// Byzantine leaders cannot displace the vote before them. Only the last vote is persisted; losing the others is safe.
     /// </summary>
     public ImmutableArray<Vote> UncertifiedVotes { get; private set; } =
         record.LastVote is { } last && last.Statement.Step > record.HighQc.Step ? [last] : [];
@@ -142,7 +142,7 @@ public sealed partial class SafetyRules(Committee committee, IProtocolRules rule
         vote = null;
         if (CheckVote(statement) is { } refusal)
             return refusal;
-        // The one-round protocol has no lock to lose.
+        // A replica that lost its lock votes only for a block whose justify replaces that lock. The one-round protocol has no lock.
         if (!rules.CommitsInOneRound
             && !Decisions.ReplacesLostLock(block.Justify.View.Number, Record.Floor.Number)
             && !(block.Justify.View >= _lowestJustifyView))
@@ -200,8 +200,9 @@ public sealed partial class SafetyRules(Committee committee, IProtocolRules rule
     };
 
     /// <summary>
-    /// Reports the last vote and gives up voting below the view. Idempotent. Null after a vote in the view. Also null below the floor until
-    /// the lock is replaced: a quorum that lost its votes would restart the chain.
+    /// Signs a status, which reports the last vote and gives up voting below the view. Idempotent. Returns null if this replica has voted
+    /// in the view. It also returns null below the floor until the lock is replaced, because the statuses of a quorum that lost its votes
+    /// would let a leader start again from the epoch's first block.
     /// </summary>
     internal ViewStatus? SignStatus(View view)
     {

@@ -80,8 +80,8 @@ public sealed class BlockTree
         [.. Uncommitted(tip).SelectMany(ancestor => ancestor.Segments, (_, segment) => segment.Key)];
 
     /// <summary>
-    /// Whether the block or an ancestor closes the epoch. Commands certified above it reopen the epoch: that quorum runs data format 1
-    /// (commit 3908e13), which ignores epoch changes.
+    /// Whether the block or an ancestor closes the epoch. If a block with commands is certified above the closing block, the epoch counts
+    /// as open again: its voters run data format 1 (commit 3908e13), which ignores epoch changes.
     /// </summary>
     public bool IsClosed(Block block) => _nodes[block.Id].IsClosed;
 

@@ -37,7 +37,8 @@ internal sealed class Orphans
         var certified = new HashSet<BlockId>();
         foreach (var block in blocks.OrderByDescending(block => block.Height))
         {
-            // Statuses certify nothing. In the one-round protocol they justify the block after each view led by a lagging replica.
+            // A justify of statuses does not certify the parent, so the parent counts only if the block itself does. In the one-round
+            // protocol, such a justify follows each view that a lagging replica leads.
             if (block.Justify.Statement.Phase != Phase.Status || certified.Contains(block.Id))
                 certified.Add(block.Parent);
         }
@@ -57,7 +58,9 @@ internal sealed class Orphans
         return children;
     }
 
-    /// <summary>Takes the path from tree to head; empty if incomplete.</summary>
+    /// <summary>
+    /// Removes and returns the orphans that connect the tree to <paramref name="head"/>, oldest first; none if one of them is missing.
+    /// </summary>
     public List<Proposal> TakePathTo(BlockId head, BlockTree tree)
     {
         var path = new List<Proposal>();

@@ -106,7 +106,7 @@ public sealed record StatusCertificate(View View, ImmutableArray<SignedStatus> S
 
     private byte[] Encode()
     {
-        // Compare whole entries: a Byzantine leader may sign one block for several views.
+        // List each distinct entry, not each distinct block id: a Byzantine leader may sign one block for several views.
         var blocks = Statuses.Select(status => status.Last).OfType<VotedBlock>().Distinct().ToList();
         var encoded = new byte[
             8 + 1 + 1 + blocks.Sum(block => BlockSize + block.Signature.Bytes.Length)

@@ -52,7 +52,7 @@ public sealed partial class MessageVerifier
         var key = DigestCache.KeyOf(-1, SignedBytes.Vote(_committee.Chain, statement), block.Justify.Signature.Bytes.Span);
         if (_certificates.Contains(key))
             return null;
-        // Nearly all statuses name the same block.
+        // Check each named block only once, since nearly all statuses name the same one.
         var blocks = certificate.Statuses.Select(status => status.Last).OfType<VotedBlock>().Distinct();
         if (blocks.Any(voted => Check(voted, certificate.View) is not null)
             || !certificate.Statuses.All(status => _committee.Contains(status.Signer) && IsSigned(status, certificate.View)))

@@ -159,7 +159,10 @@ public sealed partial class MessageVerifier
     /// <summary>Verifies a proposal except for its client signatures, which the result verifies.</summary>
     internal ProposalVerification Begin(Proposal proposal) => new(this, proposal, Check(proposal));
 
-    /// <summary>An epoch's first block names the previous epoch's last block, but not its view.</summary>
+    /// <summary>
+    /// Whether <paramref name="child"/> is the first block of the epoch after that of <paramref name="parent"/>. The justify of such a
+    /// block names its parent with view 0, so the caller cannot compare the two views.
+    /// </summary>
     private static bool Opens(Block child, Block parent) => child.View == View.Genesis && child.Epoch == parent.Epoch.Next;
 
     private static bool IsNumber(long number) => number is > 0 and <= MaxNumber;

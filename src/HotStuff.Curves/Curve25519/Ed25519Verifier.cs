@@ -92,7 +92,7 @@ internal sealed class Ed25519Verifier
         return Scalar.Reduce(hash);
     }
 
-    /// <summary>Multiples of -A; null for an invalid key.</summary>
+    /// <summary>Builds the table of multiples of -A, where A is the public key; null for an invalid key.</summary>
     private WindowTable? MakeTable()
     {
         if (!TryReadKey(_key, out var point))

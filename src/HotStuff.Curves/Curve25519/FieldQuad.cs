@@ -5,7 +5,9 @@ using System.Runtime.Intrinsics.X86;
 namespace HotStuff.Curves;
 
 /// <summary>Four numbers, one per SIMD lane, for AVX2. Limbs, bounds and method are those of <see cref="FieldLanes"/>.</summary>
-/// <remarks>Without AVX-512, that type takes eight times as long, since the compiler keeps the halves of its vectors in memory.</remarks>
+/// <remarks>
+/// Without AVX-512, <see cref="FieldLanes"/> takes eight times as long, since the compiler keeps the halves of its vectors in memory.
+/// </remarks>
 [method: MethodImpl(MethodImplOptions.AggressiveInlining)]
 internal readonly struct FieldQuad(
     Vector256<double> l0, Vector256<double> l1, Vector256<double> l2, Vector256<double> l3, Vector256<double> l4)
@@ -92,7 +94,7 @@ internal readonly struct FieldQuad(
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static long Bias(int k) => unchecked(FieldLanes.Bias(k) - ((k + 1 + (19 * (4 - k))) * BitConverter.DoubleToInt64Bits(LowBias)));
 
-    // AVX2 has no 64-bit integer multiplication.
+    // Multiplies by 19 with a shift and additions, because AVX2 has no 64-bit integer multiplication.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector256<long> Nineteen(Vector256<long> v) => (v << 4) + v + v + v;
 

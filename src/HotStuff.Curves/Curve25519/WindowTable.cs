@@ -83,7 +83,9 @@ internal sealed class WindowTable
         }
     }
 
-    /// <summary>Offset of the entry for |digit|. A branch on the sign would be mispredicted half of the time.</summary>
+    /// <summary>
+    /// The offset of the entry for |digit|. It avoids a branch on the sign, which would be mispredicted half of the time.
+    /// </summary>
     private int PlaceOf(int table, int digit)
     {
         var magnitude = (digit ^ (digit >> 31)) - (digit >> 31);

@@ -12,7 +12,7 @@ namespace HotStuff.Laboratory;
 /// </summary>
 internal sealed class ChaosLoad(Sessions sessions, ulong seed) : IAsyncDisposable
 {
-    // Longer than any round.
+    // The timeout of a command, which is longer than any round of faults.
     private static readonly TimeSpan OverallTimeout = TimeSpan.FromSeconds(120);
 
     private static readonly TimeSpan ResendAfter = TimeSpan.FromMilliseconds(500);
@@ -189,7 +189,8 @@ internal sealed class CounterBook(string key)
             if (value > acknowledged + _unanswered)
                 return $"{key} is {value} after {acknowledged} acknowledged increments and {_unanswered} without an answer: "
                     + $"{value - acknowledged - _unanswered} ran twice";
-            // If all increments were answered, this leaves only the gapless sums 1, 2, 3 ...
+            // No response may exceed the final value. If all increments were answered, the checks together allow only the sums 1, 2, 3 ...
+            // without a gap.
             return _sums.Count > 0 && _sums.Max() > value
                 ? $"an increment of {key} was answered with {_sums.Max()}, and it is {value}"
                 : null;

@@ -29,7 +29,7 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
         ("isolate", 20), ("split", 15), ("weather", 25)
     ];
 
-    // Long enough to cause timeouts, but too short for connections to be dropped.
+    // The duration of a network fault: long enough to cause timeouts, but too short for connections to be dropped.
     private static readonly TimeSpan MinCut = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan MaxCut = TimeSpan.FromMilliseconds(2000);
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(10);
@@ -98,7 +98,10 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
         return new CrashPoint(point, dice.Between(1, last));
     }
 
-    /// <summary>The values from <paramref name="withDatabase"/> onwards need a database.</summary>
+    /// <summary>
+    /// Picks a random value of an enum. The values from <paramref name="withDatabase"/> onwards are picked only if the replicas have a
+    /// database.
+    /// </summary>
     private T Pick<T>(Dice dice, T withDatabase)
         where T : struct, Enum =>
         dice.Pick(Enum.GetValues<T>().Where(value => HasDatabases || value.CompareTo(withDatabase) < 0).ToArray());

@@ -124,7 +124,7 @@ internal sealed class PoweredDisk(IReadOnlyList<string> directories) : IAsyncDis
             Require(await Executable.RunAsync("mount", "--bind", disk.PlaceOf(i), directories[i]));
         }
 
-        // The existing files must survive the power loss.
+        // Sync the copied files, which must survive the power loss.
         Require(await Executable.RunAsync("sync", "-f", disk._mounted));
         return disk;
     }
@@ -176,6 +176,6 @@ internal sealed class PoweredDisk(IReadOnlyList<string> directories) : IAsyncDis
 
     private string PlaceOf(int directory) => Path.Combine(_mounted, $"{directory}");
 
-    // By default, ext4 commits unsynced writes every five seconds.
+    // commit=300 keeps unsynced writes out of the image for five minutes. By default, ext4 commits them every five seconds.
     private async Task MountAsync(string image) => Require(await Executable.RunAsync("mount", "-o", "loop,commit=300", image, _mounted));
 }

@@ -166,7 +166,7 @@ internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, V
         var exiting = cluster.ExitAsync(victim, RecoveryBound, noLonger.Token);
         await Task.WhenAny(whole, exiting);
         await noLonger.CancelAsync();
-        // Either task may have noticed the exit first.
+        // Check again whether the replica has exited, because either task may have noticed the exit first.
         if (await cluster.ExitAsync(victim, TimeSpan.Zero, CancellationToken.None) is not { } exit)
         {
             cancellationToken.ThrowIfCancellationRequested();

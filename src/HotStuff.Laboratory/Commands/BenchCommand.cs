@@ -104,7 +104,7 @@ internal sealed class BenchCommand : HostCommand
     {
         var outstanding = arguments.GetValue(_outstanding);
         var rate = arguments.GetValue(_rate);
-        // Only the default client count is capped at the outstanding commands. An explicit excess is an error.
+        // Without --clients, use no more clients than there are commands in flight. Too many clients in that option are an error.
         var clients = arguments.IsGiven(_clients) || rate is not null
             ? arguments.GetValue(_clients)
             : Math.Min(arguments.GetValue(_clients), outstanding);

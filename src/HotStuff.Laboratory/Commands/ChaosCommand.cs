@@ -55,7 +55,7 @@ internal sealed class ChaosCommand : HostCommand
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
-        // The management cluster would double the startup cost, and no round tests it.
+        // Turn off the management cluster. It would double the startup cost, and no round tests it.
         var spec = _cluster.Read(arguments);
         spec = spec with { Operators = false, TimeoutMs = spec.TimeoutMs ?? TimeoutMs };
         Check(arguments, spec);

@@ -126,7 +126,9 @@ internal sealed class DemoCommand : HostCommand
 
     private static double? Milliseconds(TimeSpan? time) => time is { } known ? Math.Round(known.TotalMilliseconds, 1) : null;
 
-    /// <summary>Defaults to the leader, or to none if the Byzantine replica already exhausts f.</summary>
+    /// <summary>
+    /// Which replica the demo kills. By default it is the leader, or none if f is 1 and a Byzantine replica already counts as that fault.
+    /// </summary>
     private string Victim(ParseResult arguments, ClusterSpec spec, bool misbehaves) =>
         misbehaves && spec.Replicas < ReplicasForTwoFaults(spec) && !arguments.IsGiven(_kill)
             ? "none"

@@ -32,7 +32,7 @@ internal sealed class LoadCommand : HostCommand
         if (LoadLine.TryRead<LoadWindow?>(told) is not { } window)
             throw ProblemException.Usage($"standard input has '{told}'; allowed is what bench writes");
 
-        // No further input follows. End of input means that the parent no longer needs the result.
+        // The parent sends nothing more. Stop when it closes standard input, since it then no longer needs the result.
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         ParentPipe.Watch(stop);
         var running = run.RunAsync(window, stop.Token);

@@ -7,7 +7,7 @@ internal sealed class UpCommand : HostCommand
 {
     private static readonly TimeSpan ReadyBound = TimeSpan.FromSeconds(60);
 
-    // Value proofs need a checkpoint, and trial clusters rarely reach the default 10,000 blocks.
+    // Take a snapshot every 1,000 blocks. Proofs of values need a checkpoint, and a trial cluster rarely reaches the default of 10,000.
     private readonly ClusterOptions _cluster = new(snapshotBlocks: 1000);
     private readonly Option<string> _directory = CommonOptions.Directory();
     private readonly Option<string?> _authorities = NewOption.OptionalText(

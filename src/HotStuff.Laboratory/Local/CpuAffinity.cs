@@ -24,9 +24,9 @@ internal static partial class CpuAffinity
         if (Allowed() is not { } all)
             return Process.Start(process);
 
-        // .NET behaves differently if it sees only one CPU.
+        // Tell the replica the real number of CPUs, because .NET behaves differently if it sees only one.
         process.Environment.TryAdd("DOTNET_PROCESSOR_COUNT", $"{Environment.ProcessorCount}");
-        // A child inherits the affinity of the starting thread.
+        // Pin this thread for a moment, because a child inherits the affinity of the thread that starts it.
         SetAffinity(0, (nuint)all.Length, ShareOf(all, index, replicas));
         try
         {

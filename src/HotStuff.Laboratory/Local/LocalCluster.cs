@@ -56,7 +56,7 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
     /// <summary>Starts a stopped replica with extra <c>node</c> arguments, without waiting.</summary>
     public void Start(ReplicaId id, params IEnumerable<string> further)
     {
-        // The node waits for its signer.
+        // Start the signer process without waiting for it. The node itself waits for its signer.
         if (spec.Signers)
             _signers[id.Index] ??= ReplicaProcess.Start(id, _replicas.Length, Directory.SignerArguments(id));
         string[] misbehaviour = ByzantineReplica == id ? ["--misbehave", Misbehaviour!] : [];
@@ -87,7 +87,8 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
         _replicas[seat.Index] = joined;
         _holders[seat.Index] = joined.Id;
         EpochFile = Directory.EpochFile(joined.Id);
-        // A replica with an empty disk must find its peers, and the genesis file may list none of them.
+        // Give every replica the new epoch's file. A replica with an empty disk must find its peers, and the genesis file may list none of
+        // them.
         foreach (var holder in _holders.Where(holder => holder != joined.Id))
             File.Copy(EpochFile, Directory.EpochFile(holder), overwrite: true);
     }

@@ -35,7 +35,7 @@ internal static class Readiness
             var hopeless = unready.Select(problem).OfType<string>().ToList();
             if (hopeless.Count > mayMiss)
                 throw new ProblemException(hopeless[0]);
-            // On a busy machine a replica may respond before the client has learnt of its epoch.
+            // Keep waiting if a replica reports a later epoch than the client knows, which can happen on a busy machine.
             if (hopeless.Count == unready.Length && !answers.Any(answer => answer?.Epoch > epoch.Epoch))
                 return epoch;
             await polling.PauseAsync("not ready", $": {string.Join(", ", unready)}");

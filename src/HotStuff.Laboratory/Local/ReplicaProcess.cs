@@ -22,7 +22,7 @@ internal sealed class ReplicaProcess : IAsyncDisposable
         Id = id;
         _process = process;
         ProcessId = process.Id;
-        // An unread pipe would block the child.
+        // Read both outputs all the time, because a full pipe would block the child.
         _reading = Task.WhenAll(
             ReadAsync(process.StandardOutput, static _ => { }),
             ReadAsync(process.StandardError, line => _lastErrorLine = string.IsNullOrWhiteSpace(line) ? _lastErrorLine : line));

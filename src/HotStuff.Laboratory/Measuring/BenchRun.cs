@@ -52,7 +52,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         var observer = new ClusterObserver(genesis, spec.ByzantineReplica) { HasOthers = cluster is null };
         await using var watcher = await HotStuffClient.ConnectAsync(
             new ClientOptions { Genesis = genesis, ConnectTimeout = SettleBound }, cancellation);
-        // A Byzantine replica may keep the chain busy from the start.
+        // With a Byzantine replica, wait only briefly for the chain to be idle, since that replica may keep it busy from the start.
         var before = await observer.SettleAsync(
             spec.ByzantineReplica is null ? SettleBound : StatusBound, cancellation, cluster is null ? [] : members);
 
@@ -90,7 +90,9 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         return new BenchOutcome(report, result);
     }
 
-    /// <summary>States can be compared only on an idle chain, so a Byzantine replica that keeps it busy is killed.</summary>
+    /// <summary>
+    /// Waits until the chain is idle, because only then can states be compared. A Byzantine replica that keeps it busy is killed.
+    /// </summary>
     private async Task<IReadOnlyList<NodeStatus?>> SettleAfterLoadAsync(
         IReplicaCluster? cluster, ClusterObserver observer, ReplicaId[] survivors, CancellationToken cancellation)
     {
@@ -121,8 +123,9 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         if (spec.InProcess)
             return new InProcessCluster(spec.Cluster);
 
-        // Linux divides a CPU among Unix sessions first, so pinned replicas in one session together get less CPU time than a single other
-        // program. On an idle machine, however, one session per replica is slower.
+        // Give each replica its own Unix session if other programs keep the machine busy. Linux divides a CPU among sessions first, so
+        // pinned replicas in one session together get less CPU time than a single other program. On an idle machine, however, one session
+        // per replica is slower.
         var others = await CpuAffinity.UsedByOthersAsync(cancellationToken);
         var cluster = new LocalCluster(spec.Cluster) { Misbehaviour = spec.Misbehaviour, OwnSessions = others >= BusyProcessors };
         if (cluster.OwnSessions)

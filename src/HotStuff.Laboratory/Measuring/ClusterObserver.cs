@@ -11,7 +11,8 @@ namespace HotStuff.Laboratory;
 internal sealed class ClusterObserver(Genesis genesis, ReplicaId? byzantine = null, Func<string?>? epochFile = null)
 {
     /// <summary>
-    /// The height spread of an idle cluster. Only the next leader has the last QC, so it is one block ahead until it proposes.
+    /// How far apart the heights of an idle cluster may be. Only the next leader has the last QC, so it is one block ahead until it
+    /// proposes.
     /// </summary>
     public const int IdleSpread = 1;
 
@@ -36,7 +37,7 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? byzantine = nu
     /// <summary>The leader of the latest view that any replica is in.</summary>
     public async Task<(ReplicaId Leader, View View)> LeaderAsync(CancellationToken cancellationToken)
     {
-        // An overloaded machine may stall for longer than one response timeout.
+        // Ask several times, because an overloaded machine may stall for longer than one response timeout.
         for (var asked = 1; asked <= MaxAsked; asked++)
         {
             if ((await AskReachableAsync(cancellationToken)).MaxBy(status => status.View) is { } latest)

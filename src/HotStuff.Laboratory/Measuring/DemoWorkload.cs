@@ -194,7 +194,7 @@ internal sealed class DemoClerk(KeyValueClient client, int number, SharedKeyWork
     {
         Lost += Math.Max(0, _counter - actual);
         Duplicated += Math.Max(0, actual - _counter);
-        // Each error counts once.
+        // Continue from the actual value, so that each error counts once.
         _counter = actual;
     }
 

@@ -32,7 +32,7 @@ internal sealed record RunStatuses(
     /// <summary>Rules out a restart: uptime must grow by the measured duration, less 10 % for late responses.</summary>
     public bool IsOneProcess(NodeStatus from, NodeStatus to) => to.Uptime >= from.Uptime && to.Uptime - from.Uptime >= Measured * 0.9;
 
-    // Null if the replica started in between. Its clock may run 1 % slower than this one.
+    // The replica's status before the load; null if it has restarted since. Its clock may run 1 % slower than this process's.
     private NodeStatus? BaselineOf(NodeStatus after) =>
         Before.FirstOrDefault(before => before?.Replica == after.Replica && after.Uptime - before.Uptime >= Loaded * 0.99);
 }
@@ -68,7 +68,7 @@ internal static class ReplicaStatistics
         if (!IsMeasurable(from, to))
             return report;
         report = WithRates(report, from!, to, sharesProcess);
-        // A replica that stalled in the window executed its commands before or after it.
+        // If the replica executed no command in the measured time, because it stalled, compute its costs over the whole run.
         return to.CommandsExecuted == from!.CommandsExecuted && before is not null
             ? WithCommandCosts(report, before, after, sharesProcess)
             : WithCommandCosts(report, from, to, sharesProcess);

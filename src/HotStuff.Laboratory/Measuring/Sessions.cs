@@ -88,7 +88,7 @@ internal sealed class SharedKeyWorker(KeyValueClient client, string key, ulong s
         Learn(await client.SubmitAsync(command, cancellationToken));
     }
 
-    /// <summary>A final read reveals a lost acknowledged write.</summary>
+    /// <summary>Reads the key. At the end of a run, this reveals an acknowledged write that was lost.</summary>
     public async Task ReadAsync(CancellationToken cancellationToken) =>
         Learn(await client.SubmitAsync(KeyValueCommand.Get(_key), cancellationToken));
 

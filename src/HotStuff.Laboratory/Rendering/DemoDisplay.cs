@@ -41,7 +41,7 @@ internal sealed class DemoDisplay(Genesis genesis, DemoWorkload workload)
             }));
         }
 
-        // A live display has already waited for the work.
+        // Without a terminal, log a line at intervals. After a live display the work has ended, so this loop does nothing.
         while (await Task.WhenAny(work, Task.Delay(LineInterval, CancellationToken.None)) != work)
             Log(Summary(await AskAsync(cancellationToken)));
         await work;

@@ -16,7 +16,7 @@ internal sealed class SimulationRun(
 
     private const int SampledRounds = 6;
 
-    // The default encoder escapes characters that could close the enclosing script element.
+    // Keep the default encoder, which escapes the characters that could close the enclosing script element.
     private static readonly JsonSerializerOptions PageJson =
         new(JsonSerializerDefaults.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
 

@@ -128,7 +128,8 @@ internal readonly record struct AkkaFrame
         return acknowledges && !IsIdleAcknowledgement(acknowledgement) ? parsed with { IsSystem = true } : parsed;
     }
 
-    // A peer that has received no system message sends this after a reconnect, alone or with a message.
+    // Whether this is an acknowledgement of no message. A peer that has received no system message sends one after a reconnect, alone or
+    // with a message.
     private static bool IsIdleAcknowledgement(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ProtobufReader(bytes);
@@ -144,7 +145,7 @@ internal readonly record struct AkkaFrame
             : null;
     }
 
-    /// <summary>An absent actor reference has an empty path.</summary>
+    /// <summary>Reads the path of an actor reference. An absent reference has an empty path.</summary>
     private static bool TryPath(ReadOnlyMemory<byte> actor, out ReadOnlyMemory<byte> path)
     {
         var reader = new ProtobufReader(actor);

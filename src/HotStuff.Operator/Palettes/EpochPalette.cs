@@ -138,7 +138,10 @@ internal sealed class EpochPalette : ICommandPalette
             : $"{problem}; {string.Join(", ", joining)} may follow the chain now: start {them} with this file");
     }
 
-    /// <summary>New replicas without the state would count as failed. Replicas without epoch support would stay behind.</summary>
+    /// <summary>
+    /// Throws unless the replicas are ready for the next epoch. A new replica that has not caught up would count as failed in it, and a
+    /// replica that does not support epochs would stay behind.
+    /// </summary>
     private static async Task RequireFollowersAsync(IEpochNode node, NextEpoch next, string file, CancellationToken cancellation)
     {
         var chain = await node.AskChainAsync(file, cancellation);
@@ -148,7 +151,7 @@ internal sealed class EpochPalette : ICommandPalette
             throw new CommandProblemException(withoutKeys);
         if (chain.Behind is { } behind)
         {
-            // If the new replica started before it was announced, its peers reject it.
+            // Announce the new replica, in case it is behind because its peers reject it. They do so if it started before it was announced.
             await node.AnnounceAsync(next, file, cancellation);
             throw new CommandProblemException(
                 $"{behind.Replica.Replica} has executed height {behind.Status!.Executed.Number} of {chain.Height.Number}: "

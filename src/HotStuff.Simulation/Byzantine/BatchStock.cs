@@ -90,7 +90,10 @@ internal sealed class BatchStock(Random random)
         list.Add(segment);
     }
 
-    /// <summary>Stays within the client window, so that the commands execute even if earlier ones are lost.</summary>
+    /// <summary>
+    /// Signs the next batch of the adversary's client. A session is replaced when it has used up the client window, so that its commands
+    /// execute even if earlier ones are lost.
+    /// </summary>
     private CommandSegment Next(ByzantineContext self, long validUntil)
     {
         if (_client is null || _client.Given >= self.Options.Limits.ClientWindow)

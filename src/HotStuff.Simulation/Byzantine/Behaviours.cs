@@ -32,7 +32,7 @@ public static class Behaviours
     /// <summary>All behaviour names.</summary>
     public static IReadOnlyList<string> Names { get; } = [.. Single.Keys, MixedName, Improviser.Name];
 
-    /// <summary>Behaviours for real nodes, which do not support <see cref="Later"/>.</summary>
+    /// <summary>The behaviours that real nodes can run: those that do not delay effects with <see cref="Later"/>.</summary>
     public static IReadOnlyList<string> WithoutDelays { get; } = [.. Single.Keys.Where(name => name != SlowName), Improviser.Name];
 
     /// <summary>Creates one of <see cref="Names"/>.</summary>

@@ -40,7 +40,7 @@ internal sealed class CertificateForger(Notebook notes, Random random)
     private Signature Signature(ByzantineContext self, byte[] statement, Signature good, List<SignatureShare> others)
     {
         var own = new SignatureShare(self.Id(), self.Signer.SignShare(statement));
-        // At least one share short of a quorum.
+        // Collect real shares, but at least one too few for a quorum.
         var few = others.Where(share => share.Signer != self.Id()).DistinctBy(share => share.Signer)
             .Take(self.Committee.Quorum - 2).Append(own).ToList();
         var repeated = Enumerable.Range(0, self.Committee.Quorum).Select(i => few[i % few.Count]).OrderBy(share => share.Signer).ToList();

@@ -13,7 +13,7 @@ public sealed class ComplaintSpammer(Notebook notes, Random random) : Misbehavio
     /// <inheritdoc/>
     protected override IEnumerable<Effect> Besides(ByzantineContext self, ReplicaEvent happened)
     {
-        // Reacting to replies would cause an endless flood.
+        // Do not react to complaints and certificates. Peers send them in reply, so reacting would cause an endless flood.
         if (happened is ReplicaEvent.ComplaintReceived or ReplicaEvent.NextViewReceived || Random.Next(4) > 0)
             return [];
         Act();

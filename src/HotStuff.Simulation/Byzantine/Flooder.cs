@@ -56,7 +56,10 @@ public sealed class Flooder(Notebook notes, Random random) : Misbehaviour(notes,
         return effects;
     }
 
-    /// <summary>Stays within the client window, so the commands execute even if earlier ones are lost.</summary>
+    /// <summary>
+    /// Signs a batch of junk commands. A session is replaced before it exceeds the client window, so that its commands execute even if
+    /// earlier ones are lost.
+    /// </summary>
     private CommandSegment MakeUp(ByzantineContext self, int count)
     {
         if (_client is null || _client.Given + count > self.Options.Limits.ClientWindow)

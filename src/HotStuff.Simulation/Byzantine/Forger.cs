@@ -20,7 +20,7 @@ public sealed class Forger(Notebook notes, Random random) : Misbehaviour(notes, 
             return [new Effect.Send(inquiry.Sender, ForgedRecollection(self, inquiry))];
         }
 
-        // Reacting to replies would cause an endless flood.
+        // Do not react to complaints and certificates. Peers send them in reply, so reacting would cause an endless flood.
         if (happened is ReplicaEvent.ComplaintReceived or ReplicaEvent.NextViewReceived || Random.Next(2) > 0)
             return [];
         Act();

@@ -51,7 +51,7 @@ internal sealed class Improviser : Misbehaviour
         Anybody,
     }
 
-    /// <summary>How the adversary alters the messages of its honest core.</summary>
+    /// <summary>How the adversary alters the messages of the honest replica that it wraps.</summary>
     [Flags]
     private enum Omissions
     {

@@ -50,11 +50,11 @@ internal sealed class Repertoire(Notebook notes, Random random)
 {
     private const int KeptMessages = 32;
 
-    // Messages with batches reach the most code.
+    // Kinds that carry batches are listed again, so that they are drawn more often: they reach the most code.
     private static readonly MoveKind[] Kinds =
         [.. Enum.GetValues<MoveKind>(), MoveKind.LaneBatch, MoveKind.LaneBatch, MoveKind.LaneBatch, MoveKind.Forward];
 
-    // An attack on liveness is aimed at the command that has waited longest.
+    // The oldest pending batch is drawn most often, because an attack on liveness aims at the command that has waited longest.
     private static readonly BatchChoice[] Batches =
         [.. Enum.GetValues<BatchChoice>(), BatchChoice.OldestPending, BatchChoice.OldestPending, BatchChoice.OldestPending];
 

@@ -50,7 +50,10 @@ public sealed class StaleProposer(Notebook notes, Random random) : Misbehaviour(
                 self.Signer.Sign(SignedBytes.Proposal(self.Committee.Chain, self.Committee.Epoch, own, proposal.Block.Id)));
     }
 
-    /// <summary>Allows one lie per peer and view. Stale messages get replies, so two liars would loop forever.</summary>
+    /// <summary>
+    /// Whether this message may be replaced by a stale one, which is allowed once per peer and view. Stale messages get replies, so two
+    /// stale proposers would otherwise answer each other forever.
+    /// </summary>
     private bool MayLie(ByzantineContext self, Effect effect)
     {
         var (to, view) = (effect is Effect.Send send ? send.To : self.Id(), self.Replica.Status.View);
@@ -65,7 +68,7 @@ public sealed class StaleProposer(Notebook notes, Random random) : Misbehaviour(
         if (self.Replica.Record.HighTc is not { } entry || entry.View.Next != block.View || Older(self, block.Justify) is not { } justify)
             return null;
         var parent = BlockOf(self, justify)!;
-        // Keeps the statuses, although they select another block.
+        // In the one-round protocol, keep the statuses in the justify, although they select another parent.
         if (block.Justify.Statement.Phase == Phase.Status)
             justify = block.Justify with { Statement = new VoteStatement(parent.Epoch, parent.View, parent.Id, Phase.Status) };
         var stale = Block.Create(

@@ -29,7 +29,7 @@ public sealed class TailForker(Notebook notes, Random random) : Misbehaviour(not
         }
     }
 
-    /// <summary>Avoids the next leader, which collects the votes anyway.</summary>
+    /// <summary>Picks the replica that gets the rival block. It is never the next leader, which collects the votes anyway.</summary>
     private ReplicaId Victim(ByzantineContext self, Block block)
     {
         var next = self.Leaders.LeaderAfterTimeout(block.View.Next);

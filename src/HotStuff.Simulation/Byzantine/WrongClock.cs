@@ -9,8 +9,8 @@ public sealed class WrongClock(Notebook notes, Random random) : Misbehaviour(not
 {
     internal const string Name = "wrong-clock";
 
-    // Without this replica's votes and statuses, a block that only some replicas accept stays uncertified, and the next leader must extend
-    // it.
+    // Whether this replica withholds its votes and statuses. A block that only some replicas accept then stays uncertified, and the next
+    // leader must extend it.
     private bool _abstains;
 
     /// <inheritdoc/>

@@ -124,7 +124,7 @@ public sealed class KeyModel : ISequentialModel<KeyState>
 
         public ReadOnlySpan<byte> Key { get; } = key;
 
-        /// <summary>Null if a swap expects no value.</summary>
+        /// <summary>The value that a compare-and-swap expects; null if it expects the key to have none.</summary>
         public string? Expected { get; } = expected;
 
         public string? Value { get; } = value;

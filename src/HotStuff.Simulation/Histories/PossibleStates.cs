@@ -3,8 +3,9 @@ using System.Numerics;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// The configurations possible at one point of a history. When an operation ends, pending operations are tried in every order until it has
-/// taken effect. Only configurations that explain its response survive. The search is thus lazy and never backtracks past a response.
+/// The configurations that are possible at one point of a history. A configuration is a state, and the set of pending operations that have
+/// already taken effect in it. When an operation ends, pending operations are tried in every order until it has taken effect. Only
+/// configurations that explain its response survive. The search is thus lazy and never backtracks past a response.
 /// </summary>
 internal sealed class PossibleStates<TState>(ISequentialModel<TState> model)
     where TState : IEquatable<TState>
@@ -16,12 +17,14 @@ internal sealed class PossibleStates<TState>(ISequentialModel<TState> model)
     private HashSet<Configuration> _next = [];
     private ulong _used;
 
-    /// <summary>May contain duplicates.</summary>
+    /// <summary>The states of all possible configurations. A state may appear more than once.</summary>
     public IEnumerable<TState> States => [.. _now.Select(configuration => configuration.State)];
 
     public IReadOnlyList<HistoryOperation> InFlight => [.. _inFlight.OfType<HistoryOperation>()];
 
-    /// <summary>Returns the operation's slot.</summary>
+    /// <summary>
+    /// Adds a pending operation. Returns its slot, which is its bit in a configuration and the argument of <see cref="End"/>.
+    /// </summary>
     public int Begin(HistoryOperation operation)
     {
         var slot = BitOperations.TrailingZeroCount(~_used);

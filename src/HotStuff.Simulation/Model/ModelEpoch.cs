@@ -175,7 +175,7 @@ internal sealed class ModelEpoch
 
     private string? Start(uint r, RecordOutline record)
     {
-        // The reservation may have been used before the crash.
+        // Forget the reserved view, because the replica may have proposed in it before the crash.
         _reserved.Remove(r);
         // The last write may be missing from the trace.
         if (Difference(r, record) is null || Write(r, record) is null)

@@ -94,7 +94,7 @@ internal sealed class LyingServer(Dice dice, TimeSpan timeout)
         _ => truth,
     };
 
-    /// <summary>Null for no response.</summary>
+    /// <summary>The delay of the next response; null if the server sends none.</summary>
     private TimeSpan? NextDelay()
     {
         if (_pace == Pace.EverSlower && _delay < 32 * timeout)

@@ -58,7 +58,7 @@ internal sealed class SimulatedSync(SimulatedCluster cluster, SimulatedReplica r
             ParallelRequests = 4,
         });
 
-        // A crash closes connections, whereas a partition is silent.
+        // Report crashed peers as disconnected. Peers behind a partition still count as connected, since a partition closes nothing.
         List<ReplicaId> peers = [.. cluster.Replicas.Where(peer => peer.IsUp && peer.Id != replica.Id).Select(peer => peer.Id).Distinct()];
         if (!peers.SequenceEqual(_peers))
             Post(new SyncInput.Connected(_peers = peers));

@@ -8,13 +8,14 @@ namespace HotStuff.Simulation;
 /// </summary>
 internal sealed class WorldSync
 {
-    // A fetch has six stages: descent, ranges, survey, manifest, chunks, and the descent after the snapshot.
+    // Each faulty peer may cost one timeout in each of a fetch's six stages: descent, ranges, survey, manifest, chunks, and the descent
+    // after the snapshot (docs/recovery-and-epochs.md, "Catching up").
     private const int TimeoutsPerFaulty = 6;
 
-    // After four losses before GST, a request to an honest peer takes this long to expire.
+    // After four losses before GST, a request to an honest peer takes this number of timeouts to expire.
     private const int TimeoutsOfHealing = 16;
 
-    // A snapshot takes 14 round trips. The rest is for blocks, since a response may hold only one block.
+    // The round trips that a catch-up may take. A snapshot takes 14. The rest is for blocks, since a response may hold only one block.
     private const int RoundTrips = 64;
 
     private readonly SimulatedCluster _cluster;
@@ -59,7 +60,8 @@ internal sealed class WorldSync
         if (effect is not Effect.FetchBlocks fetch || now < _plan.Gst || !IsHonest(replica))
             return;
 
-        // The protocol repeats its request many times per timeout, for as long as a block is missing.
+        // Start a new wait if the last one has reached its target, or if the requests have paused. While a block is missing, the protocol
+        // repeats its request many times per timeout.
         var wait = _waits[replica.Node];
         if (wait is null || fetch.Above.Number >= wait.Target || now - wait.LastAsked > 4 * SimulatedSync.TimeoutOf(_cluster))
             wait = new Wait(now, _cluster.Replicas.Where(IsHonest).Max(honest => honest.Committed.Count), now);

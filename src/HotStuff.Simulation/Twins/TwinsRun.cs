@@ -168,7 +168,7 @@ internal sealed class Twin(Func<View, bool> stale) : IBehaviour
                 Height.Genesis.Next,
                 proposal.Block.Time,
                 self.Id(),
-                // The one-round protocol keeps the statuses, although they select another block.
+                // In the one-round protocol, keep the statuses in the justify, although they select another parent.
                 justify.Statement.Phase == Phase.Status
                     ? justify with { Statement = genesis.Statement with { Phase = Phase.Status } }
                     : genesis,

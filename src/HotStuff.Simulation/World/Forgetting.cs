@@ -67,7 +67,8 @@ internal sealed class Forgetting
     }
 
     /// <summary>
-    /// One fsync can write the next vote together with earlier records, before the effect that marks the record as trusted has run.
+    /// Stops the replay through the Dafny model as soon as the replica decides to trust its old record. Waiting for that effect to run
+    /// would be too late, since one fsync can write the next vote together with earlier records.
     /// </summary>
     private void Foresee(SimulatedReplica replica, ReplicaEvent happened, ImmutableArray<Effect> effects)
     {
@@ -78,7 +79,10 @@ internal sealed class Forgetting
     private bool TrustsOldRecord(Effect effect) => effect is Effect.TrustRecord { IsLatest: true }
         && _replica.Replica.Record.Floor == View.Genesis && (HaveAllAnswered() || IsLate());
 
-    /// <summary>Called before each write, so the oldest copy lacks the requested number of records.</summary>
+    /// <summary>
+    /// Keeps a copy of the disk from before each write, as many as the fault loses records. The oldest copy thus lacks that number of
+    /// records.
+    /// </summary>
     private void Keep(SimulatedDisk copy)
     {
         _copies.Enqueue(copy);

@@ -93,7 +93,10 @@ internal sealed class HostileClient
             : Sign(session, waiting.FirstSequence, _dice.Chance(500) ? FarAhead : soon, _dice.Pick([1, 1, 2]), _dice.Below(4));
     }
 
-    /// <summary>Stays within the client window, so that the commands execute even if earlier ones have expired.</summary>
+    /// <summary>
+    /// Signs a session's next batch. The session is replaced before it exceeds the client window, so that its commands execute even if
+    /// earlier ones have expired.
+    /// </summary>
     private CommandSegment Next(Session session, long validUntil, int commands, int padding)
     {
         if (session.Signer is null || session.Given + (2 * MaxFloodCommands) > _world.Cluster.Options.Limits.ClientWindow)
@@ -110,7 +113,10 @@ internal sealed class HostileClient
         _world.Cluster.Keys.Committee.Chain, session.Signer!, first, new Height(validUntil),
         [.. Enumerable.Repeat(Flooder.MadeUp(padding), commands)]);
 
-    /// <summary>The attacker controls the arrival time, so the network neither delays nor loses its batches.</summary>
+    /// <summary>
+    /// Hands a batch directly to a gateway. The attacker controls the arrival time, so the simulated network neither delays nor loses its
+    /// batches.
+    /// </summary>
     private void Submit(SimulatedReplica gateway, CommandSegment segment)
     {
         _world.Counters.ByzantineActs++;

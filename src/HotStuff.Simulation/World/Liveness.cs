@@ -15,7 +15,8 @@ public sealed class Liveness
 
     private static readonly TimeSpan MaxBacklog = TimeSpan.FromSeconds(20);
 
-    // Far below the gap between two salvages, which number their views by microseconds.
+    // Views up to this far above a salvage's view belong to that salvage. Two salvages are much further apart, because they number their
+    // views by microseconds.
     private const int MaxViews = 1000;
 
     private readonly SimulatedCluster _cluster;
@@ -150,8 +151,9 @@ public sealed class Liveness
         HighestView - sinceView > ExecuteWithin(_cluster.Replicas.Count) && _cluster.Now - since >= Grace;
 
     /// <summary>
-    /// Under a flood a client gets only a share of the blocks, so its commands wait for each other. It has a limited number in flight, so
-    /// a command that starves still misses its deadline. Once a command is committed, only that commit extends its deadline.
+    /// Whether a command is late only because a flood leaves its client a small share of the blocks. The client's commands then wait for
+    /// each other, so the deadline counts from the client's last commit. The client has a limited number in flight, so a command that
+    /// starves still misses its deadline. Once a command is committed, only that commit extends its deadline.
     /// </summary>
     private bool IsWaitingForItsShare(Submission submission) =>
         HasFloodingClient

@@ -11,7 +11,8 @@ public static class Planner
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly string[] LeaderNames = [.. LeaderElections.Names];
-    // The other two behaviours are drawn separately, so that regression seeds still produce the same runs.
+    // All behaviours except WrongClock and Improviser. Those are drawn separately, so that the seeds of regression tests still produce the
+    // same runs.
     private static readonly string[] MaxBehaviours =
         [.. Behaviours.Names.Where(name => name is not (WrongClock.Name or Improviser.Name))];
     private static readonly MessageKind[] MessageKinds = [.. Enum.GetValues<MessageKind>().Where(kind => kind != MessageKind.End)];
@@ -32,7 +33,7 @@ public static class Planner
             clients.Add(DrawClient(client, dice.Fork(), gst));
 
         var faults = ImmutableArray.CreateBuilder<Fault>();
-        // Even disabled kinds fork a generator.
+        // Fork a generator even for a disabled kind, so that disabling it does not change the draws of the other kinds.
         foreach (var kind in FaultKinds.Names)
         {
             var own = dice.Fork();
@@ -43,7 +44,8 @@ public static class Planner
         KeepAnHonestQuorum(faults, Committee.Of(spec.Protocol, spec.Replicas).MaxFaulty);
         KeepCommittees(faults, spec);
         gst = faults.Select(fault => fault.Until).Append(gst).Max();
-        // A network so slow that no view fits into the shortened timeout (one eighth) of a failed leader (FailedLeaders).
+        // In half of the runs with short views, make the network so slow that no view fits into the shortened timeout (one eighth) of a
+        // failed leader (FailedLeaders).
         if (faults.OfType<Fault.ShortViews>().FirstOrDefault() is { } views && views.Chance % 2 == 0)
             delay = views.MaxTimeout / DelaysInShortView(spec);
         return new WorldPlan(seed, spec, spec.Leaders ?? leaders, delay, gst, clients.ToImmutable(), faults.ToImmutable());
@@ -60,7 +62,10 @@ public static class Planner
         return new ClientPlan(client, commands.ToImmutable());
     }
 
-    /// <summary>Prefers a node's defaults. A threshold of one byte disseminates every batch, as a node does under load.</summary>
+    /// <summary>
+    /// Draws the replicas' settings, with extra weight on a node's defaults. A threshold of one byte disseminates every batch, as a node
+    /// does under load.
+    /// </summary>
     private static Fault.Settings DrawSettings(Dice dice, WorldSpec spec) => new(
         dice.Next(),
         new DriverSettings(dice.Pick<long>([0, 1, 1, 1, 1024, 1024 * 1024, 1024 * 1024, 1024 * 1024]), dice.Pick([0, 2, 4, 4, 4])),
@@ -167,7 +172,7 @@ public static class Planner
 
                 break;
             case FaultKinds.Timeouts when dice.Chance(200):
-                // At least five fault-free view durations.
+                // The cap on the view timeout is at least as long as five views without faults.
                 var shortest = Millisecond * DelaysInShortView(spec);
                 faults.Add(new Fault.ShortViews(dice.Next(), dice.Between(shortest, shortest * 2)));
                 break;
@@ -212,7 +217,7 @@ public static class Planner
         }
 
         TimeSpan Start() => dice.Between(TimeSpan.Zero, gst);
-        // Scales down to GST/64, so that some windows are as short as a view.
+        // Draws a fault's start and end. Its maximum length is drawn between GST and GST/64, so that some faults are as short as a view.
         (TimeSpan From, TimeSpan Until) Window()
         {
             var length = dice.Between(TimeSpan.Zero, gst / (1 << dice.Below(7)));
@@ -274,7 +279,10 @@ public static class Planner
         }
     }
 
-    /// <summary>Numbers joining replicas, and replaces a leaving one if the next epoch would exceed its f.</summary>
+    /// <summary>
+    /// Assigns ids to joining replicas. If the next epoch would have more than its f faulty members, a new replica joins in place of the
+    /// one that leaves.
+    /// </summary>
     private static void KeepCommittees(ImmutableArray<Fault>.Builder faults, WorldSpec spec)
     {
         var faulty = faults.Select(fault => fault switch

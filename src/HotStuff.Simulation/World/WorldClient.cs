@@ -30,12 +30,12 @@ internal sealed class WorldClient
 
     public ClientId Id => _signer.Client;
 
-    /// <summary>Includes the extra round after GST.</summary>
+    /// <summary>Whether all commands have a response, including those that the client sends after GST.</summary>
     public bool IsDone => _inFlight.Count == 0 && _round == _rounds;
 
     public void Start() => ThinkThenSubmit();
 
-    /// <summary>The f+1 replies must come from validators of one epoch.</summary>
+    /// <summary>Counts a replica's reply. A result is accepted when f+1 validators of one epoch have sent it.</summary>
     public void Hear(SimulatedReplica replica, SimulatedEpoch epoch, long sequence, ReadOnlyMemory<byte> result)
     {
         if (!_inFlight.TryGetValue(sequence, out var request) || !epoch.Committee.Contains(replica.Id))
@@ -55,7 +55,10 @@ internal sealed class WorldClient
             ThinkThenSubmit();
     }
 
-    /// <summary>An attack takes some views to build up, and honest commands must still be arriving then.</summary>
+    /// <summary>
+    /// The additional rounds of commands that the client sends after GST because of a fault. An attack takes some views to build up, and
+    /// honest commands must still be arriving then.
+    /// </summary>
     private static int RoundsAfterGst(Fault fault) => fault switch
     {
         Fault.Load load => load.Commands,
@@ -82,7 +85,7 @@ internal sealed class WorldClient
             Submit(padding, padding > 0 ? gateway : gateway + i);
     }
 
-    /// <summary>A batch ends with an increment, whose result <see cref="History"/> checks.</summary>
+    /// <summary>Submits the next batch. It ends with an increment, whose result <see cref="History"/> checks.</summary>
     private void Submit(int padding, int gateway)
     {
         ReadOnlyMemory<byte> increment = KeyValueCommand.Increment("count"u8, 1);

@@ -12,7 +12,8 @@ internal sealed class WorldFaults
     private readonly TimeSpan[] _return;
     private readonly List<(SimulatedReplica One, SimulatedReplica Other)> _lost = [];
     private readonly List<HostileClient> _hostileClients = [];
-    // Drawn separately, so that the other draws of regression seeds do not change.
+    // Whether replicas notice a lost connection in this run. It is drawn from its own generator, so that the seeds of regression tests
+    // still produce the same runs.
     private readonly bool _connectionsEnd;
     private bool _crashesNow;
 

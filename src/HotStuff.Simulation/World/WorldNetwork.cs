@@ -85,13 +85,14 @@ internal sealed class WorldNetwork
                 latency += fault.HeavyTail ? HeavyTail(fault.Most, dice) : dice.Between(TimeSpan.Zero, fault.Most);
         }
 
-        // Messages in flight at GST arrive within the bound.
+        // Cap the latency, so that a message in flight at GST arrives within the delay bound that holds from then on.
         var latest = _plan.Gst + (2 * _plan.Delay) - _cluster.Now;
         return latency < latest ? latency : latest;
     }
 
     /// <summary>
-    /// After GST a lane's batches arrive in order, as on a real connection. A decreasing number would be taken for a restart of the sender.
+    /// Lengthens a latency so that after GST a lane's batches arrive in order, as on a real connection. A receiver would take a decreasing
+    /// number for a restart of the sender.
     /// </summary>
     private TimeSpan InOrder(Envelope envelope, TimeSpan latency)
     {

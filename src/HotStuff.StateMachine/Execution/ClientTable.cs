@@ -44,7 +44,7 @@ public sealed class ClientTable
     private const byte Unsigned = 1;
     private const byte Signed = 2;
 
-    // Adds grants and revocations.
+    // This snapshot format version adds grants and revocations to Signed.
     private const byte Granted = 3;
 
     private ProtocolLimits _limits;

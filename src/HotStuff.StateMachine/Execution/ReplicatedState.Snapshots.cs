@@ -184,7 +184,7 @@ public sealed partial class ReplicatedState
         var last = encoded.IsEmpty ? null : Block.TryDecode(chain, limits, encoded.ToArray());
         if (last is null && !encoded.IsEmpty)
             return null;
-        // Sequence gaps may date from an epoch with a wider window.
+        // After the first epoch, allow the widest client window: gaps in sequence numbers may date from an epoch with a wider one.
         var widest = epoch == Epoch.Genesis ? limits.ClientWindow : limits.Largest.ClientWindow;
         var access = AccessUnder(limits, chain, verify);
         return ClientTable.TryRead(ref reader, limits, widest, counters, access) is { } clients

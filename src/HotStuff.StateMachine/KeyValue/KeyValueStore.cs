@@ -306,7 +306,7 @@ internal static class KeyValueRights
         {
             KeyValueOperation.Noop => ClientRights.None,
             KeyValueOperation.Put or KeyValueOperation.Delete => ClientRights.Write,
-            // Their results reveal the current value.
+            // These two also need the right to read, because their results reveal the current value.
             KeyValueOperation.CompareAndSwap or KeyValueOperation.Increment => ClientRights.Read | ClientRights.Write,
             _ => ClientRights.Read,
         };

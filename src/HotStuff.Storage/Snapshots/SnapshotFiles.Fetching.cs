@@ -11,7 +11,7 @@ internal sealed partial class SnapshotFiles
         var wanted = new StoredSnapshot(manifest, certificate);
         lock (_gate)
         {
-            // The previous download must not complete with this one's bytes.
+            // End the previous download, which must not complete with this one's bytes.
             _fetching?.Dispose();
             if (ReadHead(PathOf(Partial + Head))?.Manifest.Digest != manifest.Digest)
                 RemovePartial();

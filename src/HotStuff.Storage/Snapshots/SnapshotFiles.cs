@@ -143,7 +143,7 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
             var name = NameOf(snapshot.Height);
             // Write first, so a full disk leaves the existing snapshot intact.
             var head = WriteHead(name, snapshot);
-            // The old head must never accompany the new data.
+            // Delete the old head file first, so that it never accompanies the new data file.
             _all.Remove(snapshot.Height);
             File.Delete(PathOf(name + Head));
             File.Move(data, PathOf(name + Data), overwrite: true);

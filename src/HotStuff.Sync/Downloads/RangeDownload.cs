@@ -71,9 +71,9 @@ internal sealed class RangeDownload : Download
     }
 
     /// <summary>
-    /// The remainder of a started range may just lack a certificate. If a whole range is missing, higher ranges are useless: they are not
-    /// committed either, or they cannot be connected. Otherwise a faulty peer that hides its checkpoint could make this replica request the
-    /// whole pruned chain.
+    /// Drops a range that peers lack. If none of it has arrived, also drops all higher ranges: they are not committed either, or they
+    /// cannot be connected. Without this, a faulty peer that hides its checkpoint could make this replica request the whole pruned chain.
+    /// The remainder of a started range may just lack a certificate, so higher ranges are kept then.
     /// </summary>
     private void GiveUp(Range lacking) =>
         _lowestFirst.RemoveAll(range => range == lacking || (!lacking.IsBegun && range.First > lacking.First));

@@ -65,7 +65,7 @@ internal sealed class AccessRule(AccessToken? token, string host, string cookie)
         {
             if (Bearer(request) is { } bearer && token.IsToken(bearer))
                 return default;
-            // Query decoding turns plus signs into spaces, which tokens never contain.
+            // Restore the token's plus signs, which query decoding has turned into spaces. A token never contains a space.
             if (access.TakesTokenInQuery && request.Query["token"] is [{ Length: > 0 } shown] && token.IsToken(shown.Replace(' ', '+')))
                 return new AccessVerdict(0, GrantsCookie: true);
             // Browsers send the cookie automatically, so it authorizes only reads.
@@ -108,7 +108,10 @@ internal sealed class AccessRule(AccessToken? token, string host, string cookie)
             : null;
     }
 
-    /// <summary>Browsers send one of these headers; other clients send neither.</summary>
+    /// <summary>
+    /// Whether a browser sent the request for another site. Browsers send <c>Sec-Fetch-Site</c> or <c>Origin</c>; other clients send
+    /// neither.
+    /// </summary>
     private static bool IsFromAnotherSite(HttpRequest request)
     {
         if (request.Headers["Sec-Fetch-Site"] is { Count: > 0 } site && site is not ["same-origin" or "none"])

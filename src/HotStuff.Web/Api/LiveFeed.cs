@@ -82,7 +82,7 @@ internal sealed class LiveFeed(IOperatedNode node, NodeObserver observer, TimePr
         }
         finally
         {
-            // An iterator cannot be disposed while it runs.
+            // Cancel the pending read of the next frame and wait for it, because an iterator cannot be disposed while it runs.
             await ending.CancelAsync();
             await ((Task)frame).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

@@ -170,7 +170,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
 
     private ReadOnlyMemory<byte> Confirmed(HttpContext context, CommandResult result)
     {
-        // A forgotten result would otherwise look empty.
+        // Fail if the replicas no longer have the result. The caller would otherwise take it for an empty result.
         if (result.Status != CommandStatus.Executed)
             throw new HotStuffClientException(
                 ClientFailure.ResultForgotten, "the command was executed, but the replicas no longer have its result");
@@ -229,7 +229,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
     {
         if (context.Request.ContentLength > MaxBytes)
             return null;
-        // The server's limit is that of the genesis epoch.
+        // Apply the current epoch's size limit to this request, because the server was configured with that of the genesis epoch.
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } bound)
             bound.MaxRequestBodySize = MaxBytes + WebServer.RoomForHeaders;
         var body = context.Request.BodyReader;
@@ -270,7 +270,7 @@ internal static class KeyPath
     {
         if (!Ascii.IsValid(encoded) || !encoded.Split('%').Skip(1).All(rest => rest.Take(2).Count(char.IsAsciiHexDigit) == 2))
             return null;
-        // The decoder is for forms, in which a plus sign is a space.
+        // Escape plus signs first. UrlDecodeToBytes is meant for HTML forms, and would turn them into spaces.
         var key = HttpUtility.UrlDecodeToBytes(encoded.Replace("+", "%2B", StringComparison.Ordinal));
         return key.Length is >= 1 and <= KeyValueCommand.MaxKeyBytes ? key : null;
     }

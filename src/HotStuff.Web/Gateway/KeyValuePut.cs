@@ -16,7 +16,7 @@ internal readonly record struct PutOutcome(CommandResult Result, bool HadValue, 
 /// </remarks>
 internal static class KeyValuePut
 {
-    // Other writers must not be able to starve this one.
+    // After this number of lost swaps the write is unconditional, so that other writers cannot starve it.
     private const int MaxSwaps = 8;
 
     public static async Task<PutOutcome> RunAsync(
@@ -46,8 +46,10 @@ internal static class KeyValuePut
         _ => null,
     };
 
-    /// <summary>Returns null if the value is too long for a result, or the answer does not come from a key-value store.</summary>
-    /// <remarks>The read is ordered, because replicas may never agree on a stale read of a key that keeps changing.</remarks>
+    /// <summary>
+    /// Reads the key. Returns null if the value is too long for a result, or the answer does not come from a key-value store.
+    /// </summary>
+    /// <remarks>The read goes through consensus, because replicas may never agree on a stale read of a key that keeps changing.</remarks>
     private static async Task<KeyValueResult?> TryReadAsync(IHotStuffClient client, byte[] key, CancellationToken cancellation)
     {
         try

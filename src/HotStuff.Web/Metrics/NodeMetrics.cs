@@ -185,7 +185,7 @@ internal static class DataDirectory
     public static long? Free(string directory) => Try(() =>
         new DriveInfo(OperatingSystem.IsWindows() ? Path.GetPathRoot(Path.GetFullPath(directory))! : directory).AvailableFreeSpace);
 
-    // The directory may be deleted, or on a network share.
+    // Returns null if the measurement fails, since the directory may have been deleted, or be on a network share.
     private static long? Try(Func<long> measure)
     {
         try

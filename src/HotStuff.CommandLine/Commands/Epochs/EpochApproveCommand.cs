@@ -57,7 +57,10 @@ internal sealed class EpochApproveCommand : HostCommand
         return Task.FromResult(ExitCode.Ok);
     }
 
-    /// <summary>A replica must hold its new share before approving. Too many missing shares would halt the chain.</summary>
+    /// <summary>
+    /// Completes the replica's key file for the next epoch with its new share. A replica must hold that share before it approves, because
+    /// too many missing shares would halt the chain.
+    /// </summary>
     private static void Renew(string key, ReplicaKeys keys, NextEpoch next, string file)
     {
         var epoch = next.Configuration;

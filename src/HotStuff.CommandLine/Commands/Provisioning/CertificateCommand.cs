@@ -60,7 +60,8 @@ internal sealed class CertificateCommand : HostCommand
     }
 
     /// <summary>
-    /// A missing key file is usually kept offline or misspelt, and no node would trust a new authority created in its place.
+    /// Throws unless the certificate authority's key file exists, or a new authority was requested and overwrites none. A missing key file
+    /// is usually kept offline or misspelt, and no node would trust a new authority created in its place.
     /// </summary>
     private void CheckAuthority(string file, bool isNew)
     {

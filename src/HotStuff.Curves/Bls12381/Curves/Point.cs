@@ -5,7 +5,8 @@ namespace HotStuff.Curves;
 /// </summary>
 /// <remarks>
 /// Uses the complete formulas of Renes, Costello and Batina (2016), algorithms 7 and 9. Both curves have odd order, so the formulas cover
-/// infinity and equal points without branches. Bounds: X (12, 1), Y and Z (8, 1).
+/// infinity and equal points without branches. The bounds, in the notation (value, limb) of <see cref="Fp"/>, are (12, 1) for X and (8, 1)
+/// for Y and Z.
 /// </remarks>
 internal struct Point<T>
     where T : unmanaged, IField<T>
@@ -96,7 +97,7 @@ internal struct Point<T>
         return !T.IsZero(p.Z);
     }
 
-    /// <summary>(a1 + a2)(b1 + b2) - a1 b1 - a2 b2, that is a1 b2 + a2 b1: (12, 1).</summary>
+    /// <summary>r = (a1 + a2)(b1 + b2) - a1 b1 - a2 b2, which is a1 b2 + a2 b1. The result has the bound (12, 1).</summary>
     private static void CrossTerm(in T a1, in T a2, in T b1, in T b2, in T product1, in T product2, out T r)
     {
         T.Add(a1, a2, out r);             // (20, 2)

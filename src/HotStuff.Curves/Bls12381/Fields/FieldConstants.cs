@@ -1,6 +1,9 @@
 namespace HotStuff.Curves;
 
-/// <summary>Constants of the extension tower, computed from their definitions.</summary>
+/// <summary>
+/// Constants of the extension fields, computed from their definitions. Here xi is 1 + u in <see cref="Fp2"/>, and w is its sixth root in
+/// <see cref="Fp12"/>.
+/// </summary>
 internal static class FieldConstants
 {
     public static readonly Fp Half = MakeHalf();

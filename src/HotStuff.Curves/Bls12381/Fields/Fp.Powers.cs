@@ -71,7 +71,7 @@ internal readonly partial struct Fp
         var low = true;
         for (var i = 0; i < exponent.Length; low = !low)
         {
-            // The first high window already initialized r.
+            // The loop starts at the low half of the first byte, because r already holds the power for its high half.
             var window = low ? exponent[i] & 15 : exponent[i] >> WindowBits;
             for (var bit = 0; bit < WindowBits; bit++)
                 Sqr(r, out r);

@@ -6,9 +6,10 @@ namespace HotStuff.Curves;
 /// <summary>An element of the base field, modulo the 381-bit prime p.</summary>
 /// <remarks>
 /// Montgomery form with R = 2^392, in seven 56-bit limbs, least significant first. Reduction is lazy: sums add limbs without carries, and
-/// products are below 3p. A bound (v, l) means a value below v * p and limbs below l * 2^56. <see cref="FpBound"/> checks each operation's
-/// stated bounds in debug builds. Representations are not unique, so compare with <see cref="Equal"/>. Operations have no value-dependent
-/// branches or indices, unless their names or remarks say so.
+/// products are below 3p. A bound (v, l) means a value below v * p and limbs below l * 2^56. The operations of this and the extension
+/// fields state the bound of their result after a colon, as in "a * b: (3, 1)", and a.v and a.l stand for the bound of operand a.
+/// <see cref="FpBound"/> checks each operation's stated bounds in debug builds. Representations are not unique, so compare with
+/// <see cref="Equal"/>. Operations have no value-dependent branches or indices, unless their names or remarks say so.
 /// </remarks>
 internal readonly partial struct Fp : IField<Fp>
 {

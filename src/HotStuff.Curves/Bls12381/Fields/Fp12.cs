@@ -1,6 +1,9 @@
 namespace HotStuff.Curves;
 
-/// <summary>The pairing's target field: c0 + c1 w with w^2 = v.</summary>
+/// <summary>
+/// An element of the pairing's target field, the quadratic extension of <see cref="Fp6"/>: c0 + c1 w with w^2 = v. Bounds such as (4, 1)
+/// are in the notation of <see cref="Fp"/>.
+/// </summary>
 internal partial struct Fp12
 {
     internal Fp6 C0, C1;
@@ -83,7 +86,7 @@ internal partial struct Fp12
         Fp6.Mul(negative, inverse, out r.C1);
     }
 
-    /// <summary>Requires b at most (8, any).</summary>
+    /// <summary>Whether a equals b. The bound of b must be at most (8, any).</summary>
     public static bool Equal(in Fp12 a, in Fp12 b) => Fp6.Equal(a.C0, b.C0) & Fp6.Equal(a.C1, b.C1);
 
     public static bool IsOne(in Fp12 a) => Equal(a, One);

@@ -1,6 +1,9 @@
 namespace HotStuff.Curves;
 
-/// <summary>c0 + c1 u with u^2 = -1.</summary>
+/// <summary>
+/// An element of the quadratic extension of <see cref="Fp"/>: c0 + c1 u with u^2 = -1. Comments write xi for 1 + u, and give bounds such as
+/// (2, 1) in the notation of <see cref="Fp"/>.
+/// </summary>
 /// <remarks>
 /// Fields here and higher in the tower are writable so that results are stored in place: a copy right after a store stalls. Values are
 /// still treated as immutable.
@@ -127,7 +130,7 @@ internal struct Fp2 : IField<Fp2>
     /// <inheritdoc/>
     public static bool IsZero(in Fp2 a) => Fp.IsZero(a.C0) & Fp.IsZero(a.C1);
 
-    /// <summary>Requires b at most (8, any).</summary>
+    /// <summary>Whether a equals b. The bound of b must be at most (8, any).</summary>
     public static bool Equal(in Fp2 a, in Fp2 b) => Fp.Equal(a.C0, b.C0) & Fp.Equal(a.C1, b.C1);
 
     /// <summary>The sign in the point encoding: the sign of c1, or of c0 if c1 is zero.</summary>

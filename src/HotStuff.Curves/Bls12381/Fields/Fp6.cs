@@ -1,6 +1,9 @@
 namespace HotStuff.Curves;
 
-/// <summary>c0 + c1 v + c2 v^2 with v^3 = 1 + u.</summary>
+/// <summary>
+/// An element of the cubic extension of <see cref="Fp2"/>: c0 + c1 v + c2 v^2 with v^3 = xi = 1 + u. Bounds such as (2, 1) are in the
+/// notation of <see cref="Fp"/>.
+/// </summary>
 internal struct Fp6
 {
     internal Fp2 C0, C1, C2;
@@ -98,6 +101,6 @@ internal struct Fp6
         Fp2.Mul(t2, inverse, out r.C2);
     }
 
-    /// <summary>Requires b at most (8, any).</summary>
+    /// <summary>Whether a equals b. The bound of b must be at most (8, any).</summary>
     public static bool Equal(in Fp6 a, in Fp6 b) => Fp2.Equal(a.C0, b.C0) & Fp2.Equal(a.C1, b.C1) & Fp2.Equal(a.C2, b.C2);
 }

@@ -48,7 +48,7 @@ internal readonly record struct FpBound(int Value, int Limb)
         return new FpBound(2, 1);
     }
 
-    /// <summary>The factors must fit 64 bits after shifts by 3 and 5.</summary>
+    /// <summary>Checks that the limbs of two factors still fit 64 bits after the multiplication shifts them by 3 and 5 bits.</summary>
     [Conditional("DEBUG")]
     public static void CheckLimbs(FpBound a, FpBound b)
     {

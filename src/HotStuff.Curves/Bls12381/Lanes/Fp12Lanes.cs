@@ -23,7 +23,7 @@ internal struct Fp12Lanes
         Write(a.C1.C2, ref r, 5);
     }
 
-    /// <summary>Requires reduced lanes.</summary>
+    /// <summary>Converts from the SIMD form. The lanes must be reduced (<see cref="FpLanes"/>).</summary>
     public static void Read(ref Fp12Lanes a, out Fp12 r)
     {
         Read(ref a, 0, out r.C0.C0);

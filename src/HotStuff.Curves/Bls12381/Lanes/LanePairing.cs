@@ -40,7 +40,7 @@ internal static class LanePairing
                 Evaluate(ref tower);
         }
 
-        // x is negative.
+        // Conjugate, because the loop ran over |x| and the curve parameter x is negative.
         Fp12Lanes.Conjugate(tower.Value, out tower.Value);
 
         void Evaluate(ref TowerLanes tower)
@@ -71,7 +71,7 @@ internal static class LanePairing
         RaiseToXMinusOne(ref tower);
         RaiseToXMinusOne(ref tower);
 
-        // x + p
+        // Raise to the power x + p.
         t = tower.Value;
         RaiseToX(ref tower);
         var powered = tower.Value;
@@ -79,7 +79,7 @@ internal static class LanePairing
         tower.Scale(FrobeniusFactors);
         tower.Mul(powered);
 
-        // x^2 + p^2 - 1
+        // Raise to the power x^2 + p^2 - 1.
         t = tower.Value;
         RaiseToX(ref tower);
         RaiseToX(ref tower);
@@ -114,7 +114,7 @@ internal static class LanePairing
                 tower.Mul(a);
         }
 
-        // x is negative.
+        // Remove the factor 3. Then conjugate, which inverts, because the loop ran over |x| and x is negative.
         tower.Scale(Third);
         Fp12Lanes.Conjugate(tower.Value, out tower.Value);
     }

@@ -60,7 +60,7 @@ internal struct TowerLanes
         Reduce();
     }
 
-    /// <summary>Squares: 12 products and 2 reductions.</summary>
+    /// <summary>Squares the value in place, at a cost of 12 products and 2 reductions.</summary>
     public void Sqr()
     {
         _factor.SetDoubled(Value);

@@ -41,7 +41,7 @@ internal static class AtePairing
             Evaluate(ref f, lines2[count++], p2);
         }
 
-        // x is negative.
+        // Conjugate, because the loop ran over |x| and the curve parameter x is negative.
         Fp12.Conjugate(f, out f);
     }
 

@@ -64,7 +64,7 @@ internal static class FinalExponentiation
 
         Fp12.Mul(high, low, out high);
 
-        // x is negative.
+        // Conjugate, which inverts, because this is a^|x| and the curve parameter x is negative.
         Fp12.Conjugate(high, out r);
     }
 }

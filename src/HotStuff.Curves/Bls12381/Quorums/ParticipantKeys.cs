@@ -82,7 +82,7 @@ public abstract class ParticipantKeys
         ArgumentOutOfRangeException.ThrowIfGreaterThan(participant, participants);
     }
 
-    /// <summary>Requires distinct participants in ascending order.</summary>
+    /// <summary>Combines shares into one signature. The participants must be distinct and in ascending order.</summary>
     private protected abstract void Combine(ReadOnlySpan<int> participants, ReadOnlySpan<Point<Fp>> shares, out Point<Fp> combined);
 
     /// <summary>The combination's verification key; null if the keys cancel.</summary>

@@ -9,7 +9,9 @@ internal sealed class SignerSetCache<T>(Func<ReadOnlySpan<int>, T> compute)
 
     private readonly ConcurrentDictionary<SignerSet, T> _known = new();
 
-    /// <summary>Requires distinct participants from 1 to 256, in ascending order.</summary>
+    /// <summary>
+    /// The cached value for a signer set, computed on first use. The participants must be distinct, from 1 to 256, and in ascending order.
+    /// </summary>
     public T Of(ReadOnlySpan<int> participants)
     {
         var set = new SignerSet(participants);

@@ -66,7 +66,9 @@ public sealed class FeldmanCommitments
     /// <summary>Verifies a participant's dealt secret share.</summary>
     public bool Verify(int participant, BlsSecretKey share) => Verify(participant, share.ToPublicKey());
 
-    /// <summary>Horner's rule, with double-and-add by the small participant number.</summary>
+    /// <summary>
+    /// Computes the generator times f(participant) by Horner's rule, with double-and-add by the small participant number.
+    /// </summary>
     private Point<Fp2> Evaluate(int participant)
     {
         ThresholdKeys.CheckParticipant(participant, ThresholdKeys.MaxParticipants);

@@ -11,7 +11,7 @@ internal sealed class LagrangeCoefficients
 {
     private const int HalfBits = 128;
 
-    // In large groups the numerators exceed r, so residues modulo r are shorter.
+    // In large groups the numerators exceed r. If one has more bits than this, the coefficients are reduced modulo r, which is shorter.
     private const int MaxBits = 255;
 
     private readonly sbyte[] _digits;

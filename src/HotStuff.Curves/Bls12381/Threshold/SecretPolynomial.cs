@@ -121,7 +121,7 @@ public sealed class SecretPolynomial : IDisposable
     /// <summary>Clears the polynomial.</summary>
     public void Dispose() => Clear(_coefficients);
 
-    /// <summary>Horner's rule.</summary>
+    /// <summary>Computes f(participant) by Horner's rule.</summary>
     private Fr Evaluate(int participant)
     {
         var at = Fr.FromInt64(participant);

@@ -86,7 +86,8 @@ internal sealed class Chart(ChartDefinition chart, IReadOnlyList<Chart.Series> s
                      let up = Spread.Of(runs.Select(Metric.Find(y)!.Of))
                      where across is not null && up is not null
                      select (X: across.Value, Y: up.Value);
-        // Inputs are sorted by value. Measured x values keep the experiment's order, so that a curve can bend back.
+        // If x is a parameter of the runs, sort the points by it. If x is measured, keep the experiment's order, so that a curve can bend
+        // back.
         return Metric.Find(x) is null || x == "offered_rps" ? [.. points.OrderBy(point => point.X.Median)] : [.. points];
     }
 

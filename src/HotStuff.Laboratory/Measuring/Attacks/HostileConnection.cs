@@ -132,7 +132,7 @@ internal sealed class HostileConnection(Stream stream) : IAsyncDisposable
         }
         catch (Exception exception) when (exception is IOException or ObjectDisposedException or OperationCanceledException)
         {
-            // The next write fails, too.
+            // The connection has ended. The next write fails too, and reports it.
         }
     }
 

@@ -10,7 +10,7 @@ namespace HotStuff.Laboratory;
 /// <summary>A load over several client sessions, all in this process.</summary>
 internal sealed class LoadRun(Sessions sessions, LoadSpec load, CommandHistory? history) : ILoad
 {
-    // Longer than any view change that the pacemaker's back-off allows for one crashed leader.
+    // The timeout of a command. It is longer than any view change that the pacemaker's back-off allows for one crashed leader.
     private static readonly TimeSpan OverallTimeout = TimeSpan.FromSeconds(60);
 
     // First connections are slow when many replicas share few cores.
@@ -46,7 +46,8 @@ internal sealed class LoadRun(Sessions sessions, LoadSpec load, CommandHistory? 
         var loops = Task.WhenAll(history is null
             ? sessions.Zip(load.Indexes, (client, index) => LoopAsync(client, index, tally, cancellationToken))
             : Enumerable.Range(0, load.Outstanding!.Value).Select(number => WorkAsync(number, tally, cancellationToken)));
-        // If a client's window is stuck, its last commands are never sent. They count as unanswered.
+        // Stop waiting some time after the load ends. If a client's window is stuck, its last commands are never sent, and count as
+        // unanswered.
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         await await Task.WhenAny(loops, LoadWindow.WaitForAsync(LoadWindow.After(window.To, 1.5 * OverallTimeout), ended.Token));
         await ended.CancelAsync();

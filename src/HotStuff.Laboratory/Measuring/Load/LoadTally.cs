@@ -66,7 +66,7 @@ internal sealed class LoadTally(LoadWindow window)
         {
             for (var start = 0; start < outcomes.Length;)
             {
-                // Commands that were submitted together took equally long.
+                // Record commands that were submitted together in one step, since they took equally long.
                 var (tag, end, failed) = (outcomes[start].Tag, start, 0);
                 for (; end < outcomes.Length && outcomes[end].Tag == tag && (end == start || meant is null); end++)
                 {

@@ -20,7 +20,7 @@ internal sealed class OpenLoopClient(
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<long> _due = [];
 
-    // Starts at 1 for the running schedule, so that draining cannot finish early.
+    // The commands in flight, plus one while the schedule runs, so that the count cannot reach zero before the end.
     private long _inFlight = 1;
 
     /// <summary>Runs the schedule, then waits until every command has completed or failed.</summary>
@@ -48,7 +48,7 @@ internal sealed class OpenLoopClient(
 
         if (_due.Count > 0)
             Submit([.. _due], now);
-        // Under heavy overload, counting drops one by one would take CPU time from the cluster.
+        // Skip all arrivals above the limit at once. Under heavy overload, counting them one by one would take CPU time from the cluster.
         if (schedule.SkipThrough(dueBy) is > 0 and var refused)
             tally.Limit(refused);
         return schedule.Next < tally.Window.To;
@@ -159,7 +159,7 @@ internal sealed class ArrivalSchedule
         Plan();
     }
 
-    // The same in every process, which HashCode.Combine is not.
+    // A hash that is the same in every process, unlike that of HashCode.Combine.
     private static int HashCode(int seed, int client) => unchecked((seed * 486_187_739) + client);
 
     private void Plan()
