@@ -8,15 +8,18 @@ namespace HotStuff.Analyzers;
 
 /// <summary>Finds clocks, random numbers, I/O and the like in state machines, and in the project's members that they use.</summary>
 /// <remarks>
-/// Outside typed state machines, findings are only suggestions, so that applications written for data formats 1 and 2 (commits 3908e13 and
-/// beb443a), which had no analyzer, still build.
+/// Findings in a state machine's own members are reported at once, so that editors show them. Findings in other code need the call graph
+/// of the whole project, which only a build has.
 /// </remarks>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
 {
+    private static readonly DiagnosticDescriptor[] AllRules = [.. Rules.All, .. PlatformRules.All];
+
+    private static readonly Dictionary<DiagnosticDescriptor, DiagnosticDescriptor> AtEnd = AllRules.ToDictionary(rule => rule, TagForEnd);
+
     /// <inheritdoc/>
-    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
-        ImmutableArray.Create(Rules.Clock, Rules.Random, Rules.Outside, Rules.Machine, Rules.Mutable);
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = AllRules.Concat(AtEnd.Values).ToImmutableArray();
 
     /// <inheritdoc/>
     public override void Initialize(AnalysisContext context)
@@ -27,14 +30,24 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         {
             if (start.Compilation.GetTypeByMetadataName("HotStuff.StateMachine.IStateMachine") is not { } machine)
                 return;
-            var project = new Project(machine);
+            var project = new Project(machine, start.Compilation.Options);
             start.RegisterOperationBlockAction(project.AddBody);
             start.RegisterSymbolAction(project.AddType, SymbolKind.NamedType);
             start.RegisterCompilationEndAction(project.Report);
         });
     }
 
-    private sealed class Project(INamedTypeSymbol machine)
+    // The tag tells editors to keep a build's findings, which their own analysis does not repeat.
+    private static DiagnosticDescriptor TagForEnd(DiagnosticDescriptor rule) => new(
+        rule.Id,
+        rule.Title,
+        rule.MessageFormat,
+        rule.Category,
+        rule.DefaultSeverity,
+        rule.IsEnabledByDefault,
+        customTags: WellKnownDiagnosticTags.CompilationEnd);
+
+    private sealed class Project(INamedTypeSymbol machine, CompilationOptions options)
     {
         private readonly ConcurrentDictionary<ISymbol, Member> _members = new(SymbolEqualityComparer.Default);
         private readonly ConcurrentQueue<INamedTypeSymbol> _machines = new();
@@ -42,10 +55,18 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         public void AddBody(OperationBlockAnalysisContext body)
         {
             var member = Of(body.OwningSymbol);
+            var owner = body.OwningSymbol.ContainingType;
             foreach (var operation in body.OperationBlocks.SelectMany(block => block.DescendantsAndSelf()))
             {
-                if (Rules.Check(operation) is var (rule, name))
-                    member.Findings.Enqueue((rule, name, operation.Syntax.GetLocation()));
+                if ((Rules.Check(operation) ?? PlatformRules.Check(operation)) is var (rule, name))
+                {
+                    var place = operation.Syntax.GetLocation();
+                    if (owner is not null && IsMachine(owner))
+                        body.ReportDiagnostic(Diagnostic.Create(rule, place, SeverityOf(rule, owner), null, null, name));
+                    else
+                        member.Findings.Enqueue((rule, name, place));
+                }
+
                 if (Rules.MemberOf(operation) is { } used && used.Locations.Any(place => place.IsInSource))
                     member.Uses.Enqueue(used);
             }
@@ -70,8 +91,16 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
                     Of(declared).Uses.Enqueue(implementation);
             }
 
-            if (type.AllInterfaces.Contains(machine, SymbolEqualityComparer.Default))
-                _machines.Enqueue(type);
+            if (!IsMachine(type))
+                return;
+            _machines.Enqueue(type);
+            foreach (var field in type.GetMembers().OfType<IFieldSymbol>())
+            {
+                if (MutableRowOf(field) is not { } name)
+                    continue;
+                var severity = SeverityOf(Rules.Mutable, type);
+                context.ReportDiagnostic(Diagnostic.Create(Rules.Mutable, field.Locations[0], severity, null, null, name));
+            }
         }
 
         public void Report(CompilationAnalysisContext context)
@@ -79,10 +108,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
             var seen = new HashSet<Member>();
             foreach (var type in _machines.OrderByDescending(IsTyped))
             {
-                var severity = IsTyped(type) ? DiagnosticSeverity.Warning : DiagnosticSeverity.Info;
                 var open = new Stack<ISymbol>(type.GetMembers());
-                foreach (var field in type.GetMembers().OfType<IFieldSymbol>())
-                    AddRow(field);
                 // Each replica runs a command's initializers when it deserializes the command.
                 var commands = type.GetMembers("Apply").OfType<IMethodSymbol>().SelectMany(apply => apply.Parameters);
                 foreach (var constructor in commands.SelectMany(command => command.Type.GetMembers(".ctor")))
@@ -92,7 +118,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
                     if (Of(open.Pop()) is var member && !seen.Add(member))
                         continue;
                     foreach (var (rule, name, place) in member.Findings)
-                        context.ReportDiagnostic(Diagnostic.Create(rule, place, severity, null, null, name));
+                        context.ReportDiagnostic(Diagnostic.Create(AtEnd[rule], place, SeverityOf(rule, type), null, null, name));
                     foreach (var used in member.Uses)
                         open.Push(used);
                 }
@@ -102,13 +128,25 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         private static bool IsTyped(INamedTypeSymbol? type) =>
             type is not null && (type.Name == "TypedStateMachine" || IsTyped(type.BaseType));
 
-        private void AddRow(IFieldSymbol field)
+        private static string? MutableRowOf(IFieldSymbol field) =>
+            field.Type is INamedTypeSymbol { Name: "Table", Arity: 2 } table && Rules.NamespaceOf(table) == "HotStuff.Typed"
+                && Rules.MutablePartOf(table.TypeArguments[1], new HashSet<ITypeSymbol>(SymbolEqualityComparer.Default)) is { } part
+                ? $"{part} in a row"
+                : null;
+
+        private bool IsMachine(INamedTypeSymbol type) => type.AllInterfaces.Contains(machine, SymbolEqualityComparer.Default);
+
+        /// <summary>
+        /// Programs of released versions must still build with warnings as errors. Data formats 1 and 2 had no analyzer and no typed state
+        /// machines, and format 3 had no <see cref="PlatformRules"/>. The package exempts those rules, but a project reference does not.
+        /// </summary>
+        private DiagnosticSeverity SeverityOf(DiagnosticDescriptor rule, INamedTypeSymbol type)
         {
-            if (field.Type is INamedTypeSymbol { Name: "Table", Arity: 2 } table && Rules.NamespaceOf(table) == "HotStuff.Typed"
-                && Rules.MutablePartOf(table.TypeArguments[1], new HashSet<ITypeSymbol>(SymbolEqualityComparer.Default)) is { } part)
-            {
-                Of(field).Findings.Enqueue((Rules.Mutable, $"{part} in a row", field.Locations[0]));
-            }
+            var wouldBeError = options.GeneralDiagnosticOption == ReportDiagnostic.Error
+                && !options.SpecificDiagnosticOptions.ContainsKey(rule.Id);
+            return !IsTyped(type) || (wouldBeError && PlatformRules.All.Contains(rule))
+                ? DiagnosticSeverity.Info
+                : DiagnosticSeverity.Warning;
         }
 
         /// <summary>Accessors count as their property.</summary>

@@ -15,10 +15,14 @@ internal static class Rules
         Rule(3, "I/O or threads", "has effects outside the state, on every replica and again after a restart: move it to a client");
 
     public static readonly DiagnosticDescriptor Machine = Rule(
-        4, "Order, hash code or culture", "may differ between replicas: use a table or sorted keys, ordinal or invariant text, or decimal");
+        4,
+        "Order, hash code or culture",
+        "may differ between replicas: use a table, StringComparer.Ordinal, decimal, or InvariantCulture for numbers and dates");
 
     public static readonly DiagnosticDescriptor Mutable =
         Rule(5, "Change outside of the state", "can change without changing the state: use immutable records, and set the row again");
+
+    public static readonly DiagnosticDescriptor[] All = [Clock, Random, Outside, Machine, Mutable];
 
     private static readonly string[] InexactFunctions =
     [
@@ -32,7 +36,7 @@ internal static class Rules
         "FrozenSet", "Hashtable",
     ];
 
-    private static readonly string[] ByHash = Unordered.Except(["Dictionary", "HashSet"]).ToArray();
+    public static readonly string[] ByHash = Unordered.Except(["Dictionary", "HashSet"]).ToArray();
 
     private static readonly string[] Sorts =
         ["Sort", "BinarySearch", "Max", "Min", "ToImmutableSortedSet", "ToImmutableSortedDictionary", "SortedSet", "ImmutableSortedSet"];
@@ -166,7 +170,7 @@ internal static class Rules
         return !hasRules && (isOfText || (method.Name is "ToString" or "Parse" or "TryParse" && HasCulture(type))) ? name : null;
     }
 
-    private static bool HasRules(IEnumerable<IArgumentOperation> arguments) => arguments.Any(argument =>
+    public static bool HasRules(IEnumerable<IArgumentOperation> arguments) => arguments.Any(argument =>
         argument.Parameter?.Type.Name is "StringComparison" or "CultureInfo" or "IFormatProvider" or "IComparer" or "Comparison");
 
     private static bool IsInvariant(IOperation? format) => format?.ConstantValue.Value is "O" or "o";
@@ -180,7 +184,7 @@ internal static class Rules
         || (call.TargetMethod.Name is "Where" or "Select"
             && call.Parent is IArgumentOperation { Parent: IInvocationOperation next } && TakesAnyOrder(next));
 
-    private static bool HasText(ITypeSymbol? type) => type?.SpecialType == SpecialType.System_String
+    public static bool HasText(ITypeSymbol? type) => type?.SpecialType == SpecialType.System_String
         || (type is INamedTypeSymbol { IsTupleType: true } tuple && tuple.TypeArguments.Any(HasText));
 
     private static bool HasCulture(ITypeSymbol? type) => type is INamedTypeSymbol { Name: "Nullable", Arity: 1 } nullable
@@ -188,7 +192,7 @@ internal static class Rules
         : type is not null && NamespaceOf(type) == "System"
             && type.Name is "Decimal" or "Double" or "Single" or "DateTime" or "DateTimeOffset" or "DateOnly" or "TimeOnly";
 
-    private static string? UnorderedType(IOperation source)
+    public static string? UnorderedType(IOperation source)
     {
         while (source is IConversionOperation conversion)
             source = conversion.Operand;
@@ -204,12 +208,11 @@ internal static class Rules
     private static string? Forgotten(IOperation target) =>
         target is IMemberReferenceOperation { Member: { IsStatic: true } member } ? $"The static {member.Name}" : null;
 
-    private static DiagnosticDescriptor Rule(int number, string title, string advice) => new(
+    public static DiagnosticDescriptor Rule(int number, string title, string advice) => new(
         $"HS{number:d4}",
         $"{title} in a state machine",
         $"{{0}} {advice}",
         "Determinism",
         DiagnosticSeverity.Warning,
-        isEnabledByDefault: true,
-        customTags: WellKnownDiagnosticTags.CompilationEnd);
+        isEnabledByDefault: true);
 }

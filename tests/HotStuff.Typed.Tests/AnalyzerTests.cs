@@ -15,6 +15,8 @@ public sealed class AnalyzerTests
             .Select(path => MetadataReference.CreateFromFile(path)),
     ];
 
+    private static readonly CSharpCompilationOptions Library = new(OutputKind.DynamicallyLinkedLibrary);
+
     [Theory]
     [InlineData("_ = DateTime.UtcNow;", "HS0001")]
     [InlineData("_ = TimeProvider.System;", "HS0001")]
@@ -51,6 +53,79 @@ public sealed class AnalyzerTests
         Assert.Equal(rule, await FindAsync($"class Machine : TypedStateMachine {{ void Run() {{ {statement} }} }}"));
 
     [Theory]
+    [InlineData("_ = new long[16].Sum();", "HS0006")]
+    [InlineData("_ = new List<int>().Sum();", "HS0006")]
+    [InlineData("_ = ((IReadOnlyList<long>)null!).Sum();", "HS0006")]
+    [InlineData("_ = System.Numerics.Vector<int>.Count;", "HS0006")]
+    [InlineData("_ = (new long[1].Sum(x => x), new long[1].Select(x => x).Sum(), new decimal[1].Sum(), ImmutableArray.Create(1).Sum());", "")]
+    [InlineData("_ = ((Table<int, long>)null!).Values.Sum();", "")]
+    [InlineData("_ = new[] { \"a\" }.Contains(\"b\", StringComparer.InvariantCultureIgnoreCase);", "HS0007")]
+    [InlineData("_ = \"a\".StartsWith(\"b\", StringComparison.InvariantCulture);", "HS0007")]
+    [InlineData("_ = \"a\".Equals(\"é\", StringComparison.OrdinalIgnoreCase);", "HS0007")]
+    [InlineData("_ = new SortedSet<string>(StringComparer.OrdinalIgnoreCase);", "HS0007")]
+    [InlineData("_ = \"a\".ToUpperInvariant();", "HS0007")]
+    [InlineData("_ = char.ToLower('a');", "HS0007")]
+    [InlineData("_ = \"a\".ToLower(CultureInfo.InvariantCulture);", "HS0007")]
+    [InlineData("_ = string.Compare(\"a\", \"b\", true, CultureInfo.InvariantCulture);", "HS0007")]
+    [InlineData("_ = CultureInfo.InvariantCulture.CompareInfo.Compare(\"a\", \"b\");", "HS0007")]
+    [InlineData("_ = \"a\".Normalize();", "HS0007")]
+    [InlineData("ImmutableSortedSet<string> tags = [.. new[] { \"a\" }];", "HS0007")]
+    [InlineData("SortedDictionary<string, int> counts = [];", "HS0007")]
+    [InlineData("_ = ImmutableSortedSet<string>.Empty.Add(\"a\");", "HS0007")]
+    [InlineData("_ = ImmutableSortedDictionary.CreateBuilder<string, int>();", "HS0007")]
+    [InlineData("_ = new[] { 1 }.ToImmutableSortedDictionary(one => \"a\", one => one);", "HS0007")]
+    [InlineData("_ = new[] { 1 }.MaxBy(_ => \"a\");", "HS0007")]
+    [InlineData("_ = new SortedSet<string>(Comparer<string>.Default);", "HS0007")]
+    [InlineData("_ = (\"é\".Equals(\"admin\", StringComparison.OrdinalIgnoreCase), 1.5m.ToString(CultureInfo.InvariantCulture), Ascii.EqualsIgnoreCase(\"a\", \"A\"));", "")]
+    [InlineData("_ = string.Format(CultureInfo.InvariantCulture, \"{0}\", decimal.Parse(\"1\", CultureInfo.InvariantCulture));", "")]
+    [InlineData("ImmutableSortedSet<int> numbers = [1]; _ = ImmutableSortedSet<string>.Empty.WithComparer(StringComparer.Ordinal);", "")]
+    [InlineData("_ = ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal);", "")]
+    [InlineData("_ = Regex.IsMatch(\"a\", \"a\", RegexOptions.None, TimeSpan.FromSeconds(1));", "HS0008")]
+    [InlineData("_ = Helpers.Timed.IsMatch(\"a\");", "HS0008")]
+    [InlineData("_ = Helpers.Generated();", "HS0008")]
+    [InlineData("Validator.ValidateObject(new Annotated(), null!);", "HS0008")]
+    [InlineData("_ = new RegularExpressionAttribute(\"a\").IsValid(\"a\");", "HS0008")]
+    [InlineData("_ = (new Regex(\"a\", RegexOptions.NonBacktracking), new Regex(\"a\", RegexOptions.None, Regex.InfiniteMatchTimeout));", "")]
+    [InlineData("_ = (Helpers.Untimed(), new Annotated().Name);", "")]
+    [InlineData("_ = ImmutableHashSet.Create(\"a\").OrderBy(text => text.Length);", "HS0009")]
+    [InlineData("_ = ImmutableHashSet.Create(0.1).Sum();", "HS0009")]
+    [InlineData("_ = ImmutableDictionary<string, long>.Empty.Values.Where(cents => cents != 0).Sum();", "HS0009")]
+    [InlineData("_ = ImmutableHashSet.Create(\"a\").OrderBy(text => text.Length).ThenBy(text => text, StringComparer.Ordinal);", "")]
+    [InlineData("_ = ImmutableDictionary<int, int>.Empty.OrderBy(pair => pair.Key);", "")]
+    public async Task Operations_that_depend_on_the_platform_are_found(string statement, string rule) =>
+        Assert.Equal(rule, await FindAsync($"class Machine : TypedStateMachine {{ void Run() {{ {statement} }} }}"));
+
+    [Theory]
+    [InlineData(null, "HS0006 Info")]
+    [InlineData(ReportDiagnostic.Default, "HS0006")]
+    [InlineData(ReportDiagnostic.Error, "HS0006 Error")]
+    public async Task Warnings_as_errors_apply_to_a_platform_rule_only_if_the_project_names_it(ReportDiagnostic? named, string finding)
+    {
+        var options = Library.WithGeneralDiagnosticOption(ReportDiagnostic.Error);
+        if (named is { } report)
+            options = options.WithSpecificDiagnosticOptions(new Dictionary<string, ReportDiagnostic> { ["HS0006"] = report });
+
+        var analysis = Analyze("class Machine : TypedStateMachine { long Run() => new long[1].Sum(); }", options);
+
+        Assert.Equal(finding, Describe(await analysis.GetAnalyzerDiagnosticsAsync()));
+    }
+
+    [Theory]
+    [InlineData("class Machine : TypedStateMachine { object Run() => DateTime.Now; }", "HS0001")]
+    [InlineData("class Machine : TypedStateMachine { readonly Table<int, int[]> _rows = new(\"a\"); }", "HS0005")]
+    [InlineData("abstract class Machine : StoredStateMachine { object Run() => DateTime.Now; }", "HS0001 Info")]
+    public async Task An_editor_that_analyzes_one_file_gets_the_findings_in_the_machine_itself(string machine, string finding)
+    {
+        var analysis = Analyze(machine, Library);
+        var file = analysis.Compilation.GetSemanticModel(analysis.Compilation.SyntaxTrees.Single());
+
+        var found = await analysis.GetAnalyzerSemanticDiagnosticsAsync(file, filterSpan: null, CancellationToken.None);
+
+        Assert.Equal(finding, Describe(found));
+        Assert.DoesNotContain(WellKnownDiagnosticTags.CompilationEnd, found[0].Descriptor.CustomTags);
+    }
+
+    [Theory]
     [InlineData("record Row(int[] Seats);", "HS0005")]
     [InlineData("class Row : Part; class Part { public int Count { get; set; } }", "HS0005")]
     [InlineData("record Row(List<int> Seats);", "HS0005")]
@@ -63,26 +138,37 @@ public sealed class AnalyzerTests
     public async Task A_state_machine_of_bytes_gets_suggestions_only() => Assert.Equal(
         "HS0001 Info", await FindAsync("abstract class Machine : StoredStateMachine { object Run() => DateTime.Now; }"));
 
-    private static async Task<string> FindAsync(string machine)
+    private static async Task<string> FindAsync(string machine) => Describe(await Analyze(machine, Library).GetAllDiagnosticsAsync());
+
+    private static string Describe(IEnumerable<Diagnostic> found) => string.Join(", ", found
+        .Where(one => one.Severity == DiagnosticSeverity.Error || !one.Id.StartsWith("CS", StringComparison.Ordinal))
+        .Select(one => !one.Id.StartsWith("HS", StringComparison.Ordinal) ? $"{one}"
+            : one.Severity == DiagnosticSeverity.Warning ? one.Id
+            : $"{one.Id} {one.Severity}"));
+
+    private static CompilationWithAnalyzers Analyze(string machine, CSharpCompilationOptions options)
     {
         var source = $$"""
             using System; using System.Collections.Generic; using System.Collections.Immutable; using System.IO; using System.Linq;
             using System.Threading.Tasks; using HotStuff.StateMachine; using HotStuff.Typed;
+            using System.ComponentModel.DataAnnotations; using System.Globalization; using System.Text; using System.Text.RegularExpressions;
             {{machine}}
+            class Annotated { [RegularExpression("a")] public string Name => "a"; }
             interface IClock { long Now { get; } }
             class Clock : IClock { public long Now => Environment.TickCount64; }
             record Stamped { public DateTimeOffset At { get; init; } = DateTimeOffset.Now; }
             static class Helpers
             {
                 public static int Count;
+                public static readonly Regex Timed = new("a", RegexOptions.None, TimeSpan.FromSeconds(1));
+                [GeneratedRegex("a", RegexOptions.None, 1000)] public static Regex Generated() => null!;
+                [GeneratedRegex("a", RegexOptions.NonBacktracking)] public static Regex Untimed() => null!;
                 public static object Indirect() => Direct;
                 static object Direct => DateTime.Now;
                 static object Unused() => Guid.NewGuid();
             }
             """;
-        var compilation = CSharpCompilation.Create("Program", [CSharpSyntaxTree.ParseText(source)], References, new(OutputKind.DynamicallyLinkedLibrary));
-        var found = await compilation.WithAnalyzers([new DeterminismAnalyzer()]).GetAllDiagnosticsAsync();
-        return string.Join(", ", found.Where(one => one.Severity == DiagnosticSeverity.Error || !one.Id.StartsWith("CS", StringComparison.Ordinal))
-            .Select(one => one.Severity == DiagnosticSeverity.Warning ? one.Id : one.Severity == DiagnosticSeverity.Info ? $"{one.Id} Info" : $"{one}"));
+        return CSharpCompilation.Create("Program", [CSharpSyntaxTree.ParseText(source)], References, options)
+            .WithAnalyzers([new DeterminismAnalyzer()]);
     }
 }
