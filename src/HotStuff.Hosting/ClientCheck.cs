@@ -11,8 +11,7 @@ internal sealed class ClientCheck(IHotStuffClient client, IConfiguration configu
     public Task StartAsync(CancellationToken cancellationToken)
     {
         _ = client;
-        foreach (var setting in ClientSection.DurationsInDays(configuration))
-            loggers.CreateLogger(HostedReplica.LogCategory).DurationInDays(setting.Path, setting.Value!);
+        ClientSection.Warn(configuration, loggers.CreateLogger(HostedReplica.LogCategory));
         return Task.CompletedTask;
     }
 

@@ -175,6 +175,39 @@ public sealed class SettingsTests : IDisposable
         Assert.StartsWith("HotStuffClient:ConnectTimeout has no unit, so it means 500 days", said.Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("2", 172_800, "2 days")]
+    [InlineData("1.5", 0.0015, "1.5 ms")]
+    [InlineData("30_000", 30, "30_000 ms")]
+    [InlineData("1:30", 5400, "1:30 hours")]
+    [InlineData("24:00:00", 86_400, null)]
+    [InlineData("36:0:30.5", 129_630.5, null)]
+    [InlineData("1.12:00:00", 129_600, null)]
+    [InlineData("1.5 s", 1.5, null)]
+    public async Task The_log_says_how_an_ambiguous_duration_of_the_client_is_read(string value, double seconds, string? meaning)
+    {
+        using var host = _chain.Host(_chain.Settings().Append(new("HotStuffClient:OverallTimeout", value)));
+
+        var warnings = await WarningsOfClientAsync(host);
+
+        Assert.Equal(TimeSpan.FromSeconds(seconds), host.Services.GetRequiredService<ClientConfiguration>().Read().OverallTimeout);
+        Assert.Equal(
+            meaning is null ? null : $"HotStuffClient:OverallTimeout has no unit, so it means {meaning}; write a unit, such as ms or s",
+            warnings.SingleOrDefault());
+    }
+
+    [Theory]
+    [InlineData("Gateways", "0")]
+    [InlineData("OverallTimeout", "Seconds")]
+    public async Task The_log_says_that_a_list_or_object_is_no_setting_of_the_client(string key, string part)
+    {
+        using var host = _chain.Host(_chain.Settings().Append(new($"HotStuffClient:{key}:{part}", "5")));
+
+        var warnings = await WarningsOfClientAsync(host);
+
+        Assert.Equal($"HotStuffClient:{key} is a list or an object, and is ignored; write a single value", Assert.Single(warnings));
+    }
+
     [Fact]
     public void The_client_has_settings_as_people_write_them()
     {
@@ -204,6 +237,12 @@ public sealed class SettingsTests : IDisposable
 
         var said = Assert.Single(host.Services.GetRequiredService<LogLines>().All, line => line.Level > LogLevel.Information);
         Assert.Equal((LogLevel.Critical, $"cannot start: {problem.Message}", null), (said.Level, said.Text, said.Exception));
+    }
+
+    private static async Task<string[]> WarningsOfClientAsync(IHost host)
+    {
+        await ActivatorUtilities.CreateInstance<ClientCheck>(host.Services).StartAsync(CancellationToken.None);
+        return [.. host.Services.GetRequiredService<LogLines>().All.Where(line => line.Level == LogLevel.Warning).Select(line => line.Text)];
     }
 
     private static IReadOnlyList<string> SeedsOf(KeyValuePair<string, string?>[] first, KeyValuePair<string, string?>[] second)

@@ -25,6 +25,30 @@ public sealed class CounterTests(RefusedCounter counter) : IClassFixture<Refused
         Assert.Equal("cannot start: HotStuff:Durability is 'none'; allowed: fsync, os, memory", string.Concat(lines).Trim());
     }
 
+    [Theory]
+    [InlineData("false", true)]
+    [InlineData("true", false)]
+    public async Task A_typed_replica_warns_at_startup_unless_globalization_is_invariant(string isInvariant, bool warns)
+    {
+        using var folder = new SampleFolder("Counter");
+        await folder.MakeKeysAsync();
+        using var process = folder.StartWithVariable("DOTNET_SYSTEM_GLOBALIZATION_INVARIANT", isInvariant);
+        await process.LineWithAsync("counter: ");
+
+        var end = await process.InterruptAsync();
+
+        Assert.Equal(warns, end.Output.Contains("set InvariantGlobalization to true", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("StateMachine/Counter.csproj")]
+    [InlineData("Service/Auctions/Auctions.csproj")]
+    [InlineData("Service/Auctions.Tests/Auctions.Tests.csproj")]
+    public void Projects_made_from_the_templates_have_invariant_globalization(string project) => Assert.Contains(
+        "<InvariantGlobalization>true</InvariantGlobalization>",
+        Checkout.Read($"templates/HotStuff.Templates/{project}"),
+        StringComparison.Ordinal);
+
     /// <summary>Runs the counter until it has counted, and returns the numbers that it wrote.</summary>
     private async Task<int[]> CountAsync()
     {

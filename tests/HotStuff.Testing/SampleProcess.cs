@@ -17,14 +17,17 @@ public sealed class SampleProcess : IDisposable
 
     /// <summary>Starts a program in a folder.</summary>
     public SampleProcess(string program, string folder, params string[] arguments)
+        : this(new ProcessStartInfo(program, arguments) { WorkingDirectory = folder })
     {
-        _process = TestProcess.Start(new ProcessStartInfo(program, arguments)
-        {
-            WorkingDirectory = folder,
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        });
+    }
+
+    /// <summary>Starts a program, and redirects its output.</summary>
+    public SampleProcess(ProcessStartInfo start)
+    {
+        start.UseShellExecute = false;
+        start.RedirectStandardOutput = true;
+        start.RedirectStandardError = true;
+        _process = TestProcess.Start(start);
         _errors = _process.StandardError.ReadToEndAsync();
     }
 

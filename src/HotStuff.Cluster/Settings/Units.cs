@@ -147,8 +147,14 @@ internal static partial class Units
     /// <summary>Hours, minutes and seconds with colons, as .NET writes them, and ISO 8601 (PT30S).</summary>
     private static bool TryParseClock(string text, out TimeSpan duration)
     {
-        if (Clock().IsMatch(text))
-            return TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out duration);
+        // TimeSpan.Parse would read 24:00:00 as 24 days, so it gets only the minutes and seconds.
+        if (Clock().Match(text) is { Success: true } clock)
+        {
+            var isValid = TimeSpan.TryParse($"0{clock.Groups["rest"].Value}", CultureInfo.InvariantCulture, out duration);
+            duration += TimeSpan.FromHours(int.Parse(clock.Groups["hours"].ValueSpan, CultureInfo.InvariantCulture));
+            return isValid;
+        }
+
         duration = default;
         if (!text.StartsWith("PT", StringComparison.Ordinal))
             return false;
@@ -198,6 +204,6 @@ internal static partial class Units
     [GeneratedRegex(@"\.\d{3}(?!\d)", RegexOptions.CultureInvariant, 1000)]
     private static partial Regex PointBeforeThousands();
 
-    [GeneratedRegex(@"^\d+:\d\d:\d\d(\.\d+)?$", RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant, 1000)]
+    [GeneratedRegex(@"^(?<hours>[0-9]{1,8})(?<rest>:\d\d?:\d\d?(\.\d+)?)$", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Clock();
 }

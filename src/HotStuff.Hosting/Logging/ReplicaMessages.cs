@@ -46,12 +46,22 @@ internal static partial class ReplicaMessages
     [LoggerMessage(12, LogLevel.Information, "{Line}")]
     public static partial void CertificateRenewed(this ILogger log, string line);
 
-    [LoggerMessage(13, LogLevel.Warning, "{Setting} has no unit, so it means {Number} days; write a unit, such as ms or s")]
-    public static partial void DurationInDays(this ILogger log, string setting, string number);
+    [LoggerMessage(13, LogLevel.Warning, "{Setting} has no unit, so it means {Number} {Unit}; write a unit, such as ms or s")]
+    public static partial void DurationWithoutUnit(this ILogger log, string setting, string number, string unit);
 
     [LoggerMessage(14, LogLevel.Error, "{Request} failed and changed nothing; at most {Most} such failures a minute are logged")]
     public static partial void RequestFailed(this ILogger log, Exception exception, string request, int most);
 
     [LoggerMessage(15, LogLevel.Warning, "this host cannot run the timers of an idle chain: {Reason}")]
     public static partial void CannotTick(this ILogger log, string reason);
+
+    [LoggerMessage(
+        20,
+        LogLevel.Warning,
+        "this program compares text by the operating system's rules, so replicas on different machines can diverge: "
+        + "set InvariantGlobalization to true in the project file (docs/services.md, \"Determinism\")")]
+    public static partial void GlobalizationVaries(this ILogger log);
+
+    [LoggerMessage(21, LogLevel.Warning, "{Setting} is a list or an object, and is ignored; write a single value")]
+    public static partial void SettingIgnored(this ILogger log, string setting);
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using HotStuff.Cluster;
 using HotStuff.StateMachine;
 using HotStuff.Storage;
@@ -36,6 +37,9 @@ internal sealed class ReplicaService(
     /// <summary>The state machine, if it is typed.</summary>
     public TypedStateMachine? Typed { get; private set; }
 
+    // .NET does not expose the mode, which the project or the environment can set. Only in this mode do capital letters sort first.
+    private static bool IsGlobalizationInvariant => CultureInfo.InvariantCulture.CompareInfo.Compare("B", "a", CompareOptions.None) < 0;
+
     public async Task<(bool IsRunning, Readiness Readiness)> LookAsync()
     {
         if (_observer is { } observer && _replica is { Node.WhenStopped: var stopped })
@@ -69,6 +73,8 @@ internal sealed class ReplicaService(
             if (Typed is not null && !_identity.Genesis.Limits.TimedBlocks)
                 throw new SettingsException(
                     "a TypedStateMachine needs block time, which this chain does not have: create a new chain with hotstuff keygen");
+            if (Typed is not null && !IsGlobalizationInvariant)
+                _log.GlobalizationVaries();
             var setup = new ReplicaSetup(settings, files, _identity, machine, log, log);
             _replica = await HostedReplica.StartAsync(setup, cancellationToken);
         }

@@ -1,6 +1,8 @@
+using System.Globalization;
 using System.Reflection;
 using HotStuff.Cluster;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
 
 namespace HotStuff.Hosting;
 
@@ -24,12 +26,33 @@ internal static class ClientSection
         }
     }
 
-    /// <summary>
-    /// Durations without a unit. .NET reads them as days. That meaning is kept for compatibility with hosts of data format 2.
-    /// </summary>
-    public static IEnumerable<IConfigurationSection> DurationsInDays(IConfiguration configuration) =>
-        configuration.GetSection(Name).GetChildren().Where(setting => int.TryParse(setting.Value, provider: null, out _)
-            && EnvironmentKeys.Find(setting.Key, Properties.Keys) is { } name && Properties[name].PropertyType == typeof(TimeSpan?));
+    /// <summary>Warns about settings that probably mean something else than intended. Released hosts start with them.</summary>
+    public static void Warn(IConfiguration configuration, ILogger log)
+    {
+        foreach (var setting in configuration.GetSection(Name).GetChildren())
+        {
+            if (setting.GetChildren().Any())
+                log.SettingIgnored(setting.Path);
+            var isDuration = EnvironmentKeys.Find(setting.Key, Properties.Keys) is { } name
+                && Properties[name].PropertyType == typeof(TimeSpan?);
+            if (isDuration && setting.Value is { } value && ImpliedUnitOf(value) is { } unit)
+                log.DurationWithoutUnit(setting.Path, value, unit);
+        }
+    }
+
+    private static string? ImpliedUnitOf(string duration)
+    {
+        if (IsDays(duration))
+            return "days";
+        if (Units.TryParseNumber(duration, out _, out _))
+            return "ms";
+        // .NET reads 1:30 as hours and minutes.
+        return duration.Split(':') is [var hours, _] && !hours.Contains('.', StringComparison.Ordinal) ? "hours" : null;
+    }
+
+    /// <summary>.NET reads a whole number as days. That meaning is kept for compatibility with hosts of data format 2.</summary>
+    private static bool IsDays(string duration) =>
+        !duration.Contains(':', StringComparison.Ordinal) && TimeSpan.TryParse(duration, CultureInfo.InvariantCulture, out _);
 
     private static object Read(Type type, string value, string path)
     {
@@ -41,8 +64,8 @@ internal static class ClientSection
                 ? (int)number
                 : throw Refused("a whole number");
         if (type == typeof(TimeSpan))
-            return TimeSpan.TryParse(value, System.Globalization.CultureInfo.InvariantCulture, out var time)
-                || Units.TryParseDuration(value, out time, out _)
+            return (!IsDays(value) && Units.TryParseDuration(value, out var time, out _))
+                || TimeSpan.TryParse(value, CultureInfo.InvariantCulture, out time)
                 ? time
                 : throw Refused("a duration, such as 10 s");
         var words = Enum.GetNames(type);
