@@ -184,13 +184,60 @@ public sealed class ProvisionTests : IDisposable
         var kustomization = await File.ReadAllLinesAsync(Path.Combine(Out, "kustomization.yaml"));
 
         Assert.Equal(["h-0", "h-1", "h-2", "h-3"], objects.OfType<V1Service>().Select(service => service.Metadata.Name));
-        Assert.Equal("1", Assert.Single(objects.OfType<V1PodDisruptionBudget>()).Spec.MaxUnavailable);
         Assert.All(
             objects.OfType<V1StatefulSet>().SelectMany(set => set.Spec.Template.Spec.Volumes).Where(volume => volume.Secret is not null),
             volume => Assert.Contains($"- name: {volume.Secret.SecretName}", kustomization));
         var files = kustomization.Where(line => line.StartsWith("  - ", StringComparison.Ordinal)).ToArray();
         Assert.Equal(4 * 11, files.Length);
         Assert.All(files, file => Assert.True(File.Exists(Path.Combine(Out, file[4..])), file));
+    }
+
+    [Theory]
+    [InlineData("a,b,c,d", "chained", "3")]
+    [InlineData("a,b,c,d,e", "chained", "4")]
+    [InlineData("a,b,c,d,e,f,g", "chained", "5")]
+    [InlineData("a,b,c,d,e,f,g", "fast", "6")]
+    public async Task The_disruption_budget_keeps_a_fixed_number_of_replicas_whichever_are_scaled_down(
+        string hosts, string protocol, string needed)
+    {
+        var budget = Assert.Single((await ManifestAsync("--hosts", hosts, "--protocol", protocol)).OfType<V1PodDisruptionBudget>());
+
+        Assert.Equal(needed, budget.Spec.MinAvailable);
+        Assert.Null(budget.Spec.MaxUnavailable);
+    }
+
+    [Fact]
+    public async Task A_container_that_restarts_keeps_its_image_and_needs_no_registry()
+    {
+        var sets = (await ManifestAsync("--hosts", "a", "--signers")).OfType<V1StatefulSet>();
+
+        Assert.Equal(["IfNotPresent", "IfNotPresent"], Assert.Single(sets).Spec.Template.Spec.Containers.Select(one => one.ImagePullPolicy));
+        Assert.Matches("""(?m)^  newTag: "\d+\.\d+\.\d+[\w.-]*"$""", await File.ReadAllTextAsync(Path.Combine(Out, "kustomization.yaml")));
+    }
+
+    [Fact]
+    public async Task A_name_leaves_room_for_the_revision_in_the_labels_of_its_pod()
+    {
+        var refused = await InProcess.RunAsync("provision", "--kubernetes", "--hosts", new string('a', 53), "--out", Out);
+
+        Assert.Contains("at most 52 in NAME", refused.FailedWith(2), StringComparison.Ordinal);
+        Assert.NotEmpty(await ManifestAsync("--hosts", $"{new string('a', 52)}.{new string('b', 63)}.svc"));
+    }
+
+    [Theory]
+    [InlineData("0.0.0.0")]
+    [InlineData("::", "--ipv6")]
+    public async Task A_host_name_gets_the_chosen_address_family_and_an_address_its_own(string ofName, params string[] options)
+    {
+        await ProvisionAsync(options);
+
+        foreach (var (machine, host) in new[] { ("a.example", ofName), ("10.0.0.2", "0.0.0.0"), ("2001-db8--3", "::") })
+        {
+            var settings = SettingsIn(Path.Combine(Out, machine, "node"));
+            string?[] hosts =
+                [settings.Consensus.BindHost, settings.Gateway.Host, settings.Ops.BindHost, settings.Http.Host, settings.Commands.Host];
+            Assert.All(hosts, one => Assert.Equal(host, one));
+        }
     }
 
     [Theory]
@@ -227,6 +274,12 @@ public sealed class ProvisionTests : IDisposable
         chain.ChainPolicy.CustomTrustStore.Add(ca);
         chain.ChainPolicy.ApplicationPolicy.Add(new Oid(use));
         return chain.Build(certificate);
+    }
+
+    private async Task<List<object>> ManifestAsync(params string[] options)
+    {
+        (await InProcess.RunAsync(["provision", "--kubernetes", "--out", Out, .. options])).Succeeded();
+        return KubernetesYaml.LoadAllFromString(await File.ReadAllTextAsync(Path.Combine(Out, "kubernetes.yaml")), strict: true);
     }
 
     private async Task ProvisionAsync(params string[] options) =>

@@ -1,3 +1,4 @@
+using HotStuff.Cluster;
 using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
@@ -6,15 +7,22 @@ namespace HotStuff.CommandLine;
 /// <remarks>Each replica has its own StatefulSet, because the pods of a shared one would all hold every replica's keys.</remarks>
 internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMachine> machines)
 {
+    public const int MaxLabel = 63;
+
+    /// <summary>A StatefulSet labels its pods with its name, a hyphen and a revision hash of up to 10 characters.</summary>
+    public const int MaxName = MaxLabel - 11;
+
     private const string Manifest = "kubernetes.yaml";
-    private const int MaxLabel = 63;
+
+    /// <summary>The program's version, without the commit: a tag cannot contain a plus sign.</summary>
+    private static string ImageTag => ProgramVersion.Text.Split('+')[0];
 
     /// <summary>Whether the host is a Service name: NAME or NAME.NAMESPACE.svc.</summary>
     public static bool CanBeService(string host)
     {
         var labels = host.Split('.');
         return labels is [_] or [_, _, "svc", ..]
-            && labels[0] is [>= 'a' and <= 'z', ..]
+            && labels[0] is [>= 'a' and <= 'z', ..] and { Length: <= MaxName }
             && labels.Take(2).All(label => label is { Length: > 0 and <= MaxLabel } and not ['-', ..] and not [.., '-']
                 && label.All(character => char.IsAsciiLetterLower(character) || char.IsAsciiDigit(character) || character == '-'));
     }
@@ -49,11 +57,12 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
         return $"""
             {place}resources:
             - {Manifest}
-            # The image of docker/Dockerfile, under the name by which the cluster finds it.
+            # The image of docker/Dockerfile, under the name by which the cluster finds it. Give each build a tag of its own: if a tag
+            # moves, a pod that is rescheduled upgrades its replica unasked.
             images:
             - name: hotstuff
               newName: hotstuff
-              newTag: latest
+              newTag: "{ImageTag}"
             # Renewed certificates reach a pod under the old name.
             generatorOptions:
               disableNameSuffixHash: true
@@ -64,13 +73,14 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
 
     private string Budget() =>
         $"""
-        # Maintenance takes away no more replicas at a time than may fail.
+        # Maintenance must leave n-f replicas running. Change the number when you add or remove replicas.
+        # maxUnavailable would not count a replica whose StatefulSet is scaled to 0.
         apiVersion: policy/v1
         kind: PodDisruptionBudget
         metadata:
           name: {ServiceOf(machines[0])}
         spec:
-          maxUnavailable: {genesis.Committee.MaxFaulty}
+          minAvailable: {machines.Count - genesis.Committee.MaxFaulty}
           selector:
             matchLabels:
               hotstuff/chain: "{genesis.ChainId}"
@@ -141,6 +151,7 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
                   containers:
                   - name: node
                     image: hotstuff
+                    imagePullPolicy: IfNotPresent
                     args: [node, --config, {ReplicaMachine.Settings}, --data, /data/replica]
                     workingDir: /etc/hotstuff
                     resources:
@@ -187,6 +198,7 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
         $"""
               - name: signer
                 image: hotstuff
+                imagePullPolicy: IfNotPresent
                 args: [signer, "@{ReplicaMachine.SignerOptions}", --record, /data/record]
                 workingDir: /etc/hotstuff
         {Confinement(ReplicaMachine.Signer)}

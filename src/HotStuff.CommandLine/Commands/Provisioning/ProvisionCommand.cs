@@ -25,6 +25,9 @@ internal sealed class ProvisionCommand : HostCommand
     private readonly Option<bool> _kubernetes = NewOption.Flag(
         "--kubernetes", "Writes Kubernetes manifests instead of systemd units; --hosts then lists Service names");
 
+    private readonly Option<bool> _ipv6 = NewOption.Flag(
+        "--ipv6", "Makes replicas whose host is a name listen on IPv6 instead of IPv4, for networks that have only IPv6");
+
     private readonly Option<bool> _open = NewOption.Flag(
         "--open", "Creates a chain without authorities, so every client has all rights; this cannot be changed later");
     private readonly Option<int> _days = NewOption.Integer(
@@ -45,7 +48,7 @@ internal sealed class ProvisionCommand : HostCommand
     {
         _hosts.Required = true;
         foreach (var option in (Option[])[
-            _hosts, _out, _signers, _kubernetes, _open, _days, _chain, _signatures, _protocol, _basePort, .. _limits.All])
+            _hosts, _out, _signers, _kubernetes, _ipv6, _open, _days, _chain, _signatures, _protocol, _basePort, .. _limits.All])
         {
             Options.Add(option);
         }
@@ -100,7 +103,9 @@ internal sealed class ProvisionCommand : HostCommand
         TextFiles.CreateSecret(Path.Combine(desk, "http.token"), httpToken);
 
         var signerPort = SignerPort(arguments);
-        var machines = genesis.Validators.Select(validator => new ReplicaMachine(genesis, validator, signerPort)).ToArray();
+        var machines = genesis.Validators
+            .Select(validator => new ReplicaMachine(genesis, validator, signerPort, arguments.GetValue(_ipv6)))
+            .ToArray();
         foreach (var (machine, key) in machines.Zip(keys))
         {
             machine.Write(directory, key, issuer, days, httpToken);
@@ -157,7 +162,8 @@ internal sealed class ProvisionCommand : HostCommand
         {
             throw ProblemException.Usage(
                 $"{_hosts.Name} has '{other}'; allowed with {_kubernetes.Name} are names of Services: NAME, or NAME.NAMESPACE.svc, "
-                + "each of at most 63 small letters, digits and inner hyphens");
+                + "made of small letters, digits and inner hyphens, "
+                + $"at most {KubernetesFiles.MaxName} in NAME and {KubernetesFiles.MaxLabel} in NAMESPACE");
         }
 
         if (areServices

@@ -6,7 +6,7 @@ namespace HotStuff.CommandLine;
 
 /// <summary>The files of one replica's machine. The folders <c>node</c> and <c>signer</c> belong to separate users.</summary>
 /// <remarks>Without a signer port, the node holds the replica's key.</remarks>
-internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? signerPort)
+internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? signerPort, bool namesAreIPv6)
 {
     public const string Node = "node";
     public const string Signer = "signer";
@@ -28,9 +28,10 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
     private string KeyFile { get; } = $"replica-{validator.Replica.Index}.key";
 
     // Replicas on one machine share port numbers, so each binds its own loopback address.
-    private string BindHost => IsLoopback(validator.Address.Host) ? validator.Address.Host
-        : IPAddress.TryParse(validator.Address.Host, out var address) && address.AddressFamily == AddressFamily.InterNetworkV6 ? "::"
-        : "0.0.0.0";
+    private string BindHost => IsLoopback(validator.Address.Host) ? validator.Address.Host : IsIPv6 ? "::" : "0.0.0.0";
+
+    private bool IsIPv6 =>
+        IPAddress.TryParse(validator.Address.Host, out var address) ? address.AddressFamily == AddressFamily.InterNetworkV6 : namesAreIPv6;
 
     // The signer listens on loopback, so that other machines cannot reach it.
     private string SignerAddress =>
