@@ -3,17 +3,19 @@ using System.Runtime.InteropServices;
 
 namespace HotStuff.Storage;
 
-/// <summary>Linux file metadata that .NET hides. Missing files throw.</summary>
+/// <summary>Linux file metadata that .NET hides. Missing files throw, unless a method says otherwise.</summary>
 internal static class FileStatus
 {
     // From statx(2).
     private const int CurrentDirectory = -100;
+    private const int NoFollow = 0x100;
     private const uint TypeOwnerNumberAndBirth = 0x1 | 0x8 | 0x100 | 0x800;
     private const int OwnerAt = 20;
     private const int ModeAt = 28;
     private const int NumberAt = 32;
     private const int BirthAt = 80;
     private const int BirthBytes = 12;
+    private const int DeviceAt = 136;
     private const int ResultBytes = 256;
     private const int TypeMask = 0xf000;
     private const int OrdinaryFile = 0x8000;
@@ -33,6 +35,15 @@ internal static class FileStatus
         var birth = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64BigEndian(birth, File.GetCreationTimeUtc(path).Ticks);
         return birth;
+    }
+
+    /// <summary>What all hard links to a file share. Null for a missing file, and on other systems than Linux.</summary>
+    public static (long Device, long Inode)? InodeOf(string path)
+    {
+        var status = new byte[ResultBytes];
+        return OperatingSystem.IsLinux() && ReadStatus(CurrentDirectory, path, NoFollow, TypeOwnerNumberAndBirth, status) == 0
+            ? (BitConverter.ToInt64(status, DeviceAt), BitConverter.ToInt64(status, NumberAt))
+            : null;
     }
 
     // Whether the path is no ordinary file. Such files must be written in place, never replaced.

@@ -76,6 +76,23 @@ public sealed partial class MetricsTests
     }
 
     [Fact]
+    public async Task A_file_with_several_hard_links_counts_once()
+    {
+        if (!OperatingSystem.IsLinux())
+            return;
+        await using var server = await ServerUnderTest.StartAsync();
+        var data = new DirectoryInfo(server.Node.DataDirectory!);
+        var live = Path.Combine(data.CreateSubdirectory("live").FullName, "1.sst");
+        File.WriteAllBytes(live, new byte[700]);
+        File.Copy(live, Path.Combine(data.FullName, "copy"));
+        Assert.Equal(0, SystemProgram.Run("ln", live, data.CreateSubdirectory("checkpoint").FullName));
+
+        var metrics = await server.Client.GetStringAsync("/metrics");
+
+        Assert.Equal(1400, Value(metrics, "hotstuff_data_directory_bytes"));
+    }
+
+    [Fact]
     public async Task Expiry_times_and_disk_space_are_exported()
     {
         await using var server = await ServerUnderTest.StartAsync();

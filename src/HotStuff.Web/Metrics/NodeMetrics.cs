@@ -3,6 +3,7 @@ using System.IO.Enumeration;
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Cluster.Clients;
+using HotStuff.Storage;
 
 namespace HotStuff.Web;
 
@@ -177,9 +178,17 @@ internal static class DataDirectory
 {
     private static readonly EnumerationOptions Everything = new() { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.None };
 
-    /// <summary>Total bytes. Files may change during the scan.</summary>
+    /// <summary>Total bytes. Checkpoints are hard links, so each inode counts once. Files may change during the scan.</summary>
     public static long? Size(string directory) => Try(() =>
-        new FileSystemEnumerable<long>(directory, (ref entry) => entry.IsDirectory ? 0 : entry.Length, Everything).Sum());
+    {
+        var counted = new HashSet<(long Device, long Inode)>();
+        var lengths = new FileSystemEnumerable<long>(directory, (ref entry) => entry.Length, Everything)
+        {
+            ShouldIncludePredicate = (ref entry) =>
+                !entry.IsDirectory && (FileStatus.InodeOf(entry.ToFullPath()) is not { } inode || counted.Add(inode)),
+        };
+        return lengths.Sum();
+    });
 
     /// <summary>Bytes available to this user.</summary>
     public static long? Free(string directory) => Try(() =>
