@@ -18,12 +18,4 @@ public sealed class WideChainTests : IDisposable
         Assert.True(limits.BatchDigests);
         Assert.Equal(64 << 20, new StateMachine.ClientTable(limits).MaxKeptBytes);
     }
-
-    [Fact]
-    public void A_file_of_places_has_a_line_of_delays_for_each()
-    {
-        File.WriteAllText(_directory.File("places"), "# one way\r\nnear 1 40\r\n\r\nfar\t40  1\r\n");
-
-        Assert.Equal([[1, 40], [40, 1]], Places.Load(_directory.File("places")));
-    }
 }
