@@ -166,9 +166,7 @@ public sealed class WebServer : IAsyncDisposable
         });
         builder.Services.AddSingleton<IHostLifetime, NodeLifetime>();
         builder.Services.AddRoutingCore();
-        // Omit the trace id from error responses. It appears in no log, so nobody could look it up.
-        builder.Services.AddProblemDetails(problems =>
-            problems.CustomizeProblemDetails = problem => problem.ProblemDetails.Extensions.Remove("traceId"));
+        builder.Services.AddProblemDetails(problems => problems.CustomizeProblemDetails = CompleteProblem);
         builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Insert(0, WebJson.Default));
         builder.Services.AddOpenApi(description => description.AddSchemaTransformer(RequireAll).AddDocumentTransformer((document, _, _) =>
         {
@@ -179,6 +177,20 @@ public sealed class WebServer : IAsyncDisposable
         }));
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = StopBound);
         return builder.Build();
+    }
+
+    private static void CompleteProblem(ProblemDetailsContext problem)
+    {
+        // Omit the trace id from error responses. It appears in no log, so nobody could look it up.
+        problem.ProblemDetails.Extensions.Remove("traceId");
+        // Routing sets only a status.
+        var response = problem.HttpContext.Response;
+        problem.ProblemDetails.Detail ??= response.StatusCode switch
+        {
+            StatusCodes.Status404NotFound => "there is no such route; /openapi.json lists the routes",
+            StatusCodes.Status405MethodNotAllowed => $"this route allows only {response.Headers.Allow}",
+            _ => null,
+        };
     }
 
     private static SslServerAuthenticationOptions SecuredBy(CertificateFile certificate) => new()

@@ -54,17 +54,21 @@ public sealed class ApiTests
     }
 
     [Theory]
-    [InlineData("0")]
-    [InlineData("1001")]
-    [InlineData("many")]
-    public async Task A_number_of_blocks_that_is_not_allowed_is_a_problem(string n)
+    [InlineData("GET", "/api/v1/blocks?n=0", 400, "n is 0; allowed are 1 to 1000")]
+    [InlineData("GET", "/api/v1/blocks?n=1001", 400, "n is 1001; allowed are 1 to 1000")]
+    [InlineData("GET", "/api/v1/blocks?n=many", 400, "n is 'many'; allowed are 1 to 1000")]
+    [InlineData("GET", "/api/v1/blocks?n=9999999999", 400, "n is '9999999999'; allowed are 1 to 1000")]
+    [InlineData("GET", "/api/v1/block", 404, "there is no such route; /openapi.json lists the routes")]
+    [InlineData("DELETE", "/api/v1/blocks", 405, "this route allows only GET")]
+    public async Task A_wrong_request_gets_problem_details_that_say_what_is_allowed(string method, string path, int status, string detail)
     {
         await using var server = await ServerUnderTest.StartAsync();
 
-        using var answer = await server.SendAsync(HttpMethod.Get, $"/api/v1/blocks?n={n}");
+        using var answer = await server.SendAsync(new HttpMethod(method), path);
 
-        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+        Assert.Equal(status, (int)answer.StatusCode);
         Assert.Equal("application/problem+json", answer.Content.Headers.ContentType?.MediaType);
+        Assert.Equal(detail, (await answer.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("detail").GetString());
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using HotStuff.Client;
@@ -158,6 +159,25 @@ public sealed class GatewayTests
 
         HttpStatusCode[] expected = [HttpStatusCode.RequestEntityTooLarge, HttpStatusCode.Created, HttpStatusCode.RequestEntityTooLarge];
         Assert.Equal(expected, new[] { before, fits, over }.Select(answer => answer.StatusCode));
+    }
+
+    [Theory]
+    [InlineData(65_533, "201")]
+    [InlineData(65_534, "413")]
+    public async Task The_framing_of_chunks_does_not_count_towards_the_limit(int bytes, string status)
+    {
+        await using var server = await ServerUnderTest.StartAsync(new FakeGateway());
+        var present = server.Node.Configuration;
+        server.Node.Configuration = NextEpoch.Draft(present, limits: present.Limits with { MaxCommandBytes = 65_536 }).Configuration;
+        var address = server.Client.BaseAddress!;
+        using var connection = new TcpClient(address.Host, address.Port);
+        using var response = new StreamReader(connection.GetStream());
+        var chunks = string.Concat(Enumerable.Repeat("1\r\nx\r\n", bytes));
+
+        await connection.GetStream().WriteAsync(Encoding.ASCII.GetBytes(
+            $"PUT /kv/a HTTP/1.1\r\nHost: {address.Authority}\r\nTransfer-Encoding: chunked\r\n\r\n{chunks}0\r\n\r\n"));
+
+        Assert.StartsWith($"HTTP/1.1 {status} ", await response.ReadLineAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -27,6 +27,7 @@ internal static class ApiEndpoints
         api.MapGet("/node", async () => await NodeAsync(node, observer))
             .WithSummary("This replica's status.").Produces<NodeDescription>().ProducesProblem(StatusCodes.Status503ServiceUnavailable);
         api.MapGet("/blocks", (int? n) => Blocks(node, n ?? UsualBlocks))
+            .AddEndpointFilter(ExplainUnparsedCountAsync)
             .WithSummary($"The replica's newest n blocks, highest first; n is 1 to {IOperatedNode.MaxBlocks}, by default {UsualBlocks}.")
             .Produces<IReadOnlyList<BlockView>>().ProducesProblem(StatusCodes.Status400BadRequest);
         api.MapGet("/evidence", () => TypedResults.Ok((IReadOnlyList<EvidenceView>)[.. node.Evidence.Select(EvidenceView.Of)]))
@@ -59,7 +60,16 @@ internal static class ApiEndpoints
 
     private static IResult Blocks(IOperatedNode node, int most) => most is >= 1 and <= IOperatedNode.MaxBlocks
         ? TypedResults.Ok((IReadOnlyList<BlockView>)[.. node.Blocks(most).Select(BlockView.Of)])
-        : Problems.Of(StatusCodes.Status400BadRequest, $"n is {most}; allowed are 1 to {IOperatedNode.MaxBlocks}");
+        : BadCount($"{most}");
+
+    /// <summary>If n is not a number, parameter binding only sets the status.</summary>
+    private static async ValueTask<object?> ExplainUnparsedCountAsync(EndpointFilterInvocationContext call, EndpointFilterDelegate next) =>
+        call.HttpContext.Response.StatusCode == StatusCodes.Status400BadRequest
+            ? BadCount($"'{call.HttpContext.Request.Query["n"]}'")
+            : await next(call);
+
+    private static ProblemHttpResult BadCount(string n) =>
+        Problems.Of(StatusCodes.Status400BadRequest, $"n is {n}; allowed are 1 to {IOperatedNode.MaxBlocks}");
 }
 
 /// <summary>Error responses in the format of RFC 9457.</summary>

@@ -26,6 +26,9 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
     private const string Json = "application/json";
     private const string Receipts = " With receipt=true: 200 with a receipt for the command, whatever its result.";
 
+    // Kestrel's limit includes the framing of chunks. A chunk of one byte has a digit and two line ends.
+    private const long MaxChunkedBytesPerByte = 6;
+
     private int _inFlight;
 
     /// <summary>One client session. All HTTP callers share it and its rights.</summary>
@@ -231,7 +234,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
             return null;
         // Apply the current epoch's size limit to this request, because the server was configured with that of the genesis epoch.
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } bound)
-            bound.MaxRequestBodySize = MaxBytes + WebServer.RoomForHeaders;
+            bound.MaxRequestBodySize = (MaxChunkedBytesPerByte * MaxBytes) + WebServer.RoomForHeaders;
         var body = context.Request.BodyReader;
         var most = MaxBytes;
         var read = await body.ReadAtLeastAsync(most + 1, context.RequestAborted);
