@@ -50,10 +50,10 @@ internal sealed class CopiedEntries(IEntryDatabase copy, CheckpointPace? pace, C
 
         public ReadOnlySpan<byte> Value => cursor.Value;
 
-        public void Seek(ReadOnlySpan<byte> key)
+        public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
         {
             pace.Step();
-            cursor.Seek(key);
+            cursor.Seek(key, limit);
         }
 
         public void Next()

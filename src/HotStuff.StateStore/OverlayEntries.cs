@@ -10,7 +10,10 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
 {
     // Overlays handed to the writer, oldest first.
     private readonly List<Overlay> _frozen = [];
-    private EntryTable _changes = new();
+
+    // Ranges in which the database has only tombstones, apart from keys that are also in an overlay.
+    private readonly EmptyRanges _deleted = new();
+    private Overlay _open = new();
     private byte[] _value = [];
     private ExceptionDispatchInfo? _failure;
 
@@ -19,13 +22,13 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
     public long Count => copy?.Count ?? OpenCursor().CountAll();
 
     /// <summary>Memory used by the changes since the last <see cref="Freeze"/>.</summary>
-    public long ChangedBytes => _changes.Bytes;
+    public long ChangedBytes => _open.Changes.Bytes;
 
     /// <summary>Keys that were read from the database since the last <see cref="Freeze"/>.</summary>
     public long Reads { get; private set; }
 
     /// <summary>An upper bound of the entries' size.</summary>
-    public long Bytes => _changes.Bytes + _frozen.Sum(overlay => overlay.Changes.Bytes) + database.Bytes;
+    public long Bytes => ChangedBytes + _frozen.Sum(overlay => overlay.Changes.Bytes) + database.Bytes;
 
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
     {
@@ -33,8 +36,8 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
             return copy.TryGet(key, out value);
         for (var i = _frozen.Count; i >= 0; i--)
         {
-            var table = i == _frozen.Count ? _changes : _frozen[i].Changes;
-            if (!table.TryFind(key, out var change))
+            var overlay = i == _frozen.Count ? _open : _frozen[i];
+            if (!overlay.Changes.TryFind(key, out var change))
                 continue;
             value = change.Value;
             return !change.IsRemoval;
@@ -57,23 +60,23 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         copy?.Put(key, value);
-        _changes.Put(key, value);
+        _open.Changes.Put(key, value);
     }
 
     public void Delete(ReadOnlySpan<byte> key)
     {
         copy?.Delete(key);
-        _changes.PutRemoval(key);
+        _open.Changes.PutRemoval(key);
     }
 
     public IEntryCursor OpenCursor()
     {
         if (copy is not null)
             return copy.OpenCursor();
-        IEntryCursor cursor = new WatchedCursor(database.OpenCursor(), this);
+        IEntryCursor cursor = new SkippingCursor(new WatchedCursor(database.OpenCursor(), this), _deleted, overlay: null);
         foreach (var overlay in _frozen)
-            cursor = new MergedCursor(overlay.Changes.OpenCursor(), cursor);
-        return new MergedCursor(_changes.OpenCursor(), cursor);
+            cursor = overlay.OpenCursorOver(cursor);
+        return _open.OpenCursorOver(cursor);
     }
 
     public void ThrowIfFailed() => _failure?.Throw();
@@ -81,16 +84,20 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
     /// <summary>Starts a new overlay, and returns the previous one for the writer.</summary>
     public Overlay Freeze()
     {
-        _frozen.Add(new Overlay(_changes));
-        (_changes, Reads) = (new EntryTable(), 0);
+        _frozen.Add(_open);
+        _open = new Overlay();
+        Reads = 0;
         return _frozen[^1];
     }
 
-    /// <summary>Frees the overlays that have been written to the database.</summary>
+    /// <summary>Frees the overlays that have been written to the database. No cursor may be open.</summary>
     public void DropWritten()
     {
-        while (_frozen is [{ IsWritten: true }, ..])
+        while (_frozen is [{ IsWritten: true } written, ..])
+        {
+            _deleted.Exclude(written.Changes);
             _frozen.RemoveAt(0);
+        }
     }
 
     private void Fail(Exception exception)
@@ -107,19 +114,21 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
 
         public ReadOnlySpan<byte> Value => cursor.Value;
 
-        public void Seek(ReadOnlySpan<byte> key) => Move(key, isSeek: true);
+        public long Skipped => cursor.Skipped;
 
-        public void Next() => Move([], isSeek: false);
+        public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null) => Move(key, limit, isSeek: true);
+
+        public void Next() => Move([], limit: null, isSeek: false);
 
         public void Dispose() => cursor.Dispose();
 
-        private void Move(ReadOnlySpan<byte> key, bool isSeek)
+        private void Move(ReadOnlySpan<byte> key, byte[]? limit, bool isSeek)
         {
             owner.Reads += isSeek ? 1 : 0;
             try
             {
                 if (isSeek)
-                    cursor.Seek(key);
+                    cursor.Seek(key, limit);
                 else
                     cursor.Next();
             }
@@ -132,20 +141,24 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
     }
 }
 
-/// <summary>A frozen set of changes, which commands no longer modify.</summary>
-internal sealed class Overlay(EntryTable changes)
+/// <summary>The changes of one write batch. Commands modify them only until the overlay is frozen.</summary>
+internal sealed class Overlay
 {
+    private readonly EmptyRanges _hidden = new();
     private volatile bool _isWritten;
 
-    public EntryTable Changes => changes;
+    public EntryTable Changes { get; } = new();
 
     public bool IsWritten => _isWritten;
+
+    /// <summary>Applies the changes to a cursor over the earlier state. Only the executor's thread may call it.</summary>
+    public IEntryCursor OpenCursorOver(IEntryCursor below) => Changes.OpenCursorOver(below, _hidden);
 
     /// <summary>Writes the changes and the resulting progress record as one write batch.</summary>
     public void WriteTo(IEntryDatabase database, ReadOnlySpan<byte> progress)
     {
         using var batch = database.Begin(progress);
-        using var change = changes.OpenCursor();
+        using var change = Changes.OpenCursor();
         for (change.Seek([]); change.IsValid; change.Next())
         {
             if (change.IsRemoval)

@@ -8,7 +8,8 @@ namespace HotStuff.StateMachine;
 /// </summary>
 /// <remarks>
 /// Records move within the <see cref="RecordArena"/>. Searching the sorted index on every move would be slow, so that index holds stable
-/// ids, which map to addresses. A table that overlays other tables also holds tombstones.
+/// ids, which map to addresses. A table that overlays other tables also holds tombstones. They have their own sorted index, so that scans
+/// need not step over them.
 /// </remarks>
 internal sealed class EntryTable
 {
@@ -18,11 +19,16 @@ internal sealed class EntryTable
 
     // Indexed by id. Unused ids form a free list: each holds a negative number that encodes the next unused id.
     private readonly ChunkedList<long> _addresses = new();
-    private readonly OrderedIds _inOrder;
+    private readonly OrderedIds _live;
+    private readonly OrderedIds _removals;
     private AddressIndex _byKey = new(isSplit: false);
     private int _unused = None;
 
-    public EntryTable() => _inOrder = new OrderedIds(this);
+    public EntryTable()
+    {
+        _live = new OrderedIds(this);
+        _removals = new OrderedIds(this);
+    }
 
     /// <summary>Number of entries and tombstones.</summary>
     public int Count { get; private set; }
@@ -44,6 +50,8 @@ internal sealed class EntryTable
         return Count > 0 && Find(key, HashOf(key), out record) != None;
     }
 
+    public bool HasRemoval(ReadOnlySpan<byte> key) => !_removals.IsEmpty && TryFind(key, out var record) && record.IsRemoval;
+
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Put(key, value, isRemoval: false);
 
     /// <summary>Writes a tombstone, which hides any value of the key in the underlying tables.</summary>
@@ -56,15 +64,26 @@ internal sealed class EntryTable
         var address = Find(key, hash, out var record);
         if (address == None)
             return;
-        _inOrder.Remove(key);
+        OrderOf(record.IsRemoval).Remove(key);
         _byKey.Remove(hash, address);
         (_addresses[record.Id], _unused) = (-2L - _unused, record.Id);
         Count--;
         Free(address, record.Length);
     }
 
-    /// <summary>The cursor also returns tombstones. It needs a new seek after each change.</summary>
-    public IEntryCursor OpenCursor() => _inOrder.OpenCursor();
+    /// <summary>Opens a cursor over the entries and the tombstones. Each cursor needs a new seek after each change.</summary>
+    public IEntryCursor OpenCursor() => new MergedCursor(_live.OpenCursor(), _removals.OpenCursor());
+
+    /// <summary>Opens a cursor over the entries alone.</summary>
+    public IEntryCursor OpenLiveCursor() => _live.OpenCursor();
+
+    /// <summary>Opens a cursor over other entries as this table changes them.</summary>
+    /// <param name="below">The other entries.</param>
+    /// <param name="hidden">
+    /// Caches the ranges in which this table hides all of them. It stays valid while they are unchanged and no key leaves this table.
+    /// </param>
+    public IEntryCursor OpenCursorOver(IEntryCursor below, EmptyRanges hidden) =>
+        new MergedCursor(OpenLiveCursor(), new SkippingCursor(below, hidden, this));
 
     // The runtime's random seed prevents deliberate collisions. Nothing depends on the order of the slots.
     private static int HashOf(ReadOnlySpan<byte> key)
@@ -73,6 +92,8 @@ internal sealed class EntryTable
         hash.AddBytes(key);
         return hash.ToHashCode();
     }
+
+    private OrderedIds OrderOf(bool isRemoval) => isRemoval ? _removals : _live;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private long Find(ReadOnlySpan<byte> key, int hash, out EntryRecord record)
@@ -100,13 +121,19 @@ internal sealed class EntryTable
         new EntryRecord(_records[address]).Write(id, key, value, isRemoval);
         if (old != None)
         {
+            if (record.IsRemoval != isRemoval)
+            {
+                OrderOf(record.IsRemoval).Remove(key);
+                OrderOf(isRemoval).Add(id, key);
+            }
+
             _byKey.Move(hash, old, address);
             Free(old, record.Length);
             return;
         }
 
         _byKey.Add(hash, address);
-        _inOrder.Add(id, key);
+        OrderOf(isRemoval).Add(id, key);
         if (++Count > AddressIndex.MaxUnsplit && !_byKey.IsSplit)
             SplitIndex();
     }

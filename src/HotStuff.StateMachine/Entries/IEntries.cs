@@ -13,8 +13,14 @@ internal interface IEntryCursor : IDisposable
     /// <summary>Whether the current entry is a tombstone. Only overlays return tombstones.</summary>
     bool IsRemoval => false;
 
-    /// <summary>Moves to the first entry at or above the key.</summary>
-    void Seek(ReadOnlySpan<byte> key);
+    /// <summary>How many tombstones the last move stepped over inside a database.</summary>
+    long Skipped => 0;
+
+    /// <summary>
+    /// Moves to the first entry at or above the key. Until the next seek, the cursor ends before <paramref name="limit"/>, and does not
+    /// step over the deleted keys beyond it. The caller must not modify the limit.
+    /// </summary>
+    void Seek(ReadOnlySpan<byte> key, byte[]? limit = null);
 
     void Next();
 }
@@ -45,7 +51,7 @@ internal interface IEntries : IEntrySource
 }
 
 /// <summary>
-/// Merges an overlay with the underlying entries: the overlay takes precedence, and removed keys are hidden. Disposes both cursors.
+/// Merges an overlay with the underlying entries: the overlay takes precedence, and its tombstones hide keys. Disposes both cursors.
 /// </summary>
 internal sealed class MergedCursor(IEntryCursor overlay, IEntryCursor below) : IEntryCursor
 {
@@ -58,10 +64,12 @@ internal sealed class MergedCursor(IEntryCursor overlay, IEntryCursor below) : I
 
     public ReadOnlySpan<byte> Value => _current.Value;
 
-    public void Seek(ReadOnlySpan<byte> key)
+    public bool IsRemoval => _current.IsRemoval;
+
+    public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
     {
-        overlay.Seek(key);
-        below.Seek(key);
+        overlay.Seek(key, limit);
+        below.Seek(key, limit);
         Settle();
     }
 

@@ -35,7 +35,7 @@ internal sealed class MemoryEntries : IEntries
         _table.Remove(key);
     }
 
-    public IEntryCursor OpenCursor() => _table.OpenCursor();
+    public IEntryCursor OpenCursor() => _table.OpenLiveCursor();
 
     public FrozenEntries Freeze()
     {

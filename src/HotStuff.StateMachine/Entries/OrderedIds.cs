@@ -15,6 +15,8 @@ internal sealed class OrderedIds(EntryTable table)
     private readonly EntryTable _table = table;
     private readonly List<Leaf> _leaves = [];
 
+    public bool IsEmpty => _leaves.Count == 0;
+
     public IEntryCursor OpenCursor() => new Cursor(this);
 
     /// <summary>The key must be absent.</summary>
@@ -109,6 +111,7 @@ internal sealed class OrderedIds(EntryTable table)
     {
         private int _leaf = int.MaxValue;
         private int _index;
+        private byte[]? _limit;
 
         public bool IsValid => _leaf < order._leaves.Count;
 
@@ -120,8 +123,9 @@ internal sealed class OrderedIds(EntryTable table)
 
         private int Id => order._leaves[_leaf].Ids[_index];
 
-        public void Seek(ReadOnlySpan<byte> key)
+        public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
         {
+            _limit = limit;
             _leaf = order.LeafOf(key);
             if (!IsValid)
                 return;
@@ -135,6 +139,17 @@ internal sealed class OrderedIds(EntryTable table)
         {
         }
 
-        private void MoveTo(int index) => (_leaf, _index) = index < order._leaves[_leaf].Count ? (_leaf, index) : (_leaf + 1, 0);
+        private void MoveTo(int index)
+        {
+            _index = index;
+            if (index >= order._leaves[_leaf].Count)
+            {
+                _leaf++;
+                _index = 0;
+            }
+
+            if (_limit is not null && IsValid && Key.SequenceCompareTo(_limit) >= 0)
+                _leaf = int.MaxValue;
+        }
     }
 }

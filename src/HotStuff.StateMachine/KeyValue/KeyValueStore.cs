@@ -248,7 +248,7 @@ public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachin
         var (count, bytes, hasMore) = (0, 0L, false);
         var chosen = new ArrayBufferWriter<byte>();
         using var entry = _store.Entries.OpenCursor();
-        for (entry.Seek(start); entry.IsValid && (end.IsEmpty || entry.Key.SequenceCompareTo(end) < 0); entry.Next())
+        for (entry.Seek(start, end.IsEmpty ? null : end.ToArray()); entry.IsValid; entry.Next())
         {
             bytes += (2 * Varint.MaxSize) + entry.Key.Length + entry.Value.Length;
             hasMore = count == Math.Min(limit, KeyValueCommand.MaxScanEntries) || (bytes > MaxScanBytes && count > 0);

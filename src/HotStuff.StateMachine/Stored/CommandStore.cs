@@ -94,7 +94,7 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
     }
 
     public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(ReadOnlySpan<byte> first, ReadOnlySpan<byte> limit) =>
-        Enumerate(first.ToArray(), limit.ToArray());
+        Enumerate(first.ToArray(), limit.IsEmpty ? null : limit.ToArray());
 
     public void Undo()
     {
@@ -102,20 +102,20 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
         _changes = null;
     }
 
-    private IEnumerable<KeyValuePair<byte[], byte[]>> Enumerate(byte[] first, byte[] limit)
+    private IEnumerable<KeyValuePair<byte[], byte[]>> Enumerate(byte[] first, byte[]? limit)
     {
         byte[]? last = null;
         while (true)
         {
             var cursor = _cursor ??= _changes is null
                 ? Entries.OpenCursor()
-                : new MergedCursor(_changes.OpenCursor(), Entries.OpenCursor());
+                : _changes.OpenCursorOver(Entries.OpenCursor(), new EmptyRanges());
             if (last is not null && last == _position)
                 cursor.Next();
             else
-                cursor.Seek(last is null ? first : [.. last, 0]);
+                cursor.Seek(last is null ? first : [.. last, 0], limit);
             _position = null;
-            if (!cursor.IsValid || (limit.Length > 0 && cursor.Key.SequenceCompareTo(limit) >= 0))
+            if (!cursor.IsValid)
                 yield break;
             _position = last = cursor.Key.ToArray();
             yield return new KeyValuePair<byte[], byte[]>(cursor.Key.ToArray(), cursor.Value.ToArray());

@@ -95,6 +95,7 @@ internal sealed class MemoryDisk : IStateDisk
     {
         private int _index;
         private Entry? _entry;
+        private byte[]? _limit;
 
         public bool IsValid => _entry is not null;
 
@@ -102,8 +103,9 @@ internal sealed class MemoryDisk : IStateDisk
 
         public ReadOnlySpan<byte> Value => _entry!.Value;
 
-        public void Seek(ReadOnlySpan<byte> key)
+        public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
         {
+            _limit = limit;
             var index = entries.IndexOf(new Entry(key.ToArray(), []));
             MoveTo(index >= 0 ? index : ~index);
         }
@@ -117,7 +119,10 @@ internal sealed class MemoryDisk : IStateDisk
         private void MoveTo(int index)
         {
             cancellation.ThrowIfCancellationRequested();
-            (_index, _entry) = (index, index < entries.Count ? entries[index] : null);
+            _index = index;
+            _entry = index < entries.Count ? entries[index] : null;
+            if (_limit is not null && IsValid && Key.SequenceCompareTo(_limit) >= 0)
+                _entry = null;
         }
     }
 }

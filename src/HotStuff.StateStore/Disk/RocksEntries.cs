@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using RocksDbSharp;
 
 namespace HotStuff.StateStore;
@@ -28,7 +29,6 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
     private const int KeyBytes = 1 + IStateStore.MaxKeyBytes + 1;
 
     private static readonly ReadOptions Cached = new();
-    private static readonly ReadOptions Uncached = new ReadOptions().SetFillCache(false);
     private static readonly IngestExternalFileOptions Moved = new IngestExternalFileOptions().SetMoveFiles(true);
     private static readonly EnvOptions SteadyWrites = NewSteadyWrites();
 
@@ -64,9 +64,9 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
         return null;
     }
 
-    public IEntryCursor OpenCursor() => new Cursor(this, Cached, CancellationToken.None);
+    public IEntryCursor OpenCursor() => new Cursor(this, fillsCache: true, CancellationToken.None);
 
-    public IEntryCursor OpenPass(CancellationToken cancellation) => new Cursor(this, Uncached, cancellation);
+    public IEntryCursor OpenPass(CancellationToken cancellation) => new Cursor(this, fillsCache: false, cancellation);
 
     public IEntryBatch Begin(ReadOnlySpan<byte> progress)
     {
@@ -140,9 +140,15 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
             throw _disk.Failure(new RocksDbException(error), isRead);
     }
 
-    private sealed class Cursor(RocksEntries owner, ReadOptions options, CancellationToken cancellation) : IEntryCursor
+    private sealed class Cursor(RocksEntries owner, bool fillsCache, CancellationToken cancellation) : IEntryCursor
     {
-        private IntPtr _iterator = Native.Instance.rocksdb_create_iterator(owner.Handle, options.Handle);
+        private IntPtr _iterator;
+
+        // The iterator points to its options, and the options point to the upper bound, which is in native memory.
+        private IntPtr _options;
+        private byte* _upperBound;
+        private byte[]? _limit;
+        private bool _isDisposed;
         private byte* _key;
         private byte* _value;
         private int _keyLength;
@@ -154,12 +160,18 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
 
         public ReadOnlySpan<byte> Value => new(_value, _valueLength);
 
-        public void Seek(ReadOnlySpan<byte> key)
+        public long Skipped { get; private set; }
+
+        public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
         {
-            ObjectDisposedException.ThrowIf(_iterator == IntPtr.Zero, this);
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            if (_iterator == IntPtr.Zero || limit != _limit)
+                OpenIterator(limit);
             var prefixed = Prefixed(key, stackalloc byte[Math.Min(1 + key.Length, KeyBytes)]);
+            var before = TombstoneCounter.OfThread;
             fixed (byte* first = prefixed)
                 Native.Instance.rocksdb_iter_seek(_iterator, first, (nuint)prefixed.Length);
+            Skipped = TombstoneCounter.OfThread - before;
             Load();
         }
 
@@ -167,15 +179,48 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
         {
             if (!IsValid)
                 return;
+            var before = TombstoneCounter.OfThread;
             Native.Instance.rocksdb_iter_next(_iterator);
+            Skipped = TombstoneCounter.OfThread - before;
             Load();
         }
 
         public void Dispose()
         {
-            if (_iterator != IntPtr.Zero)
-                Native.Instance.rocksdb_iter_destroy(_iterator);
-            (_iterator, IsValid, _keyLength, _valueLength) = (IntPtr.Zero, false, 0, 0);
+            CloseIterator();
+            _isDisposed = true;
+        }
+
+        // The new iterator may see later write batches. Their overlays are still in front of this cursor, and hide the difference.
+        private void OpenIterator(byte[]? limit)
+        {
+            CloseIterator();
+            var database = owner.Handle;
+            _options = Native.Instance.rocksdb_readoptions_create();
+            Native.Instance.rocksdb_readoptions_set_fill_cache(_options, fillsCache ? (byte)1 : (byte)0);
+            if (limit is not null)
+            {
+                _upperBound = (byte*)NativeMemory.Alloc(KeyBytes);
+                var length = Prefixed(limit, new Span<byte>(_upperBound, KeyBytes)).Length;
+                Native.Instance.rocksdb_readoptions_set_iterate_upper_bound(_options, _upperBound, (nuint)length);
+            }
+
+            _limit = limit;
+            _iterator = Native.Instance.rocksdb_create_iterator(database, _options);
+        }
+
+        private void CloseIterator()
+        {
+            if (_iterator == IntPtr.Zero)
+                return;
+            Native.Instance.rocksdb_iter_destroy(_iterator);
+            Native.Instance.rocksdb_readoptions_destroy(_options);
+            NativeMemory.Free(_upperBound);
+            _iterator = IntPtr.Zero;
+            _upperBound = null;
+            IsValid = false;
+            _keyLength = 0;
+            _valueLength = 0;
         }
 
         private void Load()

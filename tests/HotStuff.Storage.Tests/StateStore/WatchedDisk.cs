@@ -84,10 +84,12 @@ internal sealed class WatchedDisk(IStateDisk disk) : IStateDisk
 
         public ReadOnlySpan<byte> Value => cursor.Value;
 
-        public void Seek(ReadOnlySpan<byte> key)
+        public long Skipped => cursor.Skipped;
+
+        public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
         {
             read();
-            cursor.Seek(key);
+            cursor.Seek(key, limit);
         }
 
         public void Next()

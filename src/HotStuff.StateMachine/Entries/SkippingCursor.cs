@@ -1,0 +1,93 @@
+namespace HotStuff.StateMachine;
+
+/// <summary>
+/// Passes a long run of deleted keys only once: it records the run in <paramref name="ranges"/>, and later moves seek past it. Otherwise
+/// each read of a queue's first entry would step over all entries that have left the queue.
+/// </summary>
+/// <param name="below">The entries. This cursor disposes it.</param>
+/// <param name="ranges">Ranges in which each key of <paramref name="below"/> is deleted, or replaced by an overlay.</param>
+/// <param name="overlay">A table whose tombstones hide keys of <paramref name="below"/>, or null.</param>
+internal sealed class SkippingCursor(IEntryCursor below, EmptyRanges ranges, EntryTable? overlay) : IEntryCursor
+{
+    /// <summary>A move that takes this many steps is worth a range.</summary>
+    public const int MinSteps = 64;
+
+    // A seek costs about as much as this many steps.
+    private const int SeekSteps = 32;
+
+    private byte[]? _limit;
+
+    // The next range before the limit. The cursor below stops at its start.
+    private EmptyRanges.KeyRange? _ahead;
+
+    // A buffer for the lowest key above the current one.
+    private byte[] _successor = [];
+
+    public bool IsValid => below.IsValid;
+
+    public ReadOnlySpan<byte> Key => below.Key;
+
+    public ReadOnlySpan<byte> Value => below.Value;
+
+    public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
+    {
+        _limit = limit;
+        SeekBelow(key);
+        Settle(key);
+    }
+
+    public void Next()
+    {
+        var length = Key.Length + 1;
+        if (_successor.Length < length)
+            _successor = new byte[2 * length];
+        Key.CopyTo(_successor);
+        _successor[length - 1] = 0;
+        below.Next();
+        Settle(_successor.AsSpan(0, length));
+    }
+
+    public void Dispose() => below.Dispose();
+
+    private void SeekBelow(ReadOnlySpan<byte> key)
+    {
+        _ahead = ranges.FindFrom(key);
+        if (_ahead is not null && key.SequenceCompareTo(_ahead.Start) >= 0)
+        {
+            ranges.MarkUsed(_ahead);
+            key = _ahead.End;
+            _ahead = ranges.FindFrom(key);
+        }
+
+        if (_ahead is not null && _limit is not null && _limit.AsSpan().SequenceCompareTo(_ahead.Start) <= 0)
+            _ahead = null;
+        below.Seek(key, _ahead?.Start ?? _limit);
+    }
+
+    /// <summary>Advances to a key that is not deleted, and records the way from <paramref name="start"/> if it was long.</summary>
+    private void Settle(ReadOnlySpan<byte> start)
+    {
+        var steps = 0L;
+        while (true)
+        {
+            steps += below.Skipped;
+            if (below.IsValid && overlay is not null && overlay.HasRemoval(below.Key))
+            {
+                below.Next();
+                steps++;
+            }
+            else if (!below.IsValid && _ahead is not null)
+            {
+                SeekBelow(_ahead.Start);
+                steps += SeekSteps;
+            }
+            else
+            {
+                break;
+            }
+        }
+
+        if (steps >= MinSteps)
+            ranges.Add(start, below.IsValid ? below.Key : _limit);
+    }
+}

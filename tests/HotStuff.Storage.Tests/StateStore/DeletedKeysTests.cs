@@ -1,0 +1,222 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using HotStuff.StateMachine;
+using HotStuff.StateStore;
+
+namespace HotStuff.Storage.Tests;
+
+/// <summary>The cost of a scan on disk must not grow with the number of deleted keys, wherever their tombstones are.</summary>
+public sealed class DeletedKeysTests : IDisposable
+{
+    private const int Rows = 20_000;
+    private const int Deleted = 15_000;
+
+    // The command's changes, an overlay and the database may each pass a short run of deleted keys.
+    private const int FewSteps = 4 * SkippingCursor.MinSteps;
+
+    private readonly TemporaryDirectory _directory = new();
+    private readonly KeyValueStore _machine = new();
+    private readonly IEntryDatabase _database;
+    private readonly OverlayEntries _entries;
+    private readonly CommandStore _state;
+    private long _moves;
+
+    public DeletedKeysTests()
+    {
+        _database = new WatchedDisk(new RocksDisk(_directory.Path, cacheBytes: 8 << 20)) { Reads = _ => _moves++ }.Open("live");
+        _entries = new OverlayEntries(_database, copy: null, _ => { });
+        var store = ((IStoredMachine)_machine).Store;
+        store.Entries = _entries;
+        _state = new CommandStore(store);
+    }
+
+    public void Dispose()
+    {
+        _state.End();
+        _database.Dispose();
+        _directory.Dispose();
+    }
+
+    [Theory]
+    [InlineData("overlay")]
+    [InlineData("frozen overlay")]
+    [InlineData("database")]
+    public void The_first_key_of_a_queue_is_found_in_few_steps(string tombstones)
+    {
+        FillAndDelete(tombstones);
+        Assert.InRange(StepsOf(() => Run(() => First())), Deleted, Deleted + FewSteps);
+
+        for (var head = Deleted; head < Deleted + 300; head++)
+        {
+            Assert.InRange(StepsOf(() => Run(() => Assert.Equal(head, Take()))), 1, FewSteps);
+            Assert.InRange(StepsOf(() => ScanFirst(Key(0), Key(Rows))), 1, FewSteps);
+        }
+    }
+
+    [Fact]
+    public void A_write_batch_does_not_make_a_queue_pass_its_old_tombstones_again()
+    {
+        const int PerBatch = 100;
+        FillAndDelete("database");
+        Run(() => First());
+
+        for (var batch = 0; batch < 3; batch++)
+        {
+            // An urgent row in the middle of the deleted keys is taken in the next batch.
+            Run(() => _state.Put(Key(1_000 + batch), []));
+            Assert.InRange(StepsOf(() => Run(() => Assert.Equal(1_000 + batch, First()))), 1, PerBatch + FewSteps);
+            WriteBatch();
+            for (var i = 0; i < PerBatch; i++)
+                Assert.InRange(StepsOf(() => Run(() => Take())), 1, PerBatch + FewSteps);
+        }
+    }
+
+    [Theory]
+    [InlineData("overlay")]
+    [InlineData("database")]
+    public void A_range_that_ends_before_deleted_keys_does_not_pass_them(string tombstones)
+    {
+        FillAndDelete(tombstones);
+
+        Assert.InRange(StepsOf(() => Run(() => Assert.Empty(_state.Scan(Key(0), Key(10))))), 1, FewSteps);
+        Assert.InRange(StepsOf(() => ScanFirst(Key(20), Key(30))), 1, FewSteps);
+    }
+
+    [Fact]
+    public void A_command_that_takes_many_rows_needs_few_steps_for_each()
+    {
+        FillAndDelete("database");
+        Run(() => First());
+
+        Run(() =>
+        {
+            for (var head = Deleted; head < Deleted + 1_000; head++)
+                Assert.InRange(StepsOf(() => Assert.Equal(head, Take())), 1, FewSteps);
+        });
+    }
+
+    [Fact]
+    public void Only_the_most_recently_used_ranges_are_remembered()
+    {
+        var ranges = new EmptyRanges();
+        for (var i = 0; i < 2 * EmptyRanges.MaxRanges; i++)
+        {
+            ranges.Add(Key(10 * i), Key((10 * i) + 5));
+            ranges.MarkUsed(ranges.FindFrom(Key(0))!);
+        }
+
+        Assert.Equal(EmptyRanges.MaxRanges, ranges.Count);
+        var inserted = new EntryTable();
+        inserted.Put(Key(2), []);
+        ranges.Exclude(inserted);
+        Assert.Equal(EmptyRanges.MaxRanges, ranges.Count);
+        Assert.Equal(Key(2), ranges.FindFrom(Key(0))!.End);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Scans_return_exactly_the_keys_that_exist_whatever_was_deleted_and_inserted_before(int seed)
+    {
+        const int Keys = 2_000;
+        var random = new Random(seed);
+        var expected = new SortedSet<int>();
+        var unwritten = new Queue<Overlay>();
+        for (var command = 0; command < 600; command++)
+        {
+            Run(() =>
+            {
+                for (var step = random.Next(1, 6); step > 0; step--)
+                {
+                    Change(random.Next(Keys), count: random.Next(3) == 0 ? random.Next(400) : 1, deletes: random.Next(2) == 0);
+                    Compare(random.Next(Keys), random.Next(Keys), count: random.Next(2) == 0 ? 2 : Keys);
+                }
+            });
+            if (random.Next(15) == 0)
+                unwritten.Enqueue(_entries.Freeze());
+            if (random.Next(12) == 0 && unwritten.TryDequeue(out var overlay))
+                overlay.WriteTo(_database, "progress"u8);
+            if (random.Next(3) == 0)
+                _entries.DropWritten();
+            Run(() => Assert.Equal(expected, _state.Scan([], []).Select(entry => NumberOf(entry.Key))));
+        }
+
+        void Change(int first, int count, bool deletes)
+        {
+            foreach (var number in Enumerable.Range(first, count))
+            {
+                if (deletes)
+                {
+                    _state.Delete(Key(number));
+                    expected.Remove(number);
+                }
+                else
+                {
+                    _state.Put(Key(number), new byte[random.Next(3)]);
+                    expected.Add(number);
+                }
+            }
+        }
+
+        void Compare(int first, int limit, int count) => Assert.Equal(
+            expected.Where(number => number >= first && number < limit).Take(count),
+            _state.Scan(Key(first), Key(limit)).Take(count).Select(entry => NumberOf(entry.Key)));
+    }
+
+    // The key of an odd number is the lowest key above that of the number before it, so range bounds fall exactly on keys.
+    private static byte[] Key(int number)
+    {
+        var key = new byte[sizeof(int) + (number % 2)];
+        BinaryPrimitives.WriteInt32BigEndian(key, number / 2);
+        return key;
+    }
+
+    private static int NumberOf(byte[] key) => (2 * BinaryPrimitives.ReadInt32BigEndian(key)) + key.Length - sizeof(int);
+
+    private void FillAndDelete(string tombstones)
+    {
+        for (var number = 0; number < Rows; number++)
+            _entries.Put(Key(number), "row"u8);
+        WriteBatch();
+        for (var number = 0; number < Deleted; number++)
+            _entries.Delete(Key(number));
+        if (tombstones == "frozen overlay")
+            _entries.Freeze();
+        if (tombstones == "database")
+            WriteBatch();
+    }
+
+    private void WriteBatch()
+    {
+        _entries.Freeze().WriteTo(_database, "progress"u8);
+        _entries.DropWritten();
+    }
+
+    private void Run(Action command)
+    {
+        _state.Begin(isCommand: true);
+        command();
+        _state.Commit();
+        _state.End();
+    }
+
+    private int First() => NumberOf(_state.Scan(Key(0), Key(Rows)).First().Key);
+
+    private int Take()
+    {
+        var first = First();
+        _state.Delete(Key(first));
+        return first;
+    }
+
+    private void ScanFirst(byte[] start, byte[] end) => _machine.Query(KeyValueCommand.Scan(start, end, 1), new ArrayBufferWriter<byte>());
+
+    /// <summary>Counts the moves of the database's cursor, and the tombstones that RocksDB passes within them.</summary>
+    private long StepsOf(Action action)
+    {
+        var before = _moves + TombstoneCounter.OfThread;
+        action();
+        return _moves + TombstoneCounter.OfThread - before;
+    }
+}
