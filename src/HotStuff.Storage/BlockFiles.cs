@@ -45,6 +45,8 @@ internal sealed class BlockFiles : IDisposable
         }
     }
 
+    private static ReadOnlySpan<byte> KeyPrefix => "file"u8;
+
     public static bool IsPlace(ReadOnlySpan<byte> value) => value is [0, ..] && value.Length == PlaceBytes;
 
     /// <summary>The file of a block's location, relative to the store.</summary>
@@ -55,10 +57,11 @@ internal sealed class BlockFiles : IDisposable
     /// </summary>
     public void RequireFrom(Height oldest)
     {
-        // A new file gets the lowest free number, so the keys have no gaps.
-        for (var number = 0; _database.Get(KeyOf(number), _database.Record) is { } highest; number++)
+        // The numbers can have gaps: a crash may come between the creation of a file and its first key.
+        foreach (var key in _database.Keys(KeyOf(0), KeyOf(int.MaxValue), int.MaxValue, _database.Record))
         {
-            if (RocksKeys.ReadHeight(highest) >= oldest && !_used.ContainsKey(number))
+            var number = (int)new CanonicalReader(key.AsSpan(KeyPrefix.Length)).Int64();
+            if (RocksKeys.ReadHeight(_database.Get(key, _database.Record)) >= oldest && !_used.ContainsKey(number))
                 throw _database.Damaged($"its file blocks/{number} is missing");
         }
     }
@@ -147,7 +150,7 @@ internal sealed class BlockFiles : IDisposable
         _free.Clear();
     }
 
-    private static byte[] KeyOf(int number) => [.. "file"u8, .. RocksKeys.Of(number)];
+    private static byte[] KeyOf(int number) => [.. KeyPrefix, .. RocksKeys.Of(number)];
 
     private string PathOf(int number) => Path.Combine(_directory, number.ToString(CultureInfo.InvariantCulture));
 

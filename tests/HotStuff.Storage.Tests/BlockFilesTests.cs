@@ -126,6 +126,20 @@ public sealed class BlockFilesTests : IDisposable
     }
 
     [Fact]
+    public void A_missing_file_is_noticed_at_the_start_although_a_crash_left_a_lower_file_without_blocks()
+    {
+        Open().Dispose();
+        Directory.CreateDirectory(Path.Combine(_data, "blocks"));
+        File.WriteAllBytes(Path.Combine(_data, "blocks", "0"), []);
+        var block = Child(Genesis, 1, Large);
+        using (var store = Open())
+            store.Persist(RecordOf(block), block);
+        File.Delete(Path.Combine(_data, "blocks", "1"));
+
+        Assert.Contains("blocks/1 is missing", Assert.Throws<StoreException>(() => Open()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_reader_that_pruning_has_overtaken_finds_no_block_and_no_damage()
     {
         var (old, small) = (Child(Genesis, 1, Large), Child(Child(Genesis, 1, Large), 2));
