@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Text;
 using RocksDbSharp;
 
 namespace HotStuff.StateStore;
@@ -86,7 +87,10 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
     public void Link(string name) => _disk.Change(() =>
     {
         using var checkpoint = _database.Checkpoint();
-        checkpoint.Save(_disk.PathOf(name), 0);
+        IntPtr error;
+        fixed (byte* directory = NativePath(_disk.PathOf(name)))
+            Native.Instance.rocksdb_checkpoint_create(checkpoint.Handle, (IntPtr)directory, 0, out error);
+        Check(error);
         _disk.Seal(name);
     });
 
@@ -104,6 +108,9 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
         Native.Instance.rocksdb_envoptions_set_bytes_per_sync(options.Handle, 1024 * 1024);
         return options;
     }
+
+    // RocksDB expects UTF-8 on all systems. The binding's string overloads would pass the ANSI code page on Windows.
+    private static byte[] NativePath(string path) => Encoding.UTF8.GetBytes(path + '\0');
 
     private static byte[] ProgressKeyOf(int piece) => [ProgressKey, (byte)(piece >> 8), (byte)piece];
 
@@ -253,7 +260,9 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
         {
             // A crash during ingestion leaves a hard link to a live file at this path. Writing to the link would destroy that file.
             owner._disk.Change(() => File.Delete(path));
-            Native.Instance.rocksdb_sstfilewriter_open(_file.Handle, path, out var error);
+            IntPtr error;
+            fixed (byte* file = NativePath(path))
+                Native.Instance.rocksdb_sstfilewriter_open(_file.Handle, (IntPtr)file, out error);
             owner.Check(error);
             for (var start = 0; !progress.IsEmpty && start <= progress.Length; start += ProgressPieceBytes)
                 PutRaw(ProgressKeyOf(start / ProgressPieceBytes), progress[start..Math.Min(start + ProgressPieceBytes, progress.Length)]);
@@ -271,7 +280,8 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
         {
             Native.Instance.rocksdb_sstfilewriter_finish(_file.Handle, out var error);
             owner.Check(error);
-            Native.Instance.rocksdb_ingest_external_file(owner.Handle, (string[])[path], 1, Moved.Handle, out error);
+            fixed (byte* file = NativePath(path))
+                Native.Instance.rocksdb_ingest_external_file(owner.Handle, (IntPtr[])[(IntPtr)file], 1, Moved.Handle, out error);
             owner.Check(error);
         }
 
