@@ -41,6 +41,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
 
     public static RocksDatabase Open(string path, ChainId chain, ReplicaId? replica, bool survivesPowerLoss)
     {
+        RocksLibrary.Load();
         path = System.IO.Path.GetFullPath(path);
         try
         {

@@ -74,6 +74,10 @@ internal static class StoreErrors
             $"The store in {path} cannot be opened ({reason}): check that this user may read and write all of the directory.", e);
     }
 
+    public static StoreException ForeignLibrary(string file) =>
+        new($"The working directory contains {file}, which would be loaded instead of this program's RocksDB: "
+            + "start the program in another directory, or remove that file.");
+
     public static StoreException NewerFormat(string path, string what, Exception? cause = null) =>
         new($"The store in {path} has {what}: use the binary that wrote it, or use another data directory.", cause!);
 

@@ -35,6 +35,7 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
 
     public IEntryDatabase Open(string name)
     {
+        RocksLibrary.Load();
         Change(() =>
         {
             Directory.CreateDirectory(PathOf(name));
@@ -47,6 +48,7 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
 
     public IEntryDatabase OpenToRead(string name) => Try(() =>
     {
+        RocksLibrary.Load();
         RequireSeal(name);
         return new RocksEntries(this, name, RocksDb.OpenReadOnly(Options(maxFiles: 64), PathOf(name), errorIfLogFileExists: false));
     });
