@@ -4,13 +4,15 @@ using HotStuff.StateMachine;
 namespace HotStuff.Client;
 
 /// <summary>
-/// One session shared by a process, opened and reopened on demand. If connecting fails, the call fails and the next one retries.
+/// One session shared by a process, opened and reopened on demand. Concurrent calls share one attempt to connect. If it fails, they all
+/// fail, and the next call retries.
 /// </summary>
 internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient, ICommandSizeHistory, IDisposable
 {
-    private readonly SemaphoreSlim _connecting = new(1, 1);
+    private readonly Lock _lock = new();
     private readonly CancellationTokenSource _closed = new();
     private volatile HotStuffClient? _client;
+    private Task<HotStuffClient>? _attempt;
 
     public ClientStatistics Statistics => _client?.Statistics ?? new ClientStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0);
 
@@ -53,15 +55,11 @@ internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClien
     public async ValueTask DisposeAsync()
     {
         await _closed.CancelAsync();
-        await _connecting.WaitAsync();
-        try
-        {
-            await EndAsync(_client);
-        }
-        finally
-        {
-            _connecting.Release();
-        }
+        Task attempt;
+        lock (_lock)
+            attempt = _attempt ?? Task.CompletedTask;
+        await attempt.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await EndAsync(_client);
     }
 
     /// <summary>For service containers that dispose synchronously.</summary>
@@ -92,22 +90,28 @@ internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClien
             await client.DisposeAsync();
     }
 
-    private async Task<HotStuffClient> ConnectAsync(CancellationToken cancellationToken)
+    // A caller's cancellation ends only its own wait. ConnectTimeout bounds the attempt.
+    private Task<HotStuffClient> ConnectAsync(CancellationToken cancellationToken)
     {
-        await _connecting.WaitAsync(cancellationToken);
+        cancellationToken.ThrowIfCancellationRequested();
+        lock (_lock)
+        {
+            if (_attempt is null or { IsCompleted: true })
+                _attempt = AttemptAsync();
+            return _attempt.WaitAsync(cancellationToken);
+        }
+    }
+
+    private async Task<HotStuffClient> AttemptAsync()
+    {
         try
         {
-            using var givenUp = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _closed.Token);
-            givenUp.Token.ThrowIfCancellationRequested();
-            return _client ??= await HotStuffClient.ConnectAsync(options, givenUp.Token);
+            _closed.Token.ThrowIfCancellationRequested();
+            return _client ??= await HotStuffClient.ConnectAsync(options, _closed.Token);
         }
         catch (OperationCanceledException exception) when (_closed.IsCancellationRequested)
         {
             throw new HotStuffClientException(ClientFailure.Closed, "the client was disposed", exception);
-        }
-        finally
-        {
-            _connecting.Release();
         }
     }
 }

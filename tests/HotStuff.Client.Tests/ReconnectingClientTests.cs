@@ -56,6 +56,28 @@ public sealed class ReconnectingClientTests
     }
 
     [Fact]
+    public async Task Concurrent_calls_share_one_attempt_to_connect_which_outlives_the_caller_that_began_it()
+    {
+        await using var cluster = await FakeCluster.StartAsync(isSigned: true);
+        foreach (var replica in cluster.Replicas.Take(3))
+            await replica.DisposeAsync();
+        var time = new ManualTime();
+        var options = new ClientOptions { Genesis = cluster.Genesis, TimeProvider = time };
+        await using var client = new ReconnectingClient(options);
+        using var impatient = new CancellationTokenSource();
+        var first = client.QueryAsync(Command, impatient.Token);
+        var others = Enumerable.Range(0, 8).Select(_ => client.QueryAsync(Command)).ToList();
+
+        await impatient.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first.Soon());
+        for (var all = Task.WhenAll(others); !all.IsCompleted; await Task.Delay(10))
+            time.Advance(options.ConnectTimeout);
+
+        var failure = Assert.Single(others.Select(call => call.Exception!.InnerException).Distinct());
+        Assert.Equal(ClientFailure.NoQuorumReachable, Assert.IsType<HotStuffClientException>(failure).Reason);
+    }
+
+    [Fact]
     public async Task Disposing_the_client_fails_calls_in_flight_and_all_later_calls()
     {
         await using var cluster = await FakeCluster.StartAsync();
