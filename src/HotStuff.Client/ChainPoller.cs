@@ -9,15 +9,17 @@ namespace HotStuff.Client;
 internal sealed class ChainPoller(IHotStuffClient client)
 {
     // A faulty replica among the f+1 can report the lowest allowed height, and so limit the reader to one block per query. After this many
-    // single steps, the reader takes the height from a status request instead.
+    // single steps, the reader also requests the replicas' status.
     private const int MaxSingleSteps = 32;
 
-    private static readonly TimeSpan StatusBound = TimeSpan.FromMilliseconds(100);
+    // Long enough for a distant client. A silent replica makes the request last this long, so the reader does not wait for it.
+    private static readonly TimeSpan StatusBound = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     // A height that an honest replica has reached; null at first and after a failure.
     private Height? _reached;
     private int _singleSteps;
+    private Task<IReadOnlyList<NodeStatus?>>? _status;
 
     /// <summary>The height of the last query.</summary>
     public Height UpTo { get; private set; }
@@ -31,7 +33,7 @@ internal sealed class ChainPoller(IHotStuffClient client)
         {
             try
             {
-                UpTo = _reached is not { } reached ? Height.Genesis : hasMore ? UpTo : await NextHeightAsync(reached, cancellation);
+                UpTo = _reached is not { } reached ? Height.Genesis : hasMore ? UpTo : await NextHeightAsync(reached);
                 // Check the height of the response. On chains with unsigned commands, replicas may respond from below the requested height.
                 if (await client.QueryAsync(query(UpTo), UpTo, cancellation) is var answer && answer.Height >= UpTo)
                 {
@@ -46,18 +48,23 @@ internal sealed class ChainPoller(IHotStuffClient client)
 
             // Forget the height and start again, since a salvage may have lowered it.
             _reached = null;
+            _status = null;
             await Task.Delay(Pause, cancellation);
         }
     }
 
-    private async Task<Height> NextHeightAsync(Height reached, CancellationToken cancellation)
+    private async Task<Height> NextHeightAsync(Height reached)
     {
         _singleSteps = reached > UpTo.Next ? 0 : _singleSteps + 1;
         if (_singleSteps >= MaxSingleSteps)
+            _status ??= client.StatusAsync(includeDigest: false, StatusBound, CancellationToken.None);
+        if (_status is { IsCompleted: true } request)
         {
+            _status = null;
             _singleSteps = 0;
-            var replicas = await client.StatusAsync(includeDigest: false, StatusBound, cancellation);
-            reached = replicas.Select(status => status?.Executed ?? default).OrderDescending().ElementAt((replicas.Count - 1) / 3);
+            var replicas = await request;
+            var reported = replicas.Select(status => status?.Executed ?? default).OrderDescending().ElementAt((replicas.Count - 1) / 3);
+            reached = reported > reached ? reported : reached;
         }
 
         return reached > UpTo ? reached : UpTo.Next;
