@@ -249,7 +249,8 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
     /// <summary>Performs a stale read: queries the replicas' current state, and returns the answer on which f+1 agree.</summary>
     /// <remarks>
     /// Other clients' latest writes may be missing. With signed commands (<c>clients</c> in the genesis file), the answer reflects all
-    /// completed commands of this client.
+    /// completed commands of this client, except those with the status <see cref="CommandStatus.ResultForgotten"/>. It may come from an
+    /// older state than the answer to an earlier query.
     /// </remarks>
     /// <exception cref="HotStuffClientException">No f+1 replicas agreed in time, or their state machines failed.</exception>
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellation = default) =>
