@@ -245,6 +245,12 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
         /// <summary>The client session that sent the query.</summary>
         public ClientId Client { get; init; }
+
+        /// <summary>
+        /// The credit with which the query may wait for <see cref="AtLeast"/>; null if it may not wait. After the wait the query is sent
+        /// back without this credit, and the sender asks again.
+        /// </summary>
+        internal WaitingQueries? Waiting { get; init; }
     }
 
     /// <summary>Forwards a key proof request if the client is authorized, and denies it otherwise.</summary>

@@ -18,8 +18,7 @@ internal sealed class QueryScheduler(
 {
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
-    // Bounds for queries that wait for a later state. Beyond them the client is told that this replica is behind, and retries.
-    private const int MaxWaiting = 1_024;
+    // Beyond this bound, or that of WaitingQueries, the client is told that this replica is behind, and retries.
     private const long MaxBlocksAhead = 10_000;
 
     private static readonly TimeSpan BetweenWarnings = TimeSpan.FromMinutes(1);
@@ -37,11 +36,10 @@ internal sealed class QueryScheduler(
 
     public void Ask(ExecutorActor.Ask ask, IActorRef asker)
     {
-        var waiting = new Waiting(ask, asker, Time.GetTimestamp());
         if (ask.AtLeast <= state.Height)
-            MakeReady(waiting);
-        else if (_waiting.Count < MaxWaiting && ask.AtLeast.Number - state.Height.Number <= MaxBlocksAhead)
-            _waiting.Add(waiting);
+            MakeReady(ask, asker);
+        else if (ask.AtLeast.Number - state.Height.Number <= MaxBlocksAhead && ask.Waiting?.TryBegin(ask.Query.Length) == true)
+            _waiting.Add(new Waiting(ask, asker, Time.GetTimestamp()));
         else
             Reply(ask, asker, default, QueryOutcome.Behind);
     }
@@ -77,27 +75,27 @@ internal sealed class QueryScheduler(
         takeTurn();
     }
 
-    /// <summary>Schedules the queries whose minimum height has been reached, and expires overdue ones.</summary>
+    /// <summary>Wakes the queries whose minimum height has been reached, and the overdue ones.</summary>
     public void OnExecuted()
     {
-        if (_waiting.Count > 0)
-            _waiting.RemoveAll(IsDone);
+        if (_waiting.Count == 0)
+            return;
+        var now = Time.GetTimestamp();
+        _waiting.RemoveAll(waiting =>
+        {
+            var isOver = waiting.Ask.AtLeast <= state.Height || Time.GetElapsedTime(waiting.Since, now) >= MaxWait;
+            if (isOver)
+                Wake(waiting.Ask, waiting.Asker);
+            return isOver;
+        });
     }
 
-    private bool IsDone(Waiting waiting)
-    {
-        if (waiting.Ask.AtLeast <= state.Height)
-            MakeReady(waiting);
-        else if (Time.GetElapsedTime(waiting.Since) >= MaxWait)
-            Reply(waiting.Ask, waiting.Asker, default, QueryOutcome.Behind);
-        else
-            return false;
-        return true;
-    }
+    private static void Wake(ExecutorActor.Ask ask, IActorRef asker) =>
+        ask.Waiting!.End(ask.Query.Length, () => asker.Tell(ask with { Waiting = null }, ActorRefs.NoSender));
 
-    private void MakeReady(Waiting waiting)
+    private void MakeReady(ExecutorActor.Ask ask, IActorRef asker)
     {
-        _ready.Add(waiting.Ask.Asker, () => Answer(waiting.Ask, waiting.Asker));
+        _ready.Add(ask.Asker, () => Answer(ask, asker));
         ScheduleNext();
     }
 

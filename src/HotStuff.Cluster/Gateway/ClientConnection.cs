@@ -41,6 +41,7 @@ public sealed class ClientConnection
         bool isRefused,
         Traffic traffic,
         SharedCredit shared,
+        SharedCredit sharedWaiting,
         OverheadThrottle.Shared overhead,
         Action checkBacklog)
     {
@@ -56,6 +57,7 @@ public sealed class ClientConnection
             () => QueuedBytes,
             shared,
             Address);
+        WaitingQueries = new WaitingQueries(_credit, sharedWaiting, Address);
         _throttle = new OverheadThrottle(overhead, Address, options.TimeProvider);
         _outbox = new ClientOutbox(options, traffic, _credit, _throttle, checkBacklog, End);
         _handshake = new ClientHandshake(options, _outbox, isRefused);
@@ -80,12 +82,14 @@ public sealed class ClientConnection
     /// </summary>
     internal IPAddress Address { get; }
 
+    internal WaitingQueries WaitingQueries { get; }
+
     internal long QueuedBytes => _outbox.QueuedBytes;
 
     internal bool IsEnding => Volatile.Read(ref _reason) != -1;
 
     /// <summary>Whether a request is unanswered or a reply is unsent.</summary>
-    internal bool IsBusy => _credit.IsUsed || _outbox.QueuedBytes > 0;
+    internal bool IsBusy => _credit.IsUsed || WaitingQueries.IsUsed || _outbox.QueuedBytes > 0;
 
     /// <summary>Time since the last frame in either direction.</summary>
     internal TimeSpan Idle => _options.TimeProvider.GetElapsedTime(Math.Max(Volatile.Read(ref _receivedAt), _outbox.SentAt));

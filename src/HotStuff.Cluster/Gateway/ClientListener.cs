@@ -34,6 +34,7 @@ public sealed class ClientListener : IAsyncDisposable
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Traffic _traffic = new();
     private readonly SharedCredit _credit;
+    private readonly SharedCredit _waitingCredit = new(WaitingQueries.MaxBytesInAll);
     private readonly OverheadThrottle.Shared _overhead;
     private readonly ITimer _checking;
     private readonly Task _accepting;
@@ -130,7 +131,8 @@ public sealed class ClientListener : IAsyncDisposable
             return;
         }
 
-        var connection = new ClientConnection(remote, _options, _handler, isRefused, _traffic, _credit, _overhead, CheckBacklog);
+        var connection = new ClientConnection(
+            remote, _options, _handler, isRefused, _traffic, _credit, _waitingCredit, _overhead, CheckBacklog);
         _connections.Serve(connection, () => ServeAsync(connection, socket));
     }
 

@@ -67,7 +67,12 @@ public sealed partial class GatewayActor : UntypedActor
             gateway.Tell(new ExecutorActor.Ask(connection, id, query) { Client = connection.ClientId });
 
         void IClientHandler.Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast) =>
-            gateway.Tell(new ExecutorActor.Ask(connection, id, query) { Client = connection.ClientId, AtLeast = atLeast });
+            gateway.Tell(new ExecutorActor.Ask(connection, id, query)
+            {
+                Client = connection.ClientId,
+                AtLeast = atLeast,
+                Waiting = connection.WaitingQueries,
+            });
 
         void IClientHandler.ProofAsked(ClientConnection connection, long id, ReadOnlyMemory<byte> key, int checkpoints) =>
             gateway.Tell(new ProofActor.Ask(connection, id, key, checkpoints));

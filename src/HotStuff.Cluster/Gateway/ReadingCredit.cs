@@ -4,12 +4,13 @@ namespace HotStuff.Cluster.Clients;
 
 /// <summary>
 /// Flow control for one connection: its reader waits while too much is in flight. Replies count until the client reads them. Each query
-/// counts as <paramref name="maxQueryBytes"/>.
+/// counts as <paramref name="maxQueryBytes"/>, except while it is among the <see cref="WaitingQueries"/>.
 /// </summary>
 internal sealed class ReadingCredit(
     Func<int> maxCommands, Func<int> maxQueryBytes, int maxBytes, Func<long> unreadBytes, SharedCredit shared, IPAddress address)
 {
     private readonly Lock _lock = new();
+    private readonly Queue<Action<bool>> _woken = [];
     private long _commands;
     private long _queries;
     private long _bytes;
@@ -49,31 +50,30 @@ internal sealed class ReadingCredit(
 
     public void ReleaseQuery() => Count(0, -1, 0);
 
+    /// <summary>
+    /// Takes credit for a query that was read earlier, as soon as there is some. Then calls back with true, or with false if the connection
+    /// has ended.
+    /// </summary>
+    public void TakeQueryLater(Action<bool> taken)
+    {
+        lock (_lock)
+            _woken.Enqueue(taken);
+        Update();
+    }
+
     /// <summary>Returns all shared credit on disconnect, although some requests may still be answered.</summary>
     public void End()
     {
         lock (_lock)
-        {
             _isOver = true;
-            Report();
-        }
+        Update();
     }
 
     /// <summary>
     /// Updates the shared credit, and wakes the reader if there is capacity. Call it after replies are queued or read, and periodically for
     /// freed shared credit.
     /// </summary>
-    public void Update()
-    {
-        lock (_lock)
-        {
-            Report();
-            if (_waiter is null || !HasCapacity)
-                return;
-            _waiter.TrySetResult();
-            _waiter = null;
-        }
-    }
+    public void Update() => Count(0, 0, 0);
 
     public Task WaitAsync(CancellationToken cancellation)
     {
@@ -88,13 +88,39 @@ internal sealed class ReadingCredit(
 
     private void Count(int commands, int queries, int bytes)
     {
+        List<Action<bool>>? admitted;
+        bool isOpen;
         lock (_lock)
         {
             _commands += commands;
             _queries += queries;
             _bytes += bytes;
-            Update();
+            isOpen = !_isOver;
+            admitted = AdmitWoken(isRelease: commands + queries < 0);
+            Report();
+            if (_waiter is not null && HasCapacity)
+            {
+                _waiter.TrySetResult();
+                _waiter = null;
+            }
         }
+
+        admitted?.ForEach(taken => taken(isOpen));
+    }
+
+    /// <summary>
+    /// Woken queries leave half of the credit to the reader. So that a busy reader cannot starve them, each release admits one more.
+    /// </summary>
+    private List<Action<bool>>? AdmitWoken(bool isRelease)
+    {
+        List<Action<bool>>? admitted = null;
+        while (_woken.Count > 0 && (_isOver || (HasCapacity && (2 * HeldBytes < maxBytes || (isRelease && admitted is null)))))
+        {
+            _queries += _isOver ? 0 : 1;
+            (admitted ??= []).Add(_woken.Dequeue());
+        }
+
+        return admitted;
     }
 
     private void Report()

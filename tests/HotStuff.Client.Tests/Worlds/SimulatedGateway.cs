@@ -37,8 +37,9 @@ internal sealed class SimulatedGateway(ClientWorld world, SimulatedReplica repli
             Epochs = new ClientEpochs(() => world.Epochs.Chain.Find(Epoch)!, () => world.Epochs.Chain.UpTo(Epoch), _ => null),
         };
         var (traffic, pipe, latency) = (new Traffic(), new Pipe(Inline), TimeSpan.FromMilliseconds(world.Dice.Between(1, 30)));
+        var unlimited = new SharedCredit(int.MaxValue);
         var connection = new ClientConnection(
-            null, options, this, false, traffic, new SharedCredit(int.MaxValue), new(options.MaxOverheadRate), () => { });
+            null, options, this, false, traffic, unlimited, unlimited, new(options.MaxOverheadRate), () => { });
         _open.Add(connection, pipe);
         _ = connection.WriteAsync(End(Stream.Null, bytes => pipe.Writer.AsStream().Write(bytes)), CancellationToken.None);
         return End(pipe.Reader.AsStream(), bytes =>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net;
 using Akka.Actor;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
@@ -36,12 +37,13 @@ public sealed class ExecutorQueryTests : ActorTests
     public void A_query_that_wants_a_later_state_waits_for_it()
     {
         var actor = Start();
-        actor.Tell(new ExecutorActor.Ask(this, 1, KeyValueCommand.Get("n"u8)) { AtLeast = new Height(2) }, TestActor);
+        actor.Tell(QueryAt(2), TestActor);
         actor.Tell(new Effect.Commit([_blocks[0]]));
         ExpectMsg<ExecutorActor.Executed>();
         ExpectNoMsg(TimeSpan.Zero);
         actor.Tell(new Effect.Commit([_blocks[1]]));
         ExpectMsg<ExecutorActor.Executed>();
+        actor.Tell(ExpectMsg<ExecutorActor.Ask>(), TestActor);
         var answered = ExpectMsg<ExecutorActor.Answered>();
         Assert.Equal((QueryOutcome.Answered, new Height(2)), (answered.Outcome, answered.Height));
     }
@@ -50,9 +52,10 @@ public sealed class ExecutorQueryTests : ActorTests
     public void A_query_that_waits_on_an_idle_chain_ends()
     {
         var actor = Start();
-        actor.Tell(new ExecutorActor.Ask(this, 1, KeyValueCommand.Get("n"u8)) { AtLeast = new Height(1) }, TestActor);
+        actor.Tell(QueryAt(1), TestActor);
         _time.Advance(QueryScheduler.MaxWait);
         Clock.Advance(QueryScheduler.MaxWait);
+        actor.Tell(ExpectMsg<ExecutorActor.Ask>(), TestActor);
         Assert.Equal(QueryOutcome.Behind, ExpectMsg<ExecutorActor.Answered>().Outcome);
     }
 
@@ -60,7 +63,7 @@ public sealed class ExecutorQueryTests : ActorTests
     public void A_query_that_wants_a_state_of_a_distant_future_is_told_that_this_replica_is_behind()
     {
         var actor = Start();
-        actor.Tell(new ExecutorActor.Ask(this, 1, KeyValueCommand.Get("n"u8)) { AtLeast = new Height(long.MaxValue) }, TestActor);
+        actor.Tell(QueryAt(long.MaxValue), TestActor);
         Assert.Equal(QueryOutcome.Behind, ExpectMsg<ExecutorActor.Answered>().Outcome);
     }
 
@@ -171,6 +174,18 @@ public sealed class ExecutorQueryTests : ActorTests
     {
         var chain = TestValidators.Four.Genesis.ChainId;
         return new ExecutorActor.Setup(state, chain, new MemoryStore(chain), TestActor, ActorRefs.Nobody).Convert() with { Counters = _counters, Time = _time };
+    }
+
+    private ExecutorActor.Ask QueryAt(long height)
+    {
+        var unlimited = new SharedCredit(int.MaxValue);
+        var reading = new ReadingCredit(() => 100, () => 1, 100, () => 0, unlimited, IPAddress.Loopback);
+        reading.TakeQuery();
+        return new ExecutorActor.Ask(this, 1, KeyValueCommand.Get("n"u8))
+        {
+            AtLeast = new Height(height),
+            Waiting = new WaitingQueries(reading, unlimited, IPAddress.Loopback),
+        };
     }
 
     /// <summary>A key-value store that throws on a query that is not a valid command.</summary>

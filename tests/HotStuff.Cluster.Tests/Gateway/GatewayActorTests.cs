@@ -365,6 +365,38 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_command_is_read_behind_queries_that_wait_for_its_block_and_they_wake_within_the_reading_credit()
+    {
+        const int Queries = 100;
+        await _listener.DisposeAsync();
+        _listener = await ClientListener.StartAsync(
+            new ClientListenerOptions { Committee = Genesis.Committee, Replica = default, Limits = Genesis.Limits, MaxHeldBytes = 1 },
+            new GatewayActor.Handler(_gateway));
+        var state = new ReplicatedState(new KeyValueStore(), Genesis.Limits);
+        var scheduler = new QueryScheduler(state, Sys.Log, null, new ResultBacklog(), () => { }) { Time = _time };
+        var client = await ConnectAsync(1);
+        for (var id = 0; id < Queries; id++)
+        {
+            await client.SendAsync(FrameType.QueryRequest, new QueryRequest { Id = (ulong)id });
+            scheduler.Ask(_executor.ExpectMsg<ExecutorActor.Ask>() with { AtLeast = new Height(1) }, _gateway);
+        }
+
+        await client.SendAsync(Segment(1, 1));
+        Execute(Ordered());
+        await RepliesAsync(client);
+
+        _time.Advance(QueryScheduler.MaxWait);
+        scheduler.OnExecuted();
+        for (var id = 0; id < Queries; id++)
+        {
+            var woken = _executor.ExpectMsg<ExecutorActor.Ask>();
+            Assert.False(_executor.HasMessages);
+            _executor.Reply(new ExecutorActor.Answered(woken.Asker, woken.Id, default, default));
+            Assert.Equal((ulong)id, (await client.ReceiveAsync(FrameType.QueryReply, QueryReply.Parser)).Id);
+        }
+    }
+
+    [Fact]
     public async Task The_status_is_asked_of_consensus_and_completed_by_the_node()
     {
         var client = await ConnectAsync(1);
