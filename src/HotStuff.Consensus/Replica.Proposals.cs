@@ -176,8 +176,8 @@ public sealed partial class Replica
         }
 
         _lastSeen = block;
-        if (block.Time is { } time && block.Proposer != _self)
-            _clock.Compare(block.Proposer, time);
+        if (block.Proposer != _self)
+            _clock.Compare(block);
         if (_tree.ParentOf(block) is null && block.Height > _tree.Root.Height)
         {
             _orphans.Add(proposal);

@@ -36,6 +36,23 @@ public sealed class ClockDifferenceTests
         }
     }
 
+    [Fact]
+    public void No_replica_blames_its_clock_after_all_clocks_were_ahead_and_are_set_right()
+    {
+        var cluster = new SimulatedCluster(4, WorldPlan.Options);
+        var client = new ModelClientSigner(cluster.Keys.Committee.Chain, 1);
+        cluster.Start();
+        foreach (var replica in cluster.Replicas)
+            replica.ClockSet = TimeSpan.FromHours(8);
+        SubmitCommands(cluster, client, first: 1);
+
+        foreach (var replica in cluster.Replicas)
+            replica.ClockSet = TimeSpan.Zero;
+        SubmitCommands(cluster, client, first: 31);
+
+        Assert.All(cluster.Replicas, replica => Assert.Null(replica.Status.ClockDifference));
+    }
+
     [Theory]
     [InlineData(-15)]
     [InlineData(15)]
@@ -46,7 +63,7 @@ public sealed class ClockDifferenceTests
         var client = new ModelClientSigner(cluster.Keys.Committee.Chain, 1);
         cluster.Start();
         cluster.Replicas[2].ClockSet = TimeSpan.FromSeconds(seconds);
-        GiveCommands(first: 1);
+        SubmitCommands(cluster, client, first: 1);
 
         var difference = cluster.Replicas[2].Status.ClockDifference;
         Assert.Equal(-Math.Sign(seconds), Math.Sign(difference!.Value.Ticks));
@@ -54,17 +71,17 @@ public sealed class ClockDifferenceTests
         Assert.All(cluster.Replicas.Where(replica => replica.Node != 2), replica => Assert.Null(replica.Status.ClockDifference));
 
         cluster.Replicas[2].ClockSet = TimeSpan.Zero;
-        GiveCommands(first: 31);
+        SubmitCommands(cluster, client, first: 31);
         Assert.Null(cluster.Replicas[2].Status.ClockDifference);
+    }
 
-        void GiveCommands(int first)
+    private static void SubmitCommands(SimulatedCluster cluster, ModelClientSigner client, int first)
+    {
+        for (var i = first; i < first + 30; i++)
         {
-            for (var i = first; i < first + 30; i++)
-            {
-                cluster.Submit(new ReplicaId(i % 4), CommandSegment.Create(
-                    cluster.Keys.Committee.Chain, client, i, new Height(long.MaxValue), [KeyValueCommand.Increment("n"u8, 1)]));
-                cluster.Run(TimeSpan.FromMilliseconds(300));
-            }
+            cluster.Submit(new ReplicaId(i % 4), CommandSegment.Create(
+                cluster.Keys.Committee.Chain, client, i, new Height(long.MaxValue), [KeyValueCommand.Increment("n"u8, 1)]));
+            cluster.Run(TimeSpan.FromMilliseconds(300));
         }
     }
 }

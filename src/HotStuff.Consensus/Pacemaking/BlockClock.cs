@@ -18,7 +18,15 @@ internal sealed class BlockClock(Committee committee, ReplicaOptions options, Sa
     /// <inheritdoc cref="OtherClocks.Difference"/>
     public TimeSpan? Difference => _otherClocks.Difference;
 
-    public void Compare(ReplicaId proposer, DateTimeOffset time) => _otherClocks.Compare(proposer, time, Now);
+    /// <summary>
+    /// Compares the local clock with a proposer's. A block that repeats its parent's time only shows that the proposer's clock is not ahead
+    /// of the chain, so it cannot show that the local clock is behind.
+    /// </summary>
+    public void Compare(Block block)
+    {
+        if (block.Time is { } time)
+            _otherClocks.Compare(block.Proposer, time > Now && time == tree.ParentOf(block)?.Time ? Now : time, Now);
+    }
 
     public void NoteVoted(Block block)
     {
