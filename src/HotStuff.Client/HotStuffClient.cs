@@ -11,7 +11,7 @@ namespace HotStuff.Client;
 #pragma warning disable CA1725
 
 /// <summary>A thread-safe client session. It accepts a result once f+1 replicas agree, since at least one of them is honest.</summary>
-public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
+public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs
 {
     private const int MaxReads = 16;
 
@@ -32,7 +32,9 @@ public sealed class HotStuffClient : IHotStuffClient, ICommandSizeHistory
     /// <inheritdoc/>
     public ClientStatistics Statistics => _connection.Commands.Statistics();
 
-    int ICommandSizeHistory.MaxCommandBytesEver
+    int IKnownEpochs.TypedFormat => _connection.Epochs.Latest.Limits.TypedFormat;
+
+    int IKnownEpochs.MaxCommandBytesEver
     {
         get
         {

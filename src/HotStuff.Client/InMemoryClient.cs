@@ -9,7 +9,7 @@ namespace HotStuff.Client;
 /// A client for application tests, which runs commands on a local state machine, one per block. It uses the replicas' client table, so
 /// results, rejections and evictions match a real chain's.
 /// </summary>
-public sealed class InMemoryClient : IHotStuffClient, ICommandSizeHistory
+public sealed class InMemoryClient : IHotStuffClient, IKnownEpochs
 {
     private static readonly ClientId Client = new(1);
 
@@ -55,7 +55,23 @@ public sealed class InMemoryClient : IHotStuffClient, ICommandSizeHistory
         }
     } = 1;
 
-    int ICommandSizeHistory.MaxCommandBytesEver => _limits.MaxCommandBytes;
+    /// <summary>
+    /// The <see cref="ProtocolLimits.TypedFormat"/> for the next commands, by default the latest. Set it to 1 before the first command to
+    /// test a chain of that format, and raise it to simulate the migration.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">There is no such format.</exception>
+    public int TypedFormat
+    {
+        get;
+        set
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThan(value, 1);
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(value, ProtocolLimits.LatestTypedFormat);
+            field = value;
+        }
+    } = ProtocolLimits.LatestTypedFormat;
+
+    int IKnownEpochs.MaxCommandBytesEver => _limits.MaxCommandBytes;
 
     internal TimeProvider Clock => _clock;
 
@@ -168,7 +184,14 @@ public sealed class InMemoryClient : IHotStuffClient, ICommandSizeHistory
         var now = _clock.GetUtcNow();
         _time = now > _time ? now : _time;
         var block = new BlockId(Digest.Of(BitConverter.GetBytes(_executed)));
-        var context = new CommandContext { Block = block, Height = new Height(_executed), Time = _time, Version = Version };
+        var context = new CommandContext
+        {
+            Block = block,
+            Height = new Height(_executed),
+            Time = _time,
+            Version = Version,
+            TypedFormat = TypedFormat,
+        };
         var results = _clients.Execute(segment, _stateMachine, context).GetEnumerator();
         results.MoveNext();
         return results.Current;

@@ -7,7 +7,7 @@ namespace HotStuff.Client;
 /// One session shared by a process, opened and reopened on demand. Concurrent calls share one attempt to connect. If it fails, they all
 /// fail, and the next call retries.
 /// </summary>
-internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient, ICommandSizeHistory, IDisposable
+internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient, IKnownEpochs, IDisposable
 {
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _closed = new();
@@ -16,7 +16,9 @@ internal sealed class ReconnectingClient(ClientOptions options) : IHotStuffClien
 
     public ClientStatistics Statistics => _client?.Statistics ?? new ClientStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0);
 
-    public int MaxCommandBytesEver => (_client as ICommandSizeHistory)?.MaxCommandBytesEver ?? int.MaxValue;
+    public int MaxCommandBytesEver => (_client as IKnownEpochs)?.MaxCommandBytesEver ?? int.MaxValue;
+
+    public int TypedFormat => (_client as IKnownEpochs)?.TypedFormat ?? options.Genesis.Limits.TypedFormat;
 
     public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
         new(UseAsync(client => client.SubmitAsync(command, cancellationToken).AsTask(), cancellationToken));

@@ -7,6 +7,9 @@ public sealed record ProtocolLimits
     private const int BlockBytesCeiling = 16 * 1024 * 1024;
     private const int WidestClientWindow = 1_000_000;
 
+    /// <summary>The highest <see cref="TypedFormat"/> that this build supports. The command line creates chains with it.</summary>
+    public static int LatestTypedFormat => 2;
+
     /// <summary>Commands per block, 1 to 1,000,000.</summary>
     public int MaxBlockCommands { get; init; } = 4_000;
 
@@ -55,6 +58,12 @@ public sealed record ProtocolLimits
     /// </summary>
     public bool BatchDigests { get; init; }
 
+    /// <summary>
+    /// The format in which a typed state machine stores responses and changes, 1 or 2 (<c>typedFormat</c> in the genesis file). An epoch
+    /// may raise it. Other state machines ignore it.
+    /// </summary>
+    public int TypedFormat { get; init; } = 1;
+
     /// <summary>Overhead bytes per client batch.</summary>
     public int SegmentOverhead => CommandSegment.HeaderSize + (SignedCommands ? SegmentProof.Size : 0);
 
@@ -101,6 +110,8 @@ public sealed record ProtocolLimits
                 return $"{name} is {value}; allowed are {min} to {max}";
         }
 
+        if (TypedFormat < 1 || TypedFormat > LatestTypedFormat)
+            return $"typedFormat is {TypedFormat}; allowed are 1 to {LatestTypedFormat}";
         if (BatchDigests && !SignedCommands)
             return "block version 3 requires signed commands";
         return MaxCommandBytes + SegmentOverhead + Varint.MaxSize > MaxBlockBytes

@@ -41,4 +41,10 @@ public sealed class HotStuffClientOptions
 
     /// <summary><see cref="ClientOptions.PreferredGateway"/>.</summary>
     public int? PreferredGateway { get; set; }
+
+    /// <summary><see cref="Typed.TypedClient.Patience"/>.</summary>
+    public TimeSpan? Patience { get; set; }
+
+    /// <summary>The number of open streams of a <see cref="HotStuffWebExtensions.MapChanges"/> endpoint; 4,096 by default.</summary>
+    public int? MaxStreams { get; set; }
 }

@@ -1,6 +1,7 @@
 using HotStuff.Client;
 using HotStuff.StateMachine;
 using HotStuff.Typed;
+using Microsoft.AspNetCore.Mvc.ApiExplorer;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -51,7 +52,14 @@ public static class HotStuffServiceCollectionExtensions
     /// <summary>Adds a singleton <see cref="TypedClient"/>, on the client of <see cref="AddHotStuffClient"/>.</summary>
     public static IServiceCollection AddTypedClient(this IServiceCollection services, Action<HotStuffClientOptions>? configure = null)
     {
-        services.AddHotStuffClient(configure).TryAddSingleton<TypedClient>();
+        services.AddHotStuffClient(configure).TryAddSingleton(provider =>
+        {
+            var client = provider.GetRequiredService<IHotStuffClient>();
+            return provider.GetRequiredService<IOptions<HotStuffClientOptions>>().Value.Patience is { } patience
+                ? new TypedClient(client) { Patience = patience }
+                : new TypedClient(client);
+        });
+        services.TryAddEnumerable(ServiceDescriptor.Transient<IApiDescriptionProvider, TypedApiDescriptions>());
         return services;
     }
 

@@ -41,6 +41,9 @@ public readonly record struct CommandContext
     /// </remarks>
     public DateTimeOffset? Time { get; init; }
 
+    /// <summary>The epoch's <see cref="ProtocolLimits.TypedFormat"/>.</summary>
+    internal int TypedFormat { get; init; }
+
     /// <summary>Fills a span with pseudorandom bytes, identical on all replicas and for every call by this command.</summary>
     /// <remarks>The bytes derive from the block's digest, so the leader can bias them. Never use them for keys or secrets.</remarks>
     public void FillRandom(Span<byte> destination)

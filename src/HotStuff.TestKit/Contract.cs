@@ -68,7 +68,11 @@ public static class Contract
     private static IEnumerable<string> LinesOf(Declarations declared, int version)
     {
         foreach (var handler in declared.Handlers.Where(handler => handler.Since <= version))
-            yield return $"{(handler.IsQuery ? "query" : "command")} {handler.Request.Name} -> {RecordTypes.NameOf(handler.Answer)}";
+        {
+            var kind = handler.IsQuery ? "query" : version >= handler.TimerOnlySince ? "timer" : "command";
+            yield return $"{kind} {handler.Request.Name} -> {RecordTypes.NameOf(handler.Answer)}";
+        }
+
         var tables = declared.Tables.Where(one => one.Since <= version).Select(one => one.Table).ToList();
         foreach (var table in tables)
             yield return $"table {table.Name}: {table.KeyFormat.Name} -> {RecordTypes.NameOf(table.GetType().GenericTypeArguments[1])}";

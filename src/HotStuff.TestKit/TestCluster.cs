@@ -19,6 +19,9 @@ public sealed record TestClusterOptions
     /// </summary>
     public ProtocolLimits Limits { get; init; } = new() { SnapshotBlocks = 100 };
 
+    /// <summary>The chain's <see cref="ProtocolLimits.TypedFormat"/>, by default the latest. It overrides that of the limits.</summary>
+    public int TypedFormat { get; init; } = ProtocolLimits.LatestTypedFormat;
+
     /// <summary>
     /// Adds services, loggers or settings to a replica's host. Called with the replica's index each time the replica starts.
     /// </summary>
@@ -47,7 +50,8 @@ public sealed class TestCluster : IAsyncDisposable
     {
         (_options, _ports) = (options, TestPorts.Reserve(options.Replicas));
         (_hosts, _machines) = (new IHost?[options.Replicas], [.. Enumerable.Repeat(machine, options.Replicas)]);
-        (_genesis, var keys) = KeyGenerator.Generate("test", options.Replicas, _ports.AddressOf, options.Limits);
+        var limits = options.Limits with { TypedFormat = options.TypedFormat };
+        (_genesis, var keys) = KeyGenerator.Generate("test", options.Replicas, _ports.AddressOf, limits);
         _genesis.Save(GenesisFile);
         foreach (var (replica, key) in keys.Index())
             ReplicaKeyFile.Save(KeyFileOf(replica), key);

@@ -31,6 +31,9 @@ public sealed class RefusedException : HotStuffException
     /// <summary>The name of the enum value that the rules passed to <c>Refuse</c>; otherwise the name of <see cref="Kind"/>.</summary>
     public string Code { get; }
 
+    /// <summary>The message that the rules passed to <c>Refuse</c>, if any. It may contain other users' text.</summary>
+    public string? Detail { get; internal init; }
+
     /// <summary>Whether another call with the same request identifier may still run.</summary>
     internal bool OtherCallMayRun { get; init; }
 

@@ -13,14 +13,11 @@ namespace HotStuff.Typed;
 /// </remarks>
 public sealed class TypedClient
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
-
-    // Extra wait after the deadline: the response to a command that runs just before its deadline arrives a little later.
-    private static readonly TimeSpan LastAnswer = TimeSpan.FromSeconds(2);
+    internal static readonly TimeSpan MaxPatience = TimeSpan.FromHours(1);
 
     private readonly IHotStuffClient _client;
     private readonly TimeProvider _clock;
+    private readonly Submitter _submitter;
 
     /// <summary>
     /// Wraps a client, which the caller must still dispose. With an <see cref="InMemoryClient"/>, both use the same clock.
@@ -30,24 +27,28 @@ public sealed class TypedClient
         ArgumentNullException.ThrowIfNull(client);
         _client = client;
         _clock = (client as InMemoryClient)?.Clock ?? TimeProvider.System;
+        _submitter = new Submitter(client);
     }
 
     /// <summary>
-    /// How long a command is retried: 30 seconds by default, an hour at most. The command cannot run after this deadline.
+    /// How long a command is retried: 30 seconds by default, an hour at most. The command cannot run after this deadline, by the
+    /// chain's time.
     /// </summary>
     public TimeSpan Patience
     {
         get;
-        init => field = value > TimeSpan.Zero && value <= TimeSpan.FromHours(1)
+        init => field = value > TimeSpan.Zero && value <= MaxPatience
             ? value
             : throw new ArgumentOutOfRangeException(nameof(value), value, "The value must be positive and at most one hour.");
     } = TimeSpan.FromSeconds(30);
+
+    internal IHotStuffClient Client => _client;
 
     /// <summary>Submits a command, and retries until there is a response. The command runs at most once.</summary>
     /// <param name="command">The command.</param>
     /// <param name="request">
     /// An optional request id, such as an <c>Idempotency-Key</c>. For 24 hours, the same command with the same id gets the original
-    /// response again.
+    /// response again. An empty string is no id.
     /// </param>
     /// <param name="cancellationToken">Stops waiting. The command may still run until its deadline.</param>
     public async Task<TAnswer> SendAsync<TAnswer>(
@@ -55,14 +56,15 @@ public sealed class TypedClient
     {
         ArgumentNullException.ThrowIfNull(command);
         var now = _clock.GetUtcNow();
+        var isNamed = !string.IsNullOrEmpty(request);
         var bytes = Envelope.Command(
-            request is null ? RequestKind.Command : RequestKind.NamedCommand,
+            isNamed ? RequestKind.NamedCommand : RequestKind.Command,
             // With ascending ids, only a few pages of an incremental snapshot change.
-            request is null ? Guid.CreateVersion7(now).ToByteArray(bigEndian: true) : SHA256.HashData(Encoding.UTF8.GetBytes(request)),
-            (now + Patience).ToUnixTimeMilliseconds(),
+            isNamed ? SHA256.HashData(Encoding.UTF8.GetBytes(request!)) : Guid.CreateVersion7(now).ToByteArray(bigEndian: true),
+            _submitter.DeadlineAfter(now, Patience),
             CallOf(command));
-        var answer = await SubmitAsync(bytes, command.GetType().Name, cancellationToken);
-        return TypedJson.ReadLeniently<TAnswer>(BodyOf(answer, command, isNamed: request is not null).Span);
+        var answer = await _submitter.SubmitAsync(bytes, command.GetType().Name, Patience, cancellationToken);
+        return TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(answer, command, _client, isNamed).Span);
     }
 
     /// <inheritdoc cref="SendAsync{TAnswer}"/>
@@ -79,17 +81,21 @@ public sealed class TypedClient
     public async Task<(TAnswer Answer, long LastChange)> ReadWithNumberAsync<TAnswer>(
         IQuery<TAnswer> query, CancellationToken cancellationToken = default)
     {
-        var body = BodyOf(await SubmitAsync(BytesOf(query), query.GetType().Name, cancellationToken), query);
+        var answer = await _submitter.SubmitAsync(BytesOf(query), query.GetType().Name, Patience, cancellationToken);
+        var body = Responses.BodyOf(answer, query, _client);
         return body.Length < 8
-            ? throw NotTyped()
+            ? throw Responses.NotTyped()
             : (TypedJson.ReadLeniently<TAnswer>(body.Span[8..]), BinaryPrimitives.ReadInt64BigEndian(body.Span));
     }
 
     /// <summary>
     /// Queries the replicas' current states. The result reflects this client's commands, but may miss the latest commands of other clients.
     /// </summary>
-    public async Task<TAnswer> QueryAsync<TAnswer>(IQuery<TAnswer> query, CancellationToken cancellationToken = default) =>
-        TypedJson.ReadLeniently<TAnswer>(BodyOf((await _client.QueryAsync(BytesOf(query), cancellationToken)).Result, query).Span);
+    public async Task<TAnswer> QueryAsync<TAnswer>(IQuery<TAnswer> query, CancellationToken cancellationToken = default)
+    {
+        var answer = await _client.QueryAsync(BytesOf(query), cancellationToken);
+        return TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(answer.Result, query, _client).Span);
+    }
 
     /// <summary>
     /// Subscribes to the change feed: all changes after a number, in order and without gaps, until canceled. Each change is confirmed by
@@ -97,167 +103,61 @@ public sealed class TypedClient
     /// </summary>
     /// <param name="after">The last <see cref="Change.Number"/> that the caller has seen; 0 for all changes.</param>
     /// <param name="cancellationToken">Ends the enumeration.</param>
-    /// <exception cref="ChangesGoneException">The subscriber is more than 64 MiB behind.</exception>
+    /// <exception cref="ChangesGoneException">The subscriber is too far behind, or ahead of the chain.</exception>
     public IAsyncEnumerable<Change> ChangesAsync(long after = 0, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(after);
-        return FollowAsync(new PageRequest(after, 0, 0), cancellationToken);
+        return ChangesAfterAsync(new ChangePosition(after, history: 0), cancellationToken);
     }
-
-    /// <summary>Subscribes to the change feed like <see cref="ChangesAsync"/>, starting with the block at the given height.</summary>
-    /// <exception cref="ChangesGoneException">The subscriber is more than 64 MiB behind.</exception>
-    public IAsyncEnumerable<Change> ChangesFromAsync(Height height, CancellationToken cancellationToken = default) =>
-        FollowAsync(new PageRequest(-1, height.Number, 0), cancellationToken);
-
-    /// <summary>Submits a command that only runs due timers and starts a new version. Replica hosts do this automatically.</summary>
-    public Task TickAsync(CancellationToken cancellationToken = default) => SubmitAsync(Envelope.Tick, "a tick", cancellationToken);
 
     /// <summary>
-    /// Subscribes to the changes after a number, or from now on. Throws up front if the change feed cannot currently be read.
+    /// Subscribes to the change feed like <see cref="ChangesAsync"/>, after a <see cref="Change.Position"/>. Prefer it to a number, which a
+    /// restored chain gives to a different change.
     /// </summary>
-    internal async Task<IAsyncEnumerable<Change>> OpenChangesAsync(long? after, CancellationToken cancellation)
-    {
-        var request = new PageRequest(after ?? long.MaxValue, 0, 0);
-        var answer = await _client.QueryAsync(request.Write(), cancellation);
-        PageOf(answer.Result.Span, request);
-        return after is null ? ChangesFromAsync(answer.Height.Next, cancellation) : FollowAsync(request, cancellation);
-    }
+    /// <exception cref="ChangesGoneException">The subscriber is too far behind, or has seen another history.</exception>
+    public IAsyncEnumerable<Change> ChangesAfterAsync(ChangePosition position, CancellationToken cancellationToken = default) =>
+        FollowAsync(() => ChangeReader.After(_client, position), cancellationToken);
 
-    private static byte[] BytesOf(object query)
-    {
-        ArgumentNullException.ThrowIfNull(query);
-        return [(byte)RequestKind.Query, .. CallOf(query)];
-    }
+    /// <summary>Subscribes to the change feed like <see cref="ChangesAsync"/>, starting with the block at the given height.</summary>
+    /// <exception cref="ChangesGoneException">The subscriber is too far behind.</exception>
+    public IAsyncEnumerable<Change> ChangesFromAsync(Height height, CancellationToken cancellationToken = default) =>
+        FollowAsync(() => ChangeReader.From(_client, height), cancellationToken);
 
-    private static byte[] CallOf(object request)
+    /// <summary>Submits a command that only runs due timers and starts a new version. Replica hosts do this automatically.</summary>
+    public Task TickAsync(CancellationToken cancellationToken = default) =>
+        _submitter.SubmitAsync(Envelope.Tick, "a tick", Patience, cancellationToken);
+
+    private static async IAsyncEnumerable<Change> FollowAsync(
+        Func<ChangeReader> open, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        try
+        var reader = open();
+        while (true)
         {
-            return Envelope.Call(request, TypedJson.Latest);
-        }
-        catch (Exception problem) when (problem is JsonException or InvalidOperationException or ArgumentException)
-        {
-            // A web API may pass on records with missing values.
-            throw Refusal(RefusalKind.NotUnderstood, $"{request.GetType().Name} was not sent: {problem.Message}", problem);
-        }
-    }
-
-    private static RefusedException Refusal(RefusalKind kind, string message, Exception? cause = null) =>
-        new(kind, kind.ToString(), message, cause);
-
-    /// <summary>The replicas do not record this response, so an earlier call with the same id and a later deadline can still run.</summary>
-    private static RefusedException TooLate(string name, bool isNamed) => new(
-        RefusalKind.TooLate,
-        nameof(RefusalKind.TooLate),
-        $"{name} arrived after its deadline and did not run: the replicas were unavailable, or this machine's clock is behind"
-        + (isNamed ? "; another call with its identifier may still run" : ""))
-    {
-        OtherCallMayRun = isNamed,
-    };
-
-    private static HotStuffClientException NotTyped() =>
-        new(ClientFailure.WrongChain, "the replicas' response is not from a TypedStateMachine; do they run another state machine?")
-        {
-            MayHaveRun = true,
-        };
-
-    private static (List<Change> Changes, bool HasMore) PageOf(ReadOnlySpan<byte> answer, PageRequest request) => answer switch
-    {
-        [(byte)AnswerKind.Gone] =>
-            throw new ChangesGoneException(request.After < 0 ? $"of height {request.From}" : $"after {request.After}"),
-        [(byte)AnswerKind.Answer, .. var page] when Journal.TryReadPage(page) is { } read => read,
-        _ => throw NotTyped(),
-    };
-
-    private static bool IsPassing(HotStuffClientException failure) => !failure.ResultsDiffer && failure.Reason
-        is ClientFailure.TimedOut or ClientFailure.Overloaded or ClientFailure.NoQuorumReachable or ClientFailure.SessionExpired
-        or ClientFailure.Rejected;
-
-    private async IAsyncEnumerable<Change> FollowAsync(PageRequest request, [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        var follower = new ChainPoller(_client);
-        for (var hasMore = false; ;)
-        {
-            var answer = await follower.NextAsync(upTo => (request with { UpTo = upTo.Number }).Write(), hasMore, cancellation);
-            (var changes, hasMore) = PageOf(answer.Span, request);
-            foreach (var change in changes)
+            foreach (var change in await reader.NextAsync(cancellation))
             {
                 cancellation.ThrowIfCancellationRequested();
-                request = request with { After = change.Number };
                 yield return change;
             }
         }
     }
 
-    private async Task<ReadOnlyMemory<byte>> SubmitAsync(byte[] bytes, string name, CancellationToken cancellation)
+    private byte[] BytesOf(object query)
     {
-        var start = TimeProvider.System.GetTimestamp();
-        using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        bound.CancelAfter(Patience + LastAnswer);
-        var mayHaveRun = false;
-        for (var pause = FirstPause; ; pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
-        {
-            HotStuffClientException failure;
-            var isPassing = true;
-            try
-            {
-                var result = await _client.SubmitAsync(bytes, bound.Token);
-                if (result.Status == CommandStatus.Executed && result.Result.Span is not [(byte)AnswerKind.OutOfTime])
-                    return result.Result;
-                failure = result.Status == CommandStatus.Executed
-                    ? new(ClientFailure.TimedOut, "its deadline is far from the chain's time: check the clocks of client and replicas")
-                    : new(ClientFailure.ResultForgotten, "it ran, but its answer is too long to be sent");
-            }
-            catch (HotStuffClientException exception)
-            {
-                (failure, isPassing) = (exception, IsPassing(exception));
-            }
-            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-            {
-                failure = new(
-                    ClientFailure.TimedOut, $"fewer than f+1 replicas responded within {Patience.TotalSeconds:0.#} s; it may have run");
-            }
-
-            mayHaveRun |= failure.MayHaveRun || MayHaveRunInEarlierCall(bytes);
-            if (!isPassing || TimeProvider.System.GetElapsedTime(start) + pause >= Patience)
-            {
-                var caveat = mayHaveRun && !failure.MayHaveRun ? "; an earlier attempt may have run" : "";
-                var message = $"{name}: {failure.Message}{caveat}";
-                throw new HotStuffClientException(failure.Reason, message, failure) { MayHaveRun = mayHaveRun };
-            }
-
-            await Task.Delay(pause, cancellation);
-        }
+        ArgumentNullException.ThrowIfNull(query);
+        return [(byte)RequestKind.Query, .. CallOf(query)];
     }
 
-    /// <summary>
-    /// Only the state machine knows whether an earlier call had the same request id. Such a call may have run under a grant or a size limit
-    /// that no longer applies. So a rejection outside the state machine does not show that the command never ran, unless no epoch allowed
-    /// the command's size.
-    /// </summary>
-    private bool MayHaveRunInEarlierCall(byte[] command) => command[0] == (byte)RequestKind.NamedCommand
-        && command.Length <= ((_client as ICommandSizeHistory)?.MaxCommandBytesEver ?? int.MaxValue);
-
-    private ReadOnlyMemory<byte> BodyOf(ReadOnlyMemory<byte> answer, object request, bool isNamed = false)
+    // Format 1 compares the bytes of a retry, so all clients of such a chain must write the same ones. Format 2 accepts either form.
+    private byte[] CallOf(object request)
     {
-        if (answer.Span is [(byte)AnswerKind.Answer, _, ..])
-            return answer[1..];
-        var name = request.GetType().Name;
-        var text = answer.IsEmpty ? "" : Encoding.UTF8.GetString(answer.Span[1..]);
-        throw (answer.IsEmpty ? default : (AnswerKind)answer.Span[0]) switch
+        try
         {
-            AnswerKind.Refused => new RefusedException(RefusalKind.Refused, text, $"{name} was refused: {text}"),
-            AnswerKind.NotUnderstood => Refusal(
-                RefusalKind.NotUnderstood,
-                $"the active rules do not understand this {name}: "
-                + "a value is null or unknown, the version in its [Since] is not active yet, or the state machine has no method for it"),
-            AnswerKind.Failed => (_client as InMemoryClient)?.LastFailure is { } cause
-                ? Refusal(RefusalKind.Failed, $"{name} failed: {cause.Message}", cause)
-                : Refusal(RefusalKind.Failed, $"{name} failed and changed nothing: the replicas' logs have the exception"),
-            AnswerKind.TooLate => TooLate(name, isNamed),
-            AnswerKind.RequestReused => Refusal(RefusalKind.RequestReused, $"{name} has the identifier of an earlier, different request"),
-            AnswerKind.Denied => new HotStuffClientException(ClientFailure.Denied, $"{name}: denied: {text}"),
-            _ => (Exception)NotTyped(),
-        };
+            return Envelope.Call(request, TypedJson.Latest, isFormat2: _client is IKnownEpochs { TypedFormat: >= 2 });
+        }
+        catch (Exception problem) when (problem is JsonException or InvalidOperationException or ArgumentException)
+        {
+            // A web API may pass on records with missing values.
+            throw Responses.Refusal(RefusalKind.NotUnderstood, $"{request.GetType().Name} was not sent: {problem.Message}", problem);
+        }
     }
 }

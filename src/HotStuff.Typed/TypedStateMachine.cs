@@ -17,8 +17,11 @@ namespace HotStuff.Typed;
 [SuppressMessage("Design", "CA1033:Interface methods should be callable by child types", Justification = "Only replicas call them.")]
 public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine, IExplainedMachine
 {
+    private const int MaxDetailLength = 1000;
+
     private readonly EntryStore _store = new(KeyValueFormat.Instance);
-    private readonly Requests _requests;
+    private readonly StoredResponses _responses;
+    private readonly ChangeEncoding _changes;
 
     // A copy of the stored counters, read at the start of each request.
     private Clock _clock;
@@ -34,12 +37,19 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     protected TypedStateMachine()
     {
         State = new CommandStore(_store);
-        _requests = new Requests(_store);
+        _responses = new StoredResponses(_store);
         Declarations = new Declarations(this);
+        _changes = new ChangeEncoding(Declarations);
     }
 
     /// <summary>The latest version of the rules that this binary supports. Override it with a constant.</summary>
     public virtual int LatestVersion => 1;
+
+    /// <summary>
+    /// The limit of the responses that are stored for retries, in typed format 2: 1 GiB by default. It is part of the rules, so a different
+    /// value needs a new version.
+    /// </summary>
+    public virtual long MaxStoredResponseBytes => 1024 * 1024 * 1024;
 
     EntryStore IStoredMachine.Store => _store;
 
@@ -48,6 +58,8 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     internal Declarations Declarations { get; }
 
     internal int RulesVersion => Math.Max(1, _clock.Version);
+
+    internal bool IsFormat2 => _clock.IsFormat2;
 
     /// <summary>Called with the name and the exception of each request that fails.</summary>
     internal Action<string, Exception>? Failed { get; set; }
@@ -104,6 +116,21 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
             throw new Refusal(code.ToString());
     }
 
+    /// <summary>Rejects the command or query if the condition holds, with a message for the caller.</summary>
+    /// <param name="condition">Whether to reject the request.</param>
+    /// <param name="code">The reason. Its name is part of the response, so it must not change.</param>
+    /// <param name="message">
+    /// The <see cref="RefusedException.Detail"/>, of which 1,000 characters are kept. It is part of the response, so a change needs a new
+    /// version. Chains of typed format 1 omit it.
+    /// </param>
+    protected static void Refuse<TCode>([DoesNotReturnIf(true)] bool condition, TCode code, string message)
+        where TCode : struct, Enum
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        if (condition)
+            throw new Refusal(code.ToString()) { Detail = message[..Math.Min(message.Length, MaxDetailLength)] };
+    }
+
     /// <summary>Generates an id that is the same on all replicas. A leader can predict it, so do not use it as a secret.</summary>
     protected Guid NewId()
     {
@@ -122,27 +149,27 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     /// Sets a timer. Its command runs at the start of the first block whose time has reached the due time and is later than
     /// <see cref="Now"/>.
     /// </summary>
-    /// <remarks>A timer cannot be canceled: have the rules reject its command when it is no longer needed.</remarks>
-    protected void Schedule<TAnswer>(DateTimeOffset at, ICommand<TAnswer> command)
+    protected void Schedule<TAnswer>(DateTimeOffset at, ICommand<TAnswer> command) => AddTimer(at, command);
+
+    /// <summary>Sets a timer like <see cref="Schedule"/>, and returns the id that <see cref="CancelTimer"/> needs.</summary>
+    protected TimerId ScheduleCancelable<TAnswer>(DateTimeOffset at, ICommand<TAnswer> command) =>
+        new(DateTimeOffset.FromUnixTimeMilliseconds(AddTimer(at, command)), _clock.Timers);
+
+    /// <summary>Cancels a timer; false if it has already run or been canceled.</summary>
+    protected bool CancelTimer(TimerId timer)
     {
-        ArgumentNullException.ThrowIfNull(command);
+        ArgumentNullException.ThrowIfNull(timer);
         RequireCommand();
-        var call = Envelope.Call(command, RulesVersion);
-        if (call.Length > MaxResponseBytes)
-            throw new InvalidOperationException($"The timer's command has {call.Length} bytes, and may have {MaxResponseBytes}.");
-        if (TryRead(call, isQuery: false) is null)
-            throw new InvalidOperationException($"Version {RulesVersion} has no method Apply({command.GetType().Name}) that reads it.");
-        // The timer is due at least 1 ms from now. Otherwise a timer that reschedules itself would never let the block finish.
-        var due = Math.Max(_clock.Time + 1, at.ToUnixTimeMilliseconds() + (at.UtcTicks % TimeSpan.TicksPerMillisecond > 0 ? 1 : 0));
-        Span<byte> number = stackalloc byte[8];
-        BinaryPrimitives.WriteInt64BigEndian(number, ++_clock.Timers);
-        State.Put(OwnKeys.Of(OwnEntry.Timer, due, number), call);
-        _clock.NextTimer = Math.Min(_clock.NextTimer, due);
+        var key = OwnKeys.Of(timer);
+        if (!State.Contains(key))
+            return false;
+        State.Delete(key);
+        return true;
     }
 
     /// <summary>
-    /// Runs once before the first command of each version, starting with version 1. It may fill tables, and does not appear in the change
-    /// feed.
+    /// Runs once before the first command of each version, starting with version 1. It may fill tables. In typed format 2 it is a change
+    /// (<see cref="Change.StartsVersion"/>), unless it is version 1 and writes nothing.
     /// </summary>
     /// <remarks>An exception stops the replicas, because they cannot continue with only some of the new rows.</remarks>
     protected virtual void Begin(int version)
@@ -156,6 +183,23 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     /// <param name="request">A command, a query, or <see cref="ReadChanges"/>. Tables may be read.</param>
     protected virtual string? WhyDenied(ClientGrant grant, object request) => null;
 
+    /// <summary>Returns the due time.</summary>
+    private long AddTimer(DateTimeOffset at, object command)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        RequireCommand();
+        var call = Envelope.Call(command, RulesVersion, IsFormat2);
+        if (call.Length > MaxResponseBytes)
+            throw new InvalidOperationException($"The timer's command has {call.Length} bytes, and may have {MaxResponseBytes}.");
+        if (TryRead(call, isQuery: false) is null)
+            throw new InvalidOperationException($"Version {RulesVersion} has no method Apply({command.GetType().Name}) that reads it.");
+        // The timer is due at least 1 ms from now. Otherwise a timer that reschedules itself would never let the block finish.
+        var due = Math.Max(_clock.Time + 1, at.ToUnixTimeMilliseconds() + (at.UtcTicks % TimeSpan.TicksPerMillisecond > 0 ? 1 : 0));
+        State.Put(OwnKeys.Of(OwnEntry.Timer, due, OwnKeys.BytesOf(++_clock.Timers)), call);
+        _clock.NextTimer = Math.Min(_clock.NextTimer, due);
+        return due;
+    }
+
     private void RequireCommand()
     {
         if (!State.IsCommand)
@@ -163,5 +207,8 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     }
 
     [SuppressMessage("Design", "CA1064:Exceptions should be public", Justification = "It never leaves the state machine.")]
-    private sealed class Refusal(string code) : Exception(code);
+    private sealed class Refusal(string code) : Exception(code)
+    {
+        public string? Detail { get; init; }
+    }
 }

@@ -93,7 +93,7 @@ public sealed class StoredDataTests : IAsyncLifetime
 
     [Fact]
     [Trait("Run", "long")]
-    public async Task A_typed_chain_of_format_3_keeps_its_rows_changes_and_pending_timer_and_executes_new_commands()
+    public async Task A_typed_chain_of_format_3_keeps_its_rows_changes_and_pending_timer_and_moves_to_typed_format_2_under_load()
     {
         var directory = await ExtractAsync("Data/format-3", "auctions-memory");
         string[] Lines(string file) => File.ReadAllLines(Path.Combine(directory.Root, file));
@@ -127,6 +127,42 @@ public sealed class StoredDataTests : IAsyncLifetime
         Assert.True(ended.IsClosed);
         Assert.Equal("new", (await house.SendAsync(new OpenLot("new", 1, 5))).Item);
         await StateAsync(genesis, replicas);
+
+        await MigrateUnderLoadAsync(house, genesis, changes[^1].Position);
+        foreach (var lot in Lines("rows.expected").Select(Parse<Lot>))
+            Assert.Equal(lot, await house.ReadAsync(new GetLot(lot.Id)));
+        await StateAsync(genesis, replicas);
+    }
+
+    private async Task MigrateUnderLoadAsync(TypedClient house, Genesis genesis, ChangePosition subscribedAfter)
+    {
+        using var bound = new CancellationTokenSource(2 * Bound);
+        var stored = await house.SendAsync(new OpenLot("ваза", 1, 3600), "stored");
+        var timed = await house.SendAsync(new OpenLot("timed", 1, 4));
+        var subscriber = house.ChangesAfterAsync(subscribedAfter, bound.Token)
+            .TakeWhile(change => !(change.Is<OpenLot>(out var open) && open.Item == "last")).ToListAsync(bound.Token);
+        var next = _signers.Aggregate(
+            NextEpoch.Draft(EpochConfiguration.Of(genesis), limits: genesis.Limits with { TypedFormat = 2 }),
+            (approved, signer) => approved.Approve(signer));
+
+        var opened = new List<Lot>();
+        while (_nodes.Exists(node => node.Configuration.Epoch < next.Configuration.Epoch)
+            || !(await house.ReadAsync(new GetLot(timed.Id), bound.Token)).IsClosed)
+        {
+            var load = Task.WhenAll(Enumerable.Range(0, 20).Select(_ => house.SendAsync(new OpenLot("load", 1, 3600), null, bound.Token)));
+            if (_nodes[0].Configuration.Epoch < next.Configuration.Epoch)
+                _nodes[0].Propose(next);
+            opened.AddRange(await load);
+        }
+
+        Assert.Equal(stored, await house.SendAsync(new OpenLot("ваза", 1, 3600), "stored"));
+        await house.SendAsync(new OpenLot("in format 2", 1, 3600));
+        await house.SendAsync(new OpenLot("last", 1, 3600));
+        var changes = await subscriber;
+        Assert.Equal(Enumerable.Range(1, changes.Count).Select(i => subscribedAfter.Number + i), changes.Select(change => change.Number));
+        Assert.Equal(opened.Select(lot => lot.Id).Order(), changes.Select(change => Parse<Lot>(Text(change.Answer)))
+            .Where(lot => lot.Item == "load").Select(lot => lot.Id).Order());
+        Assert.Equal((null, 1), (changes[0].Version, changes[^1].Version));
     }
 
     private async Task<ClusterDirectory> ExtractAsync(string folder, string name)

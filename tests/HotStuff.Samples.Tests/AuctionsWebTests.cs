@@ -37,6 +37,9 @@ public sealed class AuctionsWebTests : IDisposable
         Assert.Equal("400 NotUnderstood", Code(await PostAsync("/lots", new { vase.item, vase.leastCents, vase.seconds, later = 1 })));
         Assert.Equal("404 NoSuchLot", Code(await PostAsync("/bids", new { lot = Guid.Empty, bidder = "ann", cents = 1 })));
         Assert.Equal("413 CommandTooLarge", Code(await PostAsync("/lots", vase with { item = new string('a', 100_000) })));
+        _client.DefaultRequestHeaders.ExpectContinue = true;
+        Assert.Equal(413, (int)(await PostAsync("/lots", new string('a', 1_000_000))).Body["status"]!);
+        Assert.Equal(404, (int)(await PostAsync("/nothing", vase)).Body["status"]!);
         _client.DefaultRequestHeaders.Add("Last-Event-ID", "1");
         await using var events = SseParser.Create(await _client.GetStreamAsync(new Uri("/changes", UriKind.Relative))).EnumerateAsync()
             .GetAsyncEnumerator();
@@ -73,6 +76,7 @@ public sealed class AuctionsWebTests : IDisposable
     private async Task<(int Status, JsonNode Body)> PostAsync(string path, object body, string? key = null)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = JsonContent.Create(body) };
+        await request.Content.LoadIntoBufferAsync();
         if (key is not null)
             request.Headers.Add("Idempotency-Key", key);
         using var answer = await _client.SendAsync(request);

@@ -28,9 +28,9 @@ public sealed class ClientTests
     }
 
     [Fact]
-    public async Task A_client_with_a_wrong_clock_is_told_so()
+    public async Task A_client_with_a_wrong_clock_is_told_so_by_a_chain_of_format_1()
     {
-        var shop = new TypedClient(new Unreliable(new InMemoryClient(new Old.Shop(), clock: new ManualTime())))
+        var shop = new TypedClient(new Unreliable(new InMemoryClient(new Old.Shop(), clock: new ManualTime()) { TypedFormat = 1 }))
         {
             Patience = TimeSpan.FromMilliseconds(1),
         };

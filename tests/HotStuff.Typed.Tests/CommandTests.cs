@@ -1,4 +1,3 @@
-using HotStuff.Consensus;
 using static HotStuff.Typed.Tests.Machines;
 
 namespace HotStuff.Typed.Tests;
@@ -168,9 +167,6 @@ public sealed class CommandTests
         // The caller of the last command must not lend its rights.
         Assert.Equal("no Ask", machine.WhyDenied(mallory, query, isQuery: true));
     }
-
-    private static ClientGrant Grant(string name, ClientRights rights, string scope = "") => ClientGrant.Create(
-        default, new byte[32], new byte[32], name, rights, scope, DateTimeOffset.UnixEpoch.AddYears(99), _ => new Signature(new byte[64]));
 
     private sealed class Ticking : TypedStateMachine
     {

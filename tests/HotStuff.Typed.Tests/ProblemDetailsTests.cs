@@ -40,7 +40,7 @@ public sealed class ProblemDetailsTests
     {
         var clock = new TestClock();
         // A TypedClient uses the system clock for any client but an InMemoryClient.
-        var chain = new ClientTests.Unreliable(new InMemoryClient(new Old.Shop(), clock: clock));
+        var chain = new ClientTests.Unreliable(new InMemoryClient(new Old.Shop(), clock: clock) { TypedFormat = 1 });
         var (patient, hasty) = (new TypedClient(chain) { Patience = TimeSpan.FromHours(1) }, new TypedClient(chain));
         clock.Advance(TimeProvider.System.GetUtcNow() + TimeSpan.FromSeconds(80) - clock.GetUtcNow());
 

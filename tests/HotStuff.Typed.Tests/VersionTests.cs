@@ -51,13 +51,16 @@ public sealed class VersionTests
     }
 
     /// <summary>These bytes are in every user's state. A change here splits chains during an upgrade of the library.</summary>
-    [Fact]
-    public void The_formats_stay_as_they_are()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void The_formats_stay_as_they_are(int format)
     {
         var shop = new Old.Shop();
         byte[][] commands =
         [
-            Envelope.Command(RequestKind.NamedCommand, new byte[16], Start, Envelope.Call(new Old.Stock("tée", 2, Note: "<ü>"), TypedJson.Latest)),
+            Envelope.Command(
+                RequestKind.NamedCommand, new byte[16], Start, Envelope.Call(new Old.Stock("tée", 2, Note: "<ü>"), TypedJson.Latest, format == 2)),
             Command(1, "Hold", """{"item":"tée","seconds":5}"""),
             Command(2, "Stock", """{"item":"","count":1001}"""),
             Command(3, "Stock", """{"item":"","count":13}"""),
@@ -68,16 +71,14 @@ public sealed class VersionTests
             [(byte)RequestKind.Query, .. Call("Look", """{"item":"jam"}""")],
             Envelope.Tick,
         ];
-        var lines = commands.Select(command => $"{Text(command)} -> {Text(shop.Run(command))}").ToList();
-        lines.AddRange(KeyValueFormat.Instance.ReadEntries(new MemoryStream(shop.SnapshotOf()), isWhole: true)
-            .Select(entry => $"{Text(entry.Key.ToArray())} = {Text(entry.Value.ToArray())}"));
+        var lines = commands.Select(command => $"{Text(command)} -> {Text(shop.Run(command, format: format))}").ToList();
+        lines.AddRange(shop.EntriesOf().Select(entry => $"{Text(entry.Key)} = {Text(entry.Value)}"));
         var keys = new OneTable<(int, bool, DateOnly, DateTimeOffset, Problem), (decimal, double, TimeSpan, byte[])>(rows =>
             rows[(-2, true, new DateOnly(2030, 1, 2), DateTimeOffset.UnixEpoch, Problem.SoldOut)] = (1.50m, 0.1, TimeSpan.FromHours(1), [1]));
-        keys.Run(Command(1, "Do", "{}"));
-        lines.AddRange(KeyValueFormat.Instance.ReadEntries(new MemoryStream(keys.SnapshotOf()), isWhole: true).Where(entry => entry.Key.Span[0] != 0)
-            .Select(entry => $"{Text(entry.Key.ToArray())} = {Text(entry.Value.ToArray())}"));
+        keys.Run(Command(1, "Do", "{}"), grant: Grant("ann", authority: 7), format: format);
+        lines.AddRange(keys.EntriesOf().Where(entry => format == 2 || entry.Key[0] != 0).Select(entry => $"{Text(entry.Key)} = {Text(entry.Value)}"));
 
-        Assert.Equal(Checkout.Read("tests/HotStuff.Typed.Tests/formats.txt").Split('\n', StringSplitOptions.RemoveEmptyEntries), lines);
+        Assert.Equal(Checkout.Read($"tests/HotStuff.Typed.Tests/format-{format}.txt").Split('\n', StringSplitOptions.RemoveEmptyEntries), lines);
 
         static string Text(byte[] bytes) => string.Concat(bytes.Select(one => one is > 32 and < 127 ? $"{(char)one}" : $"%{one:x2}"));
     }
@@ -101,8 +102,10 @@ public sealed class VersionTests
                 command[random.Next(command.Length)] = (byte)random.Next(256);
             command = random.Next(20) == 0 ? command[..random.Next(command.Length)] : command;
 
-            var answer = old.Run(command, time, i);
-            Assert.True(answer.AsSpan().SequenceEqual(next.Run(command, time, i)), $"seed {seed}, command {i}: {Encoding.UTF8.GetString(command)}");
+            // The chain is migrated halfway.
+            var format = i < commands / 2 ? 1 : 2;
+            var answer = old.Run(command, time, i, format: format);
+            Assert.True(answer.AsSpan().SequenceEqual(next.Run(command, time, i, format: format)), $"seed {seed}, command {i}: {Encoding.UTF8.GetString(command)}");
             kinds.Add((AnswerKind)answer[0]);
             if (i % (commands / 10) != 0)
                 continue;
@@ -111,7 +114,9 @@ public sealed class VersionTests
         }
 
         Assert.Equal(old.Digest(), next.Digest());
-        Assert.Equal(Enum.GetValues<AnswerKind>().Except([AnswerKind.Denied, AnswerKind.Gone]), kinds.Order());
+        Assert.Equal(
+            Enum.GetValues<AnswerKind>().Except([AnswerKind.Denied, AnswerKind.Gone, AnswerKind.NoSuchChange, AnswerKind.OtherHistory, AnswerKind.NoRoom]),
+            kinds.Order());
 
         T Pick<T>(params T[] values) => values[random.Next(values.Length)];
 

@@ -44,6 +44,7 @@ internal sealed class KeygenCommand : HostCommand
         64 * 1024,
         1024 * 1024 * 1024);
     private readonly Option<string?> _checkpoints = ChangedLimits.CheckpointsOption();
+    private readonly Option<int?> _typedFormat = ChangedLimits.TypedFormatOption();
     private readonly Option<bool> _wide = ChangedLimits.WideOption();
     private readonly Option<string?> _authorities = NewOption.OptionalText(
         "--authorities",
@@ -82,8 +83,8 @@ internal sealed class KeygenCommand : HostCommand
     {
         foreach (var option in (Option[])[
             _chain, _replicas, _signatures, _protocol, _leaders, _out, _hosts, _basePort, _batch, _blockBytes, _commandBytes, _window,
-            _sessions, _snapshotBlocks, _snapshotBytes, _checkpoints, _wide, _authorities, _force, _distributed, _replica, _exchange,
-            _without, _wait, _epoch, _key])
+            _sessions, _snapshotBlocks, _snapshotBytes, _checkpoints, _typedFormat, _wide, _authorities, _force, _distributed, _replica,
+            _exchange, _without, _wait, _epoch, _key])
         {
             Options.Add(option);
         }
@@ -227,8 +228,14 @@ internal sealed class KeygenCommand : HostCommand
             BatchDigests = agreed?.Limits.BatchDigests ?? true,
         });
 
-    private ProtocolLimits Limits(ParseResult arguments, ProtocolLimits? agreed) =>
-        WithGiven(arguments, arguments.GetValue(_wide) && agreed?.MaxResultBytes is null ? ChangedLimits.Wide(DefaultLimits) : agreed);
+    private ProtocolLimits Limits(ParseResult arguments, ProtocolLimits? agreed)
+    {
+        var defaults = arguments.GetValue(_wide) && agreed?.MaxResultBytes is null ? ChangedLimits.Wide(DefaultLimits) : agreed;
+        return WithGiven(arguments, defaults) with
+        {
+            TypedFormat = arguments.GetValue(_typedFormat) ?? agreed?.TypedFormat ?? ProtocolLimits.LatestTypedFormat,
+        };
+    }
 
     private ProtocolLimits WithGiven(ParseResult arguments, ProtocolLimits? agreed) => DefaultLimits with
     {

@@ -60,6 +60,7 @@ public sealed record CeremonyTerms(string Chain, int Replicas, string Protocol, 
         .. ProtocolLimits.Ranges.Keys.Select(key => ($"limits.{key}", $"{GenesisFile.Encode(Limits)[key] ?? "none"}")),
         ("blocks", Limits.BatchDigests ? $"{GenesisFile.BlockVersion}" : "none"),
         ("checkpoints", Limits.PagedCheckpoints ? GenesisFile.Pages : GenesisFile.Whole),
+        ("typedFormat", $"{Limits.TypedFormat}"),
         ("clients", Limits.Authorities is { } authorities ? $"{authorities}" : Limits.SignedCommands ? GenesisFile.OpenToClients : "none"),
         ("next", Next?.Digest.ToString() ?? "none"),
     ];

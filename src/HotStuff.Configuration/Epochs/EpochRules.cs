@@ -18,6 +18,8 @@ internal static class EpochRules
             return "whether clients sign their commands cannot be changed: their identifiers and the chain's blocks depend on it";
         if (next.Limits.BatchDigests != current.Limits.BatchDigests)
             return "the version of the chain's blocks cannot be changed: replicas read the blocks of all epochs with it";
+        if (next.Limits.TypedFormat < current.Limits.TypedFormat)
+            return $"the typed format is {current.Limits.TypedFormat} and cannot go back to {next.Limits.TypedFormat}";
         if (next.Limits.Authorities is null != current.Limits.Authorities is null)
             return "whether clients need a grant cannot be changed, only the list of authorities";
         // Limits too small for another epoch change could never be reverted.

@@ -38,7 +38,7 @@ public sealed class NextEpoch
     /// <param name="validators">The next validators. New ones are numbered from <see cref="EpochConfiguration.NextReplica"/>.</param>
     /// <param name="protocol">One of <see cref="ProtocolRules.Names"/>.</param>
     /// <param name="leaders">One of <see cref="LeaderElections.Names"/>. Null selects the protocol's mandatory election, if any.</param>
-    /// <param name="limits">The protocol limits. The chain's block format version cannot change.</param>
+    /// <param name="limits">The protocol limits. The block version cannot change, and the typed format cannot decrease.</param>
     /// <param name="stateMachineVersion">The state machine version.</param>
     /// <param name="commitments">New group commitments, if the scheme has any.</param>
     /// <param name="salvage">Restart point for a stalled chain.</param>
@@ -64,7 +64,11 @@ public sealed class NextEpoch
             Leaders = leaders ?? (ProtocolRules.ResilienceOf(protocol ?? current.Protocol) == Resilience.OneFifth
                 ? LeaderElections.DefaultOf(protocol ?? current.Protocol)
                 : current.Leaders),
-            Limits = (limits ?? current.Limits) with { BatchDigests = current.Limits.BatchDigests },
+            Limits = (limits ?? current.Limits) with
+            {
+                BatchDigests = current.Limits.BatchDigests,
+                TypedFormat = Math.Max(current.Limits.TypedFormat, limits?.TypedFormat ?? 1),
+            },
             StateMachineVersion = stateMachineVersion ?? current.StateMachineVersion,
             Commitments = commitments is null ? current.Commitments : [.. commitments],
             Salvage = salvage,

@@ -109,8 +109,8 @@ internal static class GenesisFile
     }
 
     /// <summary>
-    /// Adds <c>blocks</c>, <c>checkpoints</c> and <c>clients</c> only if the chain uses them, because binaries reject unknown keys. Data
-    /// format 1 (commit 3908e13) knows none of the three, and data format 2 (commit beb443a) knows only the last.
+    /// Adds <c>blocks</c>, <c>checkpoints</c>, <c>typedFormat</c> and <c>clients</c> only if the chain uses them, because binaries reject
+    /// unknown keys. docs/compatibility.md says which data format knows which key.
     /// </summary>
     internal static void AddChoices(JsonObject json, ProtocolLimits limits)
     {
@@ -118,6 +118,8 @@ internal static class GenesisFile
             json["blocks"] = BlockVersion;
         if (limits.PagedCheckpoints)
             json["checkpoints"] = Pages;
+        if (limits.TypedFormat > 1)
+            json["typedFormat"] = limits.TypedFormat;
         if (limits.Authorities is { } authorities)
             json["clients"] = new JsonObject { ["authorities"] = Texts(authorities.Keys) };
         else if (limits.SignedCommands)
@@ -168,7 +170,7 @@ internal static class GenesisFile
         int Port(string key) => fields.Integer(key, 1, 65535);
     }
 
-    /// <summary>Decodes the keys <c>limits</c>, <c>blocks</c>, <c>checkpoints</c> and <c>clients</c>.</summary>
+    /// <summary>Decodes the keys <c>limits</c>, <c>blocks</c>, <c>checkpoints</c>, <c>typedFormat</c> and <c>clients</c>.</summary>
     internal static ProtocolLimits DecodeLimits(JsonFields terms)
     {
         var fields = terms.Object("limits");
@@ -183,6 +185,7 @@ internal static class GenesisFile
             SnapshotBytes = Limit("snapshotBytes"),
             MaxResultBytes = fields.Has("maxResultBytes") ? Limit("maxResultBytes") : null,
             BatchDigests = terms.Has("blocks") && terms.Integer("blocks", BlockVersion, BlockVersion) == BlockVersion,
+            TypedFormat = terms.Has("typedFormat") ? terms.Integer("typedFormat", 2, ProtocolLimits.LatestTypedFormat) : 1,
             PagedCheckpoints = terms.OptionalText("checkpoints") switch
             {
                 null => false,

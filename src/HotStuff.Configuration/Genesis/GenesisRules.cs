@@ -121,7 +121,7 @@ internal static class GenesisRules
             .. genesis.Limits.SignedCommands ? [GenesisFile.OpenToClients] : (string[])[]
         ];
         var authorities = genesis.Limits.Authorities?.Keys ?? [];
-        var size = 104 + (authorities.Length * (2 + Ed25519PublicKeys.KeySize)) + names.Sum(name => 2 + name.Length)
+        var size = 108 + (authorities.Length * (2 + Ed25519PublicKeys.KeySize)) + names.Sum(name => 2 + name.Length)
             + genesis.Validators.Sum(v => 4 + ((v.IdentityKey.Length + v.ShareKey.Length) / 2))
             + genesis.Commitments.Sum(commitment => 2 + (commitment.Length / 2));
         var buffer = new byte[size];
@@ -156,6 +156,8 @@ internal static class GenesisRules
             WriteBytes(ref writer, Encoding.ASCII.GetBytes(FormattableString.Invariant($"r{results}")));
         if (genesis.Limits.BatchDigests)
             WriteBytes(ref writer, "b3"u8.ToArray());
+        if (genesis.Limits.TypedFormat > 1)
+            WriteBytes(ref writer, Encoding.ASCII.GetBytes(FormattableString.Invariant($"t{genesis.Limits.TypedFormat}")));
 
         return new ChainId(Digest.Of(buffer.AsSpan(0, writer.Length)));
     }

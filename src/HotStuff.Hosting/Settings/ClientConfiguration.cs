@@ -1,6 +1,7 @@
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Crypto;
+using HotStuff.Typed;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
@@ -28,6 +29,10 @@ internal sealed class ClientConfiguration(
     private ClientOptions ReadAndCheck()
     {
         var given = options.Value;
+        if (given.Patience <= TimeSpan.Zero || given.Patience > TypedClient.MaxPatience)
+            throw new SettingsException($"{ClientSection.Name}:{nameof(given.Patience)} is {given.Patience}; allowed: above 0, up to 1 h");
+        if (given.MaxStreams < 1)
+            throw new SettingsException($"{ClientSection.Name}:{nameof(given.MaxStreams)} is {given.MaxStreams}; allowed: 1 or more");
         var genesisFile = given.GenesisFile is { } file ? Path.Combine(environment.ContentRootPath, file) : replica.Read().GenesisFile;
         var defaults = new ClientOptions { Genesis = Genesis.Load(genesisFile) };
         var read = defaults with

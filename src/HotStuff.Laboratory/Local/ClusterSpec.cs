@@ -112,7 +112,8 @@ internal sealed record ClusterSpec
     {
         var (genesis, keys) = KeyGenerator.Generate(
             "local", Replicas, index => Hosts is null ? Ports.Local(index) : new ReplicaAddress(Hosts(index), Ports.Of(index)),
-            Limits with { BatchDigests = true }, protocol: Protocol, leaders: Leaders, signatures: Signatures);
+            Limits with { BatchDigests = true, TypedFormat = ProtocolLimits.LatestTypedFormat },
+            protocol: Protocol, leaders: Leaders, signatures: Signatures);
         Directory.CreateDirectory(directory.Root);
         Directory.CreateDirectory(Path.Combine(directory.Root, "log"));
         foreach (var key in keys)

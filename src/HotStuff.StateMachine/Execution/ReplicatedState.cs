@@ -129,7 +129,14 @@ public sealed partial class ReplicatedState
             _bytesSinceSnapshot += segment.Encoded.Length;
         var results = new SegmentResults[block.Segments.Count];
         var room = (long)ClientTable.MaxLongBytes;
-        var context = new CommandContext { Block = block.Id, Height = block.Height, Time = block.Time, Version = VersionIn(block.Epoch) };
+        var context = new CommandContext
+        {
+            Block = block.Id,
+            Height = block.Height,
+            Time = block.Time,
+            Version = VersionIn(block.Epoch),
+            TypedFormat = Limits.TypedFormat,
+        };
         for (var i = 0; i < results.Length; i++)
         {
             var started = took is null ? 0 : TimeProvider.System.GetTimestamp();

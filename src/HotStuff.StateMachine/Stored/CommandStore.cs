@@ -45,6 +45,9 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
         ? isCommand ? Use.Command : Use.Query
         : throw new InvalidOperationException("Another command or query is using the state.");
 
+    /// <summary>Opens a cursor over the command's writes and removals; null if there are none.</summary>
+    public IEntryCursor? OpenChanges() => _changes?.OpenCursor();
+
     public void Commit()
     {
         CloseCursor();

@@ -4,7 +4,7 @@ using System.Text;
 namespace HotStuff.Typed;
 
 /// <summary>
-/// The first byte of a request (docs/versions.md, "Formats"). Old and new binaries must interpret every byte sequence identically.
+/// The first byte of a request (docs/typed-format.md). Old and new binaries must interpret every byte sequence identically.
 /// </summary>
 internal enum RequestKind : byte
 {
@@ -38,6 +38,16 @@ internal enum AnswerKind : byte
     /// </summary>
     OutOfTime = 7,
     Gone = 8,
+
+    /// <summary>The change feed has not reached the subscriber's position.</summary>
+    NoSuchChange = 9,
+    OtherHistory = 10,
+
+    /// <summary>Precedes a response that was not stored. The command changed nothing, but another copy of it may still run.</summary>
+    NotStored = 11,
+
+    /// <summary>The command did not run, because its response could not be stored.</summary>
+    NoRoom = 12,
 }
 
 /// <summary>
@@ -75,7 +85,7 @@ internal readonly ref struct Envelope
         },
         RequestKind.Query when IsCall(bytes[1..]) => new() { Kind = RequestKind.Query, Body = bytes[1..] },
         RequestKind.Tick when bytes.Length == 1 => new() { Kind = RequestKind.Tick },
-        RequestKind.Changes when bytes.Length == 1 + PageRequest.Bytes => new() { Kind = RequestKind.Changes, Body = bytes[1..] },
+        RequestKind.Changes when PageRequest.IsLength(bytes.Length - 1) => new() { Kind = RequestKind.Changes, Body = bytes[1..] },
         _ => default,
     };
 
@@ -89,11 +99,22 @@ internal readonly ref struct Envelope
         return bytes;
     }
 
-    /// <summary>Encodes a record as a call, for the given version of the rules.</summary>
-    public static byte[] Call(object record, int version)
+    public static byte[] Answer(AnswerKind kind, string text) => [(byte)kind, .. Encoding.UTF8.GetBytes(text)];
+
+    public static byte[] WithDeadline(byte[] command, long deadline)
     {
-        var name = Encoding.UTF8.GetBytes(record.GetType().Name);
-        return [checked((byte)name.Length), .. name, .. TypedJson.Write(record, TypedJson.In(version).GetTypeInfo(record.GetType()))];
+        var read = Read(command);
+        return Command(read.Kind, read.Id, deadline, read.Body);
+    }
+
+    /// <summary>Encodes a record as a call, for the given version of the rules.</summary>
+    public static byte[] Call(object record, int version, bool isFormat2 = false) =>
+        Call(record.GetType().Name, TypedJson.Write(record, TypedJson.In(version).GetTypeInfo(record.GetType()), isFormat2));
+
+    public static byte[] Call(string name, ReadOnlySpan<byte> json)
+    {
+        var bytes = Encoding.UTF8.GetBytes(name);
+        return [checked((byte)bytes.Length), .. bytes, .. json];
     }
 
     public static ReadOnlySpan<byte> NameOf(ReadOnlySpan<byte> call) => call.Slice(1, call[0]);
@@ -114,35 +135,8 @@ internal readonly ref struct Envelope
     public static string DescribeAnswer(ReadOnlySpan<byte> request, ReadOnlySpan<byte> answer) => (AnswerKind)answer[0] switch
     {
         AnswerKind.Answer => Encoding.UTF8.GetString(answer[(Read(request).Kind == RequestKind.Query ? 1 + 8 : 1)..]),
-        var kind => $"{kind} {Encoding.UTF8.GetString(answer[1..])}".TrimEnd(),
+        AnswerKind.NotStored => DescribeAnswer(request, answer[1..]),
+        var kind and (AnswerKind.TooLate or AnswerKind.OutOfTime) => $"{kind}",
+        var kind => $"{kind} {Encoding.UTF8.GetString(answer[1..]).ReplaceLineEndings(" ")}".TrimEnd(),
     };
-}
-
-/// <summary>
-/// Requests the changes after a change number, between two heights. All replicas that have reached <paramref name="UpTo"/> return the same
-/// page of results.
-/// </summary>
-/// <param name="After">The last change number that the subscriber has; negative to start at the height <paramref name="From"/>.</param>
-/// <param name="From">The lowest height.</param>
-/// <param name="UpTo">The highest height.</param>
-internal readonly record struct PageRequest(long After, long From, long UpTo)
-{
-    public const int Bytes = 3 * 8;
-
-    public static PageRequest Read(ReadOnlySpan<byte> body)
-    {
-        var reader = new Consensus.CanonicalReader(body);
-        return new PageRequest(reader.Int64(), reader.Int64(), reader.Int64());
-    }
-
-    public byte[] Write()
-    {
-        var bytes = new byte[1 + Bytes];
-        var writer = new Consensus.CanonicalWriter(bytes);
-        writer.Byte((byte)RequestKind.Changes);
-        writer.Int64(After);
-        writer.Int64(From);
-        writer.Int64(UpTo);
-        return bytes;
-    }
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
@@ -8,7 +9,7 @@ namespace HotStuff.Typed;
 
 /// <summary>
 /// The JSON format of records in each version of the rules. Members of later versions are treated as unknown, just as an older binary
-/// treats them. These options determine the bytes of every user's state (docs/versions.md, "Formats").
+/// treats them. These options determine the bytes of every user's state (docs/typed-format.md).
 /// </summary>
 internal static class TypedJson
 {
@@ -21,7 +22,35 @@ internal static class TypedJson
 
     public static JsonSerializerOptions In(int version) => ByVersion.GetOrAdd(version, Create);
 
-    public static byte[] Write(object? value, JsonTypeInfo type) => JsonSerializer.SerializeToUtf8Bytes(value, type);
+    /// <summary>Format 1 escapes text beyond ASCII, and the special characters of HTML. Format 2 writes them as UTF-8.</summary>
+    public static byte[] Write(object? value, JsonTypeInfo type, bool isFormat2)
+    {
+        if (!isFormat2)
+            return JsonSerializer.SerializeToUtf8Bytes(value, type);
+        var bytes = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(bytes, new JsonWriterOptions { Encoder = Utf8TextEncoder.Instance, SkipValidation = true }))
+            JsonSerializer.Serialize(writer, value, type);
+        return bytes.WrittenSpan.ToArray();
+    }
+
+    /// <summary>Makes a web API's options accept the JSON that replicas accept, and write values in the same form.</summary>
+    public static void Align(JsonSerializerOptions web)
+    {
+        web.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow;
+        web.AllowDuplicateProperties = false;
+        web.PropertyNameCaseInsensitive = false;
+        web.NumberHandling = JsonNumberHandling.Strict;
+        web.RespectRequiredConstructorParameters = true;
+        web.RespectNullableAnnotations = true;
+        web.IncludeFields = true;
+        web.Converters.Add(new ValueConverters(Latest));
+        web.Converters.Add(new OffsetConverter());
+        web.TypeInfoResolver = (web.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(type =>
+        {
+            foreach (var member in type.Properties.Where(MayBeAbsent))
+                member.IsRequired = false;
+        });
+    }
 
     /// <summary>Deserializes for a client, which may be older than the rules, so unknown members are ignored.</summary>
     public static T ReadLeniently<T>(ReadOnlySpan<byte> json) => JsonSerializer.Deserialize<T>(json, Lenient)!;
@@ -99,14 +128,15 @@ internal static class TypedJson
     /// </summary>
     private static void LeaveOutDefault(JsonPropertyInfo member)
     {
-        if (member.AssociatedParameter is not { IsMemberInitializer: false } parameter)
+        if (!MayBeAbsent(member))
             return;
-        var absent = DefaultOf(parameter);
-        if (SinceOf(member) == 1 && !(absent is null && parameter.IsNullable))
-            return;
+        var absent = DefaultOf(member.AssociatedParameter!);
         member.IsRequired = false;
         member.ShouldSerialize = (_, value) => !Equals(value, absent);
     }
+
+    private static bool MayBeAbsent(JsonPropertyInfo member) => member.AssociatedParameter is { IsMemberInitializer: false } parameter
+        && (SinceOf(member) != 1 || (DefaultOf(parameter) is null && parameter.IsNullable));
 
     private sealed class Unknown<T> : JsonConverter<T>
     {

@@ -45,6 +45,17 @@ internal sealed class Declarations
         .. Tables.Where(one => one.Since <= version).Select(one => one.Table.GetType().GenericTypeArguments[1]),
     ];
 
+    public KeyFormat KeyFormatOf(ReadOnlySpan<byte> tableName)
+    {
+        foreach (var (table, _) in Tables)
+        {
+            if (Ascii.Equals(tableName, table.Name))
+                return table.KeyFormat;
+        }
+
+        throw new InvalidOperationException("A row belongs to no table.");
+    }
+
     /// <summary>Null if the version lacks a method of this name and kind.</summary>
     public Handler? Find(ReadOnlySpan<byte> name, bool isQuery, int version)
     {
@@ -104,6 +115,8 @@ internal sealed class Declarations
             throw Mistake($"{method} needs one parameter, a record that is an {(isQuery ? "IQuery" : "ICommand")} and not generic");
         }
 
+        if (isQuery && request.IsDefined(typeof(TimerOnlyAttribute)))
+            throw Mistake($"{request.Name} is a query, which no timer can run: remove [TimerOnly]");
         var returned = answer == typeof(Nothing) ? typeof(void) : answer;
         if (method.ReturnType != returned)
             throw Mistake($"{method.Name}({request.Name}) must return {RecordTypes.NameOf(returned)}, as {request.Name} declares");
@@ -127,6 +140,9 @@ internal sealed class Handler(MethodInfo method, Type request, Type answer, bool
     public bool IsQuery => isQuery;
 
     public int Since { get; } = TypedJson.SinceOf(request);
+
+    /// <summary>The first version in which only a timer may run the command.</summary>
+    public int TimerOnlySince { get; } = request.GetCustomAttribute<TimerOnlyAttribute>()?.Since ?? int.MaxValue;
 
     public object? Invoke(TypedStateMachine machine, object record) => _invoker.Invoke(machine, record);
 

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using System.Text;
 using System.Text.Json;
 using HotStuff.Consensus;
@@ -15,20 +14,26 @@ public abstract partial class TypedStateMachine
     // A call and its response share one journal entry.
     private const int MaxCallBytes = 8 * 1024 * 1024;
 
+    // Leaves room for the framing of a result.
+    private const int MaxReadBytes = ClientTable.MaxLongBytes - 1024;
+
     void IStateMachine.Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result)
     {
-        (_clock, _context, _ids, Caller) = (Clock.Read(_store), context, 0, null);
-        _clock.Time = Math.Max(_clock.Time, context.Time?.ToUnixTimeMilliseconds() ?? 0);
+        _clock = Clock.Read(_store);
+        _context = context;
+        _ids = 0;
+        Caller = null;
+        AdvanceClock();
         BeginVersions();
         RunTimers();
-        _requests.ForgetOld(ref _clock);
+        _responses.ForgetOld(ref _clock);
 
         Caller = context.Grant;
         var request = Envelope.Read(command);
         result.Write(request.Kind switch
         {
-            RequestKind.Command or RequestKind.NamedCommand => RunOnce(request),
-            RequestKind.Query => WithNumber(Run(request.Body, isQuery: true)),
+            RequestKind.Command or RequestKind.NamedCommand => IsFormat2 ? RunOnce(request) : RunOnceInFormat1(request),
+            RequestKind.Query => Read(request.Body),
             RequestKind.Tick => [(byte)AnswerKind.Answer],
             _ => [(byte)AnswerKind.NotUnderstood],
         });
@@ -44,7 +49,7 @@ public abstract partial class TypedStateMachine
         if (request.Kind == RequestKind.Changes)
             Journal.WritePage(_store, _clock, PageRequest.Read(request.Body), result);
         else
-            result.Write(request.Kind == RequestKind.Query ? Run(request.Body, isQuery: true) : [(byte)AnswerKind.NotUnderstood]);
+            result.Write(request.Kind == RequestKind.Query ? RunQuery(request.Body) : [(byte)AnswerKind.NotUnderstood]);
     }
 
     void IStoredMachine.OnRestored(Height height) => _lastVersion = 0;
@@ -61,6 +66,32 @@ public abstract partial class TypedStateMachine
             or (IOException and not EndOfStreamException) or BadImageFormatException or ThreadInterruptedException
             || IsOfMachine(exception.InnerException));
 
+    /// <summary>Null if the record cannot be serialized, although it was read: its getters may throw anything.</summary>
+    private static byte[]? TryEncode(Func<byte[]> encode)
+    {
+        try
+        {
+            return encode();
+        }
+        catch (Exception exception) when (!IsOfMachine(exception))
+        {
+            return null;
+        }
+    }
+
+    private void AdvanceClock()
+    {
+        var time = Math.Max(_clock.Time, _context.Time?.ToUnixTimeMilliseconds() ?? 0);
+        Journal.LetTimePass(ref _clock, time - _clock.Time);
+        _clock.Time = time;
+        // The migration rewrites nothing, because format 2 reads all entries of format 1.
+        if (_context.TypedFormat >= 2 && !IsFormat2)
+        {
+            _clock.IsFormat2 = true;
+            _clock.Format1ResponsesUntil = StoredResponses.AllExpiredAt(_clock);
+        }
+    }
+
     private void BeginVersions()
     {
         while (_clock.Version < _context.Version)
@@ -69,7 +100,15 @@ public abstract partial class TypedStateMachine
             try
             {
                 Begin(++_clock.Version);
-                State.Commit();
+                if (IsFormat2 && (_clock.Version > 1 || State.HasChanges))
+                {
+                    var json = Encoding.ASCII.GetBytes(FormattableString.Invariant($"{{\"version\":{_clock.Version}}}"));
+                    CommitChange(ChangeCause.VersionStart, Envelope.Call(Change.VersionStart, json), "null"u8);
+                }
+                else
+                {
+                    State.Commit();
+                }
             }
             finally
             {
@@ -88,54 +127,111 @@ public abstract partial class TypedStateMachine
             _store.Entries.TryGet(key, out var stored);
             var call = stored.ToArray();
             _store.Delete(key);
-            Run(call, isQuery: false);
+            Run(call, TryRead(call, isQuery: false), ChangeCause.Timer);
         }
 
         _clock.NextTimer = due;
     }
 
-    private byte[] RunOnce(in Envelope command)
+    private byte[] RunOnceInFormat1(in Envelope command)
     {
-        if (_requests.Find(command, Caller, _clock.Time) is { } known)
+        var key = StoredResponses.Format1KeyOf(command, Caller);
+        var fingerprint = Fingerprint.OfBytes(command.Body);
+        if ((_responses.Find(key, fingerprint) ?? StoredResponses.CheckDeadline(command, _clock)) is { } known)
             return known;
-        var answer = Run(command.Body, isQuery: false);
-        _requests.Add(command, answer, ref _clock);
+        var answer = Run(command.Body, TryRead(command.Body, isQuery: false), ChangeCause.Client);
+        _responses.AddFormat1(command, key, fingerprint, answer, ref _clock);
         return answer;
     }
 
-    /// <summary>Inserts the number of the last change into an ordered query's response, after the kind byte.</summary>
-    private byte[] WithNumber(byte[] answer)
+    private byte[] RunOnce(in Envelope command)
     {
-        Span<byte> number = stackalloc byte[8];
-        BinaryPrimitives.WriteInt64BigEndian(number, _clock.LastChange);
-        return answer[0] == (byte)AnswerKind.Answer ? [answer[0], .. number, .. answer.AsSpan(1)] : answer;
+        var read = TryRead(command.Body, isQuery: false);
+        var requester = Requester.Of(_context);
+        // Retries of one call have the same bytes. Only a caller that names its request can send it in another form.
+        var fingerprint = command.Kind == RequestKind.NamedCommand && read is var (_, record)
+            ? TryEncode(() => Fingerprint.OfMeaning(record, RulesVersion)) ?? Fingerprint.OfBytes(command.Body)
+            : Fingerprint.OfBytes(command.Body);
+        var key = StoredResponses.KeyOf(command, requester, fingerprint);
+        if ((_responses.Find(key, fingerprint) ?? FindInFormat1(command, read?.Request) ?? StoredResponses.CheckDeadline(command, _clock))
+            is { } known)
+        {
+            return known;
+        }
+
+        if (read is not null && !_responses.HasRoom(ResponsePool.Writing, requester, MaxStoredResponseBytes, _clock))
+            return [(byte)AnswerKind.NoRoom];
+
+        var lastChange = _clock.LastChange;
+        var answer = Run(command.Body, read, ChangeCause.Client);
+        var pool = _clock.LastChange > lastChange ? ResponsePool.Writing : ResponsePool.Other;
+        if ((AnswerKind)answer[0] is AnswerKind.NotUnderstood or AnswerKind.Denied
+            || (pool == ResponsePool.Other && !_responses.HasRoom(pool, requester, MaxStoredResponseBytes, _clock)))
+        {
+            return [(byte)AnswerKind.NotStored, .. answer];
+        }
+
+        _responses.Add(command, key, [.. fingerprint, .. answer], pool, requester, ref _clock);
+        return answer;
     }
 
-    private byte[] Run(ReadOnlySpan<byte> call, bool isQuery)
+    /// <summary>Finds a response from before the migration. The retry may have UTF-8 where the first attempt had escapes.</summary>
+    private byte[]? FindInFormat1(in Envelope command, object? record)
     {
-        if (TryRead(call, isQuery) is not var (handler, request))
+        if (_clock.Time > _clock.Format1ResponsesUntil)
+            return null;
+        var key = StoredResponses.Format1KeyOf(command, Caller);
+        var known = _responses.Find(key, Fingerprint.OfBytes(command.Body));
+        return known is [(byte)AnswerKind.RequestReused] && record is not null
+            && TryEncode(() => Envelope.Call(record, RulesVersion)) is { } escaped
+            ? _responses.Find(key, Fingerprint.OfBytes(escaped))
+            : known;
+    }
+
+    /// <summary>Runs an ordered query. Its response has the number of the last change after the kind byte.</summary>
+    private byte[] Read(ReadOnlySpan<byte> call)
+    {
+        var answer = RunQuery(call);
+        if (answer[0] != (byte)AnswerKind.Answer)
+            return answer;
+        if (!IsFormat2 || answer.Length <= MaxReadBytes)
+            return [answer[0], .. OwnKeys.BytesOf(_clock.LastChange), .. answer.AsSpan(1)];
+        var problem = FormattableString.Invariant($"its result has {answer.Length} bytes, and the limit of ReadAsync is {MaxReadBytes}");
+        return Envelope.Answer(AnswerKind.Failed, problem);
+    }
+
+    private byte[] RunQuery(ReadOnlySpan<byte> call) => Run(call, TryRead(call, isQuery: true), ChangeCause.Client);
+
+    private byte[] Run(ReadOnlySpan<byte> call, (Handler Handler, object Request)? read, ChangeCause cause)
+    {
+        if (read is not var (handler, request))
             return [(byte)AnswerKind.NotUnderstood];
+        if (cause != ChangeCause.Timer && RulesVersion >= handler.TimerOnlySince)
+            return Envelope.Answer(AnswerKind.Denied, "only a timer may run this command");
         var before = _clock;
-        byte[] answer;
-        State.Begin(isCommand: !isQuery);
+        State.Begin(isCommand: !handler.IsQuery);
         try
         {
-            answer = Invoke(handler, request);
-            if (answer[0] != (byte)AnswerKind.Answer || !State.HasChanges)
-            {
+            var answer = Invoke(handler, request);
+            if (answer[0] == (byte)AnswerKind.Answer && State.HasChanges)
+                CommitChange(cause, call, answer.AsSpan(1));
+            else
                 _clock = before;
-                return answer;
-            }
-
-            State.Commit();
+            return answer;
         }
         finally
         {
             State.End();
         }
+    }
 
-        Journal.Add(_store, ref _clock, _context.Height, call, answer.AsSpan(1));
-        return answer;
+    private void CommitChange(ChangeCause cause, ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer)
+    {
+        var change = IsFormat2
+            ? _changes.InFormat2(_context, _clock, cause, call, answer, State)
+            : ChangeEncoding.InFormat1(_context.Height, _clock.Time, call, answer);
+        State.Commit();
+        Journal.Add(_store, ref _clock, change, cause);
     }
 
     private byte[] Invoke(Handler handler, object request)
@@ -143,15 +239,21 @@ public abstract partial class TypedStateMachine
         try
         {
             if (Caller is { } grant && WhyDenied(grant, request) is { } denial)
-                return [(byte)AnswerKind.Denied, .. Encoding.UTF8.GetBytes(denial)];
-            var answer = TypedJson.Write(handler.Invoke(this, request), handler.JsonIn(RulesVersion).Answer);
+                return Envelope.Answer(AnswerKind.Denied, denial);
+            var answer = TypedJson.Write(handler.Invoke(this, request), handler.JsonIn(RulesVersion).Answer, IsFormat2);
             return handler.IsQuery || answer.Length <= MaxResponseBytes
                 ? [(byte)AnswerKind.Answer, .. answer]
                 : throw new InvalidOperationException($"The answer has {answer.Length} bytes; a command's may have {MaxResponseBytes}.");
         }
         catch (Refusal refusal)
         {
-            return [(byte)AnswerKind.Refused, .. Encoding.UTF8.GetBytes(refusal.Message)];
+            // Clients of format 1 would take the detail for a part of the code.
+            var text = IsFormat2 && refusal.Detail is { } detail ? $"{refusal.Message}\n{detail}" : refusal.Message;
+            return Envelope.Answer(AnswerKind.Refused, text);
+        }
+        catch (KeyTooLongException tooLong)
+        {
+            return Envelope.Answer(AnswerKind.NotUnderstood, tooLong.Message);
         }
         catch (Exception exception) when (!IsOfMachine(exception))
         {
@@ -163,7 +265,7 @@ public abstract partial class TypedStateMachine
         }
     }
 
-    private (Handler, object)? TryRead(ReadOnlySpan<byte> call, bool isQuery)
+    private (Handler Handler, object Request)? TryRead(ReadOnlySpan<byte> call, bool isQuery)
     {
         if (call.Length > MaxCallBytes || Declarations.Find(Envelope.NameOf(call), isQuery, RulesVersion) is not { } handler)
             return null;
@@ -187,7 +289,7 @@ public abstract partial class TypedStateMachine
             return $"changes show more than the scope \"{grant.Scope}\" of {grant.Name}";
         (_clock, Caller) = (Clock.Read(_store), grant);
         var request = query.Kind == RequestKind.Changes ? new ReadChanges()
-            : query.Kind == RequestKind.Query ? TryRead(query.Body, isQuery: true)?.Item2
+            : query.Kind == RequestKind.Query ? TryRead(query.Body, isQuery: true)?.Request
             : null;
         State.Begin(isCommand: false);
         try

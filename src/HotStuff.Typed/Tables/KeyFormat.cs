@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Reflection;
 using System.Text;
+using System.Text.Json;
 
 namespace HotStuff.Typed;
 
@@ -41,6 +42,11 @@ internal abstract class KeyFormat
     /// <summary>Reads a key, and advances the span past it.</summary>
     public abstract object Read(ref ReadOnlySpan<byte> bytes);
 
+    /// <summary>Converts a key to the JSON of the change feed, and advances the span past it.</summary>
+    public abstract void WriteJson(ref ReadOnlySpan<byte> bytes, Utf8JsonWriter json);
+
+    public abstract object FromJson(JsonElement json);
+
     /// <summary>Writes the first part of a composite key.</summary>
     public virtual void WriteFirst(object first, IBufferWriter<byte> bytes) =>
         throw new InvalidOperationException("Only a key that is a tuple or a record has a first part.");
@@ -64,6 +70,18 @@ internal abstract class KeyFormat
             bytes = bytes[8..];
             return toKey(number);
         }
+
+        public override void WriteJson(ref ReadOnlySpan<byte> bytes, Utf8JsonWriter json)
+        {
+            var key = Read(ref bytes);
+            if (key is bool or DateOnly or DateTimeOffset)
+                JsonSerializer.Serialize(json, key, type);
+            else
+                json.WriteNumberValue(toNumber(key));
+        }
+
+        public override object FromJson(JsonElement json) =>
+            json.ValueKind == JsonValueKind.Number ? toKey(json.GetInt64()) : json.Deserialize(type)!;
     }
 
     private sealed class Identifier : KeyFormat
@@ -82,6 +100,10 @@ internal abstract class KeyFormat
             bytes = bytes[16..];
             return key;
         }
+
+        public override void WriteJson(ref ReadOnlySpan<byte> bytes, Utf8JsonWriter json) => json.WriteStringValue((Guid)Read(ref bytes));
+
+        public override object FromJson(JsonElement json) => json.GetGuid();
     }
 
     /// <summary>UTF-8 with 1 added to each byte, and a 0 at the end. UTF-8 has no byte 255.</summary>
@@ -111,6 +133,10 @@ internal abstract class KeyFormat
                 letter--;
             return Strict.GetString(text);
         }
+
+        public override void WriteJson(ref ReadOnlySpan<byte> bytes, Utf8JsonWriter json) => json.WriteStringValue((string)Read(ref bytes));
+
+        public override object FromJson(JsonElement json) => json.GetString()!;
     }
 
     /// <summary>The parts in the order of the constructor's parameters.</summary>
@@ -162,6 +188,17 @@ internal abstract class KeyFormat
                 values[i] = parts[i].Format.Read(ref bytes);
             return constructor.Invoke(values);
         }
+
+        public override void WriteJson(ref ReadOnlySpan<byte> bytes, Utf8JsonWriter json)
+        {
+            json.WriteStartArray();
+            foreach (var part in parts)
+                part.Format.WriteJson(ref bytes, json);
+            json.WriteEndArray();
+        }
+
+        public override object FromJson(JsonElement json) =>
+            constructor.Invoke([.. parts.Select((part, i) => part.Format.FromJson(json[i]))]);
 
         private static string Describe(Part part, ParameterInfo parameter) => $"{parameter.Name}: {part.Format.Name}";
 

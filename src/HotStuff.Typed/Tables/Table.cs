@@ -87,8 +87,10 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         get => TryGetValue(key, out var row) ? row : throw new KeyNotFoundException($"The table {_name} has no row {key}.");
         set
         {
-            var row = JsonSerializer.SerializeToUtf8Bytes(value, Json);
+            var row = TypedJson.Write(value, Json, Owner.IsFormat2);
             var bytes = BytesOf(key);
+            if (bytes.Length > IStateStore.MaxKeyBytes && Owner.IsFormat2)
+                throw new KeyTooLongException(_name);
             var isNew = !Store.Contains(bytes);
             State.Put(bytes, row);
             if (isNew)
@@ -174,6 +176,11 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         State.Put(_countKey, count);
     }
 }
+
+/// <summary>A key usually comes from the request, so this is the caller's mistake. The message is part of the response.</summary>
+[SuppressMessage("Design", "CA1064:Exceptions should be public", Justification = "Callers see it as an ArgumentException.")]
+internal sealed class KeyTooLongException(string table)
+    : ArgumentException($"a key of the table {table} is too long: table name and key may have 1,000 bytes together");
 
 /// <summary>A table of any type.</summary>
 internal interface ITable

@@ -15,7 +15,8 @@ internal static class Machines
         Envelope.Command(
             isNamed ? RequestKind.NamedCommand : RequestKind.Command, [.. new byte[12], .. BitConverter.GetBytes(request)], deadline, Call(name, json));
 
-    public static byte[] Run(this IStateMachine machine, byte[] command, long time = Start, long height = 1, ClientGrant? grant = null)
+    public static byte[] Run(
+        this IStateMachine machine, byte[] command, long time = Start, long height = 1, ClientGrant? grant = null, int format = 1, int session = 1)
     {
         var result = new ArrayBufferWriter<byte>();
         var context = new CommandContext
@@ -24,6 +25,8 @@ internal static class Machines
             Height = new Height(height),
             Time = DateTimeOffset.FromUnixTimeMilliseconds(time),
             Grant = grant,
+            Client = new ClientId((ulong)session),
+            TypedFormat = format,
         };
         machine.Apply(context, command, result);
         return result.WrittenSpan.ToArray();
@@ -37,6 +40,26 @@ internal static class Machines
         machine.Snapshot(snapshot);
         return snapshot.WrittenSpan.ToArray();
     }
+
+    public static List<KeyValuePair<byte[], byte[]>> EntriesOf(this IStateMachine machine) =>
+    [
+        .. KeyValueFormat.Instance.ReadEntries(new MemoryStream(machine.SnapshotOf()), isWhole: true)
+            .Select(entry => KeyValuePair.Create(entry.Key.ToArray(), entry.Value.ToArray())),
+    ];
+
+    /// <summary>The first page of the change feed.</summary>
+    public static List<Change> ChangesOf(this IStateMachine machine)
+    {
+        var page = new ArrayBufferWriter<byte>();
+        machine.Query(new PageRequest(0, 0, long.MaxValue).Write(), page);
+        Assert.Equal(AnswerKind.Answer, (AnswerKind)page.WrittenSpan[0]);
+        return Journal.TryReadPage(page.WrittenSpan[1..])!.Value.Changes;
+    }
+
+    public static ClientGrant Grant(string name, ClientRights rights = ClientRights.Write, string scope = "", byte authority = 0) =>
+        ClientGrant.Create(
+            default, Enumerable.Repeat(authority, 32).ToArray(), Enumerable.Repeat(authority, 32).ToArray(), name, rights, scope,
+            DateTimeOffset.UnixEpoch.AddYears(99), _ => new Signature(new byte[64]));
 
     public static async Task<RefusalKind> RefusalAsync(this Task call) => (await Assert.ThrowsAsync<RefusedException>(() => call)).Kind;
 }

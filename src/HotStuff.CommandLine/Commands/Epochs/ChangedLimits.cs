@@ -30,13 +30,23 @@ internal sealed class ChangedLimits
         1024 * 1024 * 1024);
 
     private readonly Option<string?> _checkpoints = CheckpointsOption();
+    private readonly Option<int?> _typedFormat = TypedFormatOption();
     private readonly Option<bool> _wide = WideOption();
 
     private readonly Option<string?> _authorities = NewOption.OptionalText(
         "--authorities", "Public keys of the authorities that grant rights to clients, separated by commas", "KEY,KEY");
 
     public IReadOnlyList<Option> All =>
-        [_batch, _blockBytes, _commandBytes, _window, _sessions, _snapshotBlocks, _snapshotBytes, _checkpoints, _wide, _authorities];
+    [
+        _batch, _blockBytes, _commandBytes, _window, _sessions, _snapshotBlocks, _snapshotBytes, _checkpoints, _typedFormat, _wide,
+        _authorities,
+    ];
+
+    public static Option<int?> TypedFormatOption() => NewOption.OptionalInteger(
+        "--typed-format",
+        "The format in which a typed service stores responses and changes; new chains get the latest, and it can only be raised",
+        1,
+        ProtocolLimits.LatestTypedFormat);
 
     public static Option<bool> WideOption() => NewOption.Flag(
         "--wide", "Uses limits for replicas on several continents: 16 MiB and 32,000 commands per block; other options override them");
@@ -75,6 +85,13 @@ internal sealed class ChangedLimits
     public ProtocolLimits Read(ParseResult arguments, ProtocolLimits current) =>
         WithGiven(arguments, arguments.GetValue(_wide) ? Wide(current) : current);
 
+    private int TypedFormatOf(ParseResult arguments, ProtocolLimits current) => arguments.GetValue(_typedFormat) switch
+    {
+        { } lower when lower < current.TypedFormat =>
+            throw ProblemException.Usage($"the typed format is {current.TypedFormat} and cannot go back to {lower}"),
+        var given => given ?? current.TypedFormat,
+    };
+
     private ProtocolLimits WithGiven(ParseResult arguments, ProtocolLimits current) => current with
     {
         MaxBlockCommands = arguments.GetValue(_batch) ?? current.MaxBlockCommands,
@@ -85,6 +102,7 @@ internal sealed class ChangedLimits
         SnapshotBlocks = arguments.GetValue(_snapshotBlocks) ?? current.SnapshotBlocks,
         SnapshotBytes = arguments.GetValue(_snapshotBytes) ?? current.SnapshotBytes,
         PagedCheckpoints = ArePaged(arguments, _checkpoints) ?? current.PagedCheckpoints,
+        TypedFormat = TypedFormatOf(arguments, current),
         Authorities = PublicKeys.ReadAuthorities(_authorities.Name, arguments.GetValue(_authorities)) ?? current.Authorities,
     };
 }

@@ -40,6 +40,8 @@ internal sealed class EpochStatusCommand : HostCommand
             $"epoch {report.Epoch}: {report.Protocol}, {report.Signatures}, version {report.StateMachineVersion} of the state machine");
         if (ChangedLimits.Describe(status.Configuration.Limits, first) is { Length: > 0 } changed)
             Terminal.Output.MarkupLineInterpolated($"limits: {changed}");
+        if (status.Configuration.Limits.TypedFormat != first.TypedFormat)
+            Terminal.Output.MarkupLineInterpolated($"typed format: {status.Configuration.Limits.TypedFormat}");
         if (status.Configuration.Limits.PagedCheckpoints)
             Terminal.Output.MarkupLine("checkpoints: pages");
         if (status.Configuration.Limits.Authorities is { } authorities)

@@ -143,7 +143,7 @@ internal sealed class ProvisionCommand : HostCommand
             arguments.GetRequiredValue(_chain),
             replicas,
             addressOf,
-            limits with { BatchDigests = true },
+            limits with { BatchDigests = true, TypedFormat = ProtocolLimits.LatestTypedFormat },
             protocol,
             signatures: arguments.GetRequiredValue(_signatures));
     }

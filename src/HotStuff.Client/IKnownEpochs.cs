@@ -1,0 +1,11 @@
+namespace HotStuff.Client;
+
+/// <summary>The terms of the epochs that a client has seen so far.</summary>
+internal interface IKnownEpochs
+{
+    /// <summary>The highest limit of any epoch. No command larger than this has been executed, from any client.</summary>
+    int MaxCommandBytesEver { get; }
+
+    /// <summary>The typed format of the latest known epoch. The chain's may already be higher.</summary>
+    int TypedFormat { get; }
+}

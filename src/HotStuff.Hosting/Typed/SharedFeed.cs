@@ -1,0 +1,161 @@
+using System.Runtime.CompilerServices;
+using HotStuff.Client;
+using HotStuff.Typed;
+
+namespace HotStuff.Hosting;
+
+/// <summary>
+/// The one subscription that feeds all streams of a client. It runs while there is a stream, and keeps the latest pages. Thread-safe.
+/// </summary>
+#pragma warning disable CA1001 // The source has no timer, so it holds no resources.
+internal sealed class SharedFeed
+#pragma warning restore CA1001
+{
+    private const int MaxPages = 1024;
+    private const int MaxBytes = 8 * 1024 * 1024;
+
+    // Waking a stream costs tens of microseconds. This pause keeps all streams together to a small part of one core.
+    private static readonly TimeSpan PausePerStream = TimeSpan.FromMicroseconds(500);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
+
+    // Clients with different grants may see different things.
+    private static readonly ConditionalWeakTable<IHotStuffClient, SharedFeed> ByClient = [];
+    private static readonly Lock Joining = new();
+
+    private readonly Lock _lock = new();
+    private readonly List<EventPage> _pages = [];
+    private readonly CancellationTokenSource _unused = new();
+    private Task _following = Task.CompletedTask;
+    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private bool _isOpen;
+
+    // The change before the first page. Null until it is known.
+    private ChangePosition? _start;
+    private long _bytes;
+    private int _streams;
+
+    /// <summary>Whether all changes before the kept pages exist already, so that reading them never waits for a block.</summary>
+    public bool KnowsItsStart
+    {
+        get
+        {
+            lock (_lock)
+                return _start is not null;
+        }
+    }
+
+    /// <summary>Adds a stream, which must call <see cref="Leave"/>.</summary>
+    public static SharedFeed Join(IHotStuffClient client)
+    {
+        lock (Joining)
+        {
+            if (!ByClient.TryGetValue(client, out var feed) || feed._streams == 0 || feed._following.IsCompleted)
+            {
+                var started = feed = new SharedFeed();
+                feed._following = Task.Run(() => started.FollowAsync(client));
+                ByClient.AddOrUpdate(client, feed);
+            }
+
+            feed._streams++;
+            return feed;
+        }
+    }
+
+    /// <summary>Opens a reader like <see cref="ChangeReader.OpenAsync"/>, and waits for the end of an outage.</summary>
+    public static async Task<ChangeReader> OpenAsync(IHotStuffClient client, ChangePosition? after, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                return await ChangeReader.OpenAsync(client, after, cancellation);
+            }
+            catch (HotStuffClientException failure) when (Submitter.IsTransient(failure))
+            {
+                await Task.Delay(RetryPause, cancellation);
+            }
+        }
+    }
+
+    public void Leave()
+    {
+        lock (Joining)
+        {
+            if (--_streams == 0)
+                _ = _unused.CancelAsync();
+        }
+    }
+
+    /// <summary>
+    /// Returns the page with the next change, or else a task that ends when there may be one. If both are null, the stream is not within
+    /// the kept pages and must read from the replicas.
+    /// </summary>
+    /// <exception cref="ChangesGoneException">The position belongs to another history.</exception>
+    public (EventPage? Page, Task? Changed) FindAfter(ChangePosition position)
+    {
+        lock (_lock)
+        {
+            if (_isOpen && !(position.Number >= _start?.Number))
+                return (null, null);
+            var index = _pages.FindLastIndex(page => page.After <= position.Number);
+            if (index < 0 || position.Number >= _pages[index].Last.Number)
+                return (null, _changed.Task);
+            var known = position.Number > _pages[index].After ? _pages[index].PositionOf(position.Number)
+                : index > 0 ? _pages[index - 1].Last
+                : _start!.Value;
+            return position.History == 0 || known.History == 0 || position == known
+                ? (_pages[index], null)
+                : throw ChangesGoneException.OtherHistory($"the chain has a different change {position.Number}");
+        }
+    }
+
+    private async Task FollowAsync(IHotStuffClient client)
+    {
+        try
+        {
+            var reader = await OpenAsync(client, after: null, _unused.Token);
+            Publish(reader.Position, page: null);
+            while (true)
+            {
+                var page = new EventPage(await reader.NextAsync(_unused.Token));
+                Publish(new ChangePosition(page.After, history: 0), page);
+                if (!reader.HasMore)
+                    await Task.Delay(PausePerStream * Volatile.Read(ref _streams), _unused.Token);
+            }
+        }
+        catch (OperationCanceledException) when (_unused.IsCancellationRequested)
+        {
+            // The last stream has left.
+        }
+#pragma warning disable CA1031 // The streams rethrow it.
+        catch (Exception failure)
+#pragma warning restore CA1031
+        {
+            _changed.SetException(failure);
+        }
+    }
+
+    private void Publish(ChangePosition? start, EventPage? page)
+    {
+        lock (_lock)
+        {
+            _isOpen = true;
+            _start ??= start;
+            if (page is not null)
+            {
+                _pages.Add(page);
+                _bytes += page.Text.Length;
+            }
+
+            while (_pages.Count > MaxPages || (_pages.Count > 1 && _bytes > MaxBytes))
+            {
+                _start = _pages[0].Last;
+                _bytes -= _pages[0].Text.Length;
+                _pages.RemoveAt(0);
+            }
+
+            _changed.SetResult();
+            _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        }
+    }
+}

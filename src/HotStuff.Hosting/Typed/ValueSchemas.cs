@@ -1,0 +1,50 @@
+using System.Collections.Immutable;
+using System.Text.Json.Nodes;
+using HotStuff.Typed;
+using Microsoft.AspNetCore.OpenApi;
+using Microsoft.OpenApi;
+
+namespace HotStuff.Hosting;
+
+/// <summary>Describes the types that the replicas' converters read. OpenAPI gives a type with a custom converter an empty schema.</summary>
+internal sealed class ValueSchemas : IOpenApiSchemaTransformer
+{
+    public Task TransformAsync(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken cancellationToken)
+    {
+        if (schema.Type is not null)
+            return Task.CompletedTask;
+        var inner = Nullable.GetUnderlyingType(context.JsonTypeInfo.Type);
+        Describe(inner ?? context.JsonTypeInfo.Type, schema);
+        // An enum's schema is shared by its nullable and other uses.
+        if (inner is { IsEnum: false } && schema.Type is not null)
+            schema.Type |= JsonSchemaType.Null;
+        return Task.CompletedTask;
+    }
+
+    private static void Describe(Type type, OpenApiSchema schema)
+    {
+        if (type == typeof(DateTimeOffset))
+        {
+            schema.Type = JsonSchemaType.String;
+            schema.Format = "date-time";
+        }
+        else if (type == typeof(ImmutableSortedSet<string>))
+        {
+            schema.Type = JsonSchemaType.Array;
+            schema.Items = new OpenApiSchema { Type = JsonSchemaType.String };
+        }
+        else if (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ImmutableSortedDictionary<,>))
+        {
+            schema.Type = JsonSchemaType.Object;
+        }
+        else if (type.IsEnum && type.IsDefined(typeof(FlagsAttribute), inherit: false))
+        {
+            schema.Type = JsonSchemaType.Integer;
+        }
+        else if (type.IsEnum)
+        {
+            schema.Type = JsonSchemaType.String;
+            schema.Enum = [.. TypedJson.ValuesOf(type, TypedJson.Latest).Select(value => JsonValue.Create(value.Name))];
+        }
+    }
+}

@@ -1,0 +1,158 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Text;
+using System.Text.Json;
+using HotStuff.Consensus;
+
+namespace HotStuff.Typed;
+
+/// <summary>What caused a change.</summary>
+internal enum ChangeCause : byte
+{
+    Client = 0,
+    Timer = 1,
+    VersionStart = 2,
+}
+
+/// <summary>The stored form of a change in both typed formats (docs/typed-format.md). A feed that was migrated contains both.</summary>
+internal sealed class ChangeEncoding(Declarations declarations)
+{
+    /// <summary>A migration may rewrite a whole state, which no subscriber could receive as one change.</summary>
+    public const int MaxRowBytes = 1024 * 1024;
+
+    // Format 1 starts with a height, whose first byte is below 128.
+    private const byte Format2 = 0x82;
+
+    private const int AuthorityBytes = 32;
+    private const int BlockBytes = 8;
+
+    private readonly ArrayBufferWriter<byte> _rows = new();
+    private readonly ArrayBufferWriter<byte> _key = new();
+
+    public static long HeightOf(ReadOnlySpan<byte> change) => BinaryPrimitives.ReadInt64BigEndian(change[0] == Format2 ? change[1..] : change);
+
+    public static byte[] InFormat1(Height height, long time, ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer)
+    {
+        var bytes = new byte[8 + 8 + 4 + call.Length + answer.Length];
+        var writer = new CanonicalWriter(bytes);
+        writer.Int64(height.Number);
+        writer.Int64(time);
+        WriteSized(ref writer, call);
+        writer.Bytes(answer);
+        return bytes;
+    }
+
+    /// <summary>Parses a change of either format; null if it is malformed.</summary>
+    public static Change? TryRead(long number, ReadOnlySpan<byte> bytes)
+    {
+        var isFormat2 = bytes is [Format2, ..];
+        var reader = new CanonicalReader(isFormat2 ? bytes[1..] : bytes);
+        var height = reader.Int64();
+        var time = reader.Int64();
+        var call = reader.Take(reader.Int32());
+        if (reader.Failed || !Envelope.IsCall(call))
+            return null;
+        var change = new Change
+        {
+            Position = new ChangePosition(number, ChangePosition.HistoryOf(bytes)),
+            Height = new Height(height),
+            Time = DateTimeOffset.FromUnixTimeMilliseconds(time),
+            Name = Encoding.UTF8.GetString(Envelope.NameOf(call)),
+            Command = Envelope.JsonOf(call).ToArray(),
+            Answer = reader.Take(isFormat2 ? reader.Int32() : reader.Remaining).ToArray(),
+        };
+        if (isFormat2)
+            ReadDetails(ref reader, change);
+        return reader.Failed ? null : change;
+    }
+
+    /// <summary>Encodes a change with the rows that <paramref name="state"/> is about to commit.</summary>
+    public byte[] InFormat2(
+        in CommandContext context, in Clock clock, ChangeCause cause, ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer, CommandStore state)
+    {
+        byte[] caller = cause == ChangeCause.Client && context.Grant is { } grant
+            ? [.. grant.Authority.Span, .. Encoding.UTF8.GetBytes(grant.Name)]
+            : [];
+        var hasRows = TryEncodeRows(state);
+        var rows = hasRows ? _rows.WrittenSpan : [];
+        Span<byte> block = stackalloc byte[Digest.Size];
+        context.Block.Hash.CopyTo(block);
+
+        var bytes = new byte[1 + 8 + 8 + (3 * 4) + BlockBytes + 4 + 1 + 1 + call.Length + answer.Length + caller.Length + rows.Length];
+        var writer = new CanonicalWriter(bytes);
+        writer.Byte(Format2);
+        writer.Int64(context.Height.Number);
+        writer.Int64(clock.Time);
+        WriteSized(ref writer, call);
+        WriteSized(ref writer, answer);
+        writer.Int64(BinaryPrimitives.ReadInt64BigEndian(block));
+        writer.Int32(clock.Version);
+        writer.Byte((byte)cause);
+        WriteSized(ref writer, caller);
+        writer.Byte(hasRows ? (byte)1 : (byte)0);
+        writer.Bytes(rows);
+        return bytes;
+    }
+
+    private static void WriteSized(ref CanonicalWriter writer, ReadOnlySpan<byte> bytes)
+    {
+        writer.Int32(bytes.Length);
+        writer.Bytes(bytes);
+    }
+
+    private static void ReadDetails(ref CanonicalReader reader, Change change)
+    {
+        reader.Take(BlockBytes);
+        change.Version = reader.Int32();
+        change.Cause = (ChangeCause)reader.Byte();
+        if (reader.Take(reader.Int32()) is { Length: >= AuthorityBytes } caller)
+            change.Caller = new(Convert.ToHexStringLower(caller[..AuthorityBytes]), Encoding.UTF8.GetString(caller[AuthorityBytes..]));
+        if (reader.Byte() != 1)
+            return;
+        var rows = new List<RowChange>();
+        while (!reader.Failed && reader.Remaining > 0)
+        {
+            var table = Encoding.ASCII.GetString(reader.Take(reader.Int32()));
+            rows.Add(new RowChange(table, key: reader.Take(reader.Int32()).ToArray(), row: reader.Take(reader.Int32()).ToArray()));
+        }
+
+        change.Rows = rows;
+    }
+
+    private bool TryEncodeRows(CommandStore state)
+    {
+        _rows.ResetWrittenCount();
+        using var written = state.OpenChanges();
+        if (written is null)
+            return true;
+        // Timers sort before all tables.
+        for (written.Seek([1]); written.IsValid; written.Next())
+        {
+            var nameLength = written.Key.IndexOf((byte)0);
+            // A key without a 0 byte holds a table's row count.
+            if (nameLength < 0)
+                continue;
+            var table = written.Key[..nameLength];
+            var key = JsonOf(declarations.KeyFormatOf(table), written.Key[(nameLength + 1)..]);
+            var row = written.IsRemoval ? [] : written.Value;
+            var length = (3 * 4) + table.Length + key.Length + row.Length;
+            if (_rows.WrittenCount + length > MaxRowBytes)
+                return false;
+            var writer = new CanonicalWriter(_rows.GetSpan(length));
+            WriteSized(ref writer, table);
+            WriteSized(ref writer, key);
+            WriteSized(ref writer, row);
+            _rows.Advance(length);
+        }
+
+        return true;
+    }
+
+    private ReadOnlySpan<byte> JsonOf(KeyFormat format, ReadOnlySpan<byte> key)
+    {
+        _key.ResetWrittenCount();
+        using (var json = new Utf8JsonWriter(_key, new JsonWriterOptions { Encoder = Utf8TextEncoder.Instance }))
+            format.WriteJson(ref key, json);
+        return _key.WrittenSpan;
+    }
+}

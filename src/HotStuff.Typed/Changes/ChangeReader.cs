@@ -1,0 +1,90 @@
+using HotStuff.Consensus;
+
+namespace HotStuff.Typed;
+
+/// <summary>Reads the change feed page by page. Every request checks that the chain still has the reader's last change.</summary>
+internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
+{
+    private readonly ChainPoller _poller = new(client);
+    private PageRequest _next = next;
+
+    /// <summary>The last change before the next page; null if the reader starts at a height and has not read a change yet.</summary>
+    public ChangePosition? Position => _next.After < 0 ? null : new ChangePosition(_next.After, _next.History ?? 0);
+
+    /// <summary>Whether the next page is available without a new block.</summary>
+    public bool HasMore { get; private set; }
+
+    public static ChangeReader After(IHotStuffClient client, ChangePosition position) =>
+        new(client, new PageRequest(position.Number, 0, 0, position.History));
+
+    public static ChangeReader From(IHotStuffClient client, Height height) =>
+        new(client, new PageRequest(PageRequest.None, height.Number, 0, History: 0));
+
+    /// <summary>Returns a reader after the position, or from now on. Throws if the change feed cannot be read from there.</summary>
+    public static async Task<ChangeReader> OpenAsync(IHotStuffClient client, ChangePosition? after, CancellationToken cancellation)
+    {
+        if (after is { } position)
+        {
+            var reader = After(client, position);
+            var checking = await client.QueryAsync(reader._next.Write(), cancellation);
+            PageOf(await reader.SettleAsync(checking.Result, reader._next, cancellation), reader._next);
+            return reader;
+        }
+
+        var height = (await client.QueryAsync(new PageRequest(long.MaxValue, 0, 0).Write(), cancellation)).Height;
+        var request = new PageRequest(PageRequest.Last, height.Next.Number, 0, History: 0);
+        var last = (await client.QueryAsync(request.Write(), height, cancellation)).Result;
+        return last.Span is [(byte)AnswerKind.NotUnderstood]
+            ? From(client, height.Next)
+            : After(client, PageOf(last, request).Changes is [var change] ? change.Position : default);
+    }
+
+    /// <summary>Returns the next changes. It waits for them, also during outages.</summary>
+    /// <exception cref="ChangesGoneException">The replicas do not have the next change, or have another history.</exception>
+    public async Task<List<Change>> NextAsync(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            var answer = await _poller.NextAsync(upTo => (_next with { UpTo = upTo.Number }).Write(), HasMore, cancellation);
+            try
+            {
+                answer = await SettleAsync(answer, _next with { UpTo = _poller.UpTo.Number }, cancellation);
+            }
+            catch (HotStuffClientException failure) when (Submitter.IsTransient(failure))
+            {
+                HasMore = true;
+                continue;
+            }
+
+            (var changes, HasMore) = PageOf(answer, _next);
+            if (changes is [.., var last])
+            {
+                _next = _next with { After = last.Number, History = last.Position.History };
+                return changes;
+            }
+        }
+    }
+
+    private static (List<Change> Changes, bool HasMore) PageOf(ReadOnlyMemory<byte> answer, PageRequest request) => answer.Span switch
+    {
+        [(byte)AnswerKind.Gone] =>
+            throw ChangesGoneException.Dropped(request.After < 0 ? $"of height {request.From}" : $"after {request.After}"),
+        [(byte)AnswerKind.NoSuchChange] => throw ChangesGoneException.OtherHistory($"the chain has no change {request.After}"),
+        [(byte)AnswerKind.OtherHistory] => throw ChangesGoneException.OtherHistory($"the chain has a different change {request.After}"),
+        [(byte)AnswerKind.Answer, .. var page] when Journal.TryReadPage(page) is { } read => read,
+        _ => throw Responses.NotTyped(),
+    };
+
+    /// <summary>Repeats a request whose response is not final.</summary>
+    private async Task<ReadOnlyMemory<byte>> SettleAsync(ReadOnlyMemory<byte> answer, PageRequest request, CancellationToken cancellation)
+    {
+        // Replicas of data format 3 cannot check a position.
+        if (answer.Span is [(byte)AnswerKind.NotUnderstood])
+            return (await client.QueryAsync((request with { History = null }).Write(), new Height(request.UpTo), cancellation)).Result;
+        if (answer.Span is not [(byte)AnswerKind.NoSuchChange])
+            return answer;
+        // The replicas that responded may only be behind. Those that have executed a new command are not.
+        await client.SubmitAsync(Envelope.Tick, cancellation);
+        return (await client.QueryAsync((request with { UpTo = 0 }).Write(), cancellation)).Result;
+    }
+}

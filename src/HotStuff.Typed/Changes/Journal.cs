@@ -1,0 +1,136 @@
+using System.Buffers;
+using HotStuff.Consensus;
+
+namespace HotStuff.Typed;
+
+/// <summary>The change feed: the latest changes, stored as part of the state. Its limits are part of the format.</summary>
+/// <remarks>
+/// No subscriber can read while a block executes. So in format 2, the changes of timers and of an unusually large block get extra room,
+/// which shrinks at a rate that every subscriber can exceed.
+/// </remarks>
+internal static class Journal
+{
+    public const long MaxBytes = 64 * 1024 * 1024;
+
+    private const long MaxBurstBytes = 1024 * 1024 * 1024;
+    private const long UsualBlockBytes = 16 * 1024 * 1024;
+    private const long BurstBytesPerMillisecond = 1024;
+
+    // When the extra room has shrunk during an idle period, each change drops only this many more than it displaces.
+    private const int MaxExtraDrops = 16;
+
+    // The approximate memory overhead of an entry, in addition to its value.
+    private const int EntryBytes = 44;
+    private const int PageBytes = 256 * 1024;
+
+    public static void LetTimePass(ref Clock clock, long milliseconds) =>
+        clock.BurstBytes = Math.Max(0, clock.BurstBytes - (milliseconds * BurstBytesPerMillisecond));
+
+    public static void Add(EntryStore store, ref Clock clock, ReadOnlySpan<byte> change, ChangeCause cause)
+    {
+        var added = EntryBytes + change.Length;
+        store.Put(KeyOf(++clock.LastChange), change);
+        if (clock.IsFormat2)
+            CountBurst(ref clock, ChangeEncoding.HeightOf(change), added, cause);
+
+        var before = clock.ChangeBytes;
+        clock.ChangeBytes += added;
+        for (var extraDrops = 0; clock.ChangeBytes > MaxBytes + clock.BurstBytes;)
+        {
+            if ((clock.ChangeBytes <= before && ++extraDrops > MaxExtraDrops)
+                || !store.Entries.TryGet(KeyOf(clock.LastDropped + 1), out var oldest))
+            {
+                return;
+            }
+
+            clock.ChangeBytes -= EntryBytes + oldest.Length;
+            clock.DroppedHeight = ChangeEncoding.HeightOf(oldest);
+            store.Delete(KeyOf(++clock.LastDropped));
+        }
+    }
+
+    /// <summary>
+    /// Writes a page of results: the response kind, whether more changes follow (1), and each change's number (8), length (4) and bytes.
+    /// </summary>
+    public static void WritePage(EntryStore store, in Clock clock, PageRequest request, IBufferWriter<byte> page)
+    {
+        if (request is { After: PageRequest.Last, History: not null })
+            request = new PageRequest(Math.Max(0, LastBelow(store, clock, request.From) - 1), 0, request.From - 1);
+        if (ProblemOf(store, clock, request) is { } problem)
+        {
+            page.Write([(byte)problem]);
+            return;
+        }
+
+        var changes = new ArrayBufferWriter<byte>();
+        var number = request.After >= 0 ? request.After : LastBelow(store, clock, request.From);
+        while (changes.WrittenCount < PageBytes && number < clock.LastChange
+            && store.Entries.TryGet(KeyOf(++number), out var change) && ChangeEncoding.HeightOf(change) <= request.UpTo)
+        {
+            var writer = new CanonicalWriter(changes.GetSpan(8 + 4));
+            writer.Int64(number);
+            writer.Int32(change.Length);
+            changes.Advance(writer.Length);
+            changes.Write(change);
+        }
+
+        page.Write([(byte)AnswerKind.Answer, changes.WrittenCount >= PageBytes ? (byte)1 : (byte)0]);
+        page.Write(changes.WrittenSpan);
+    }
+
+    /// <summary>Parses a page of results without its first byte; null if it is malformed.</summary>
+    public static (List<Change> Changes, bool HasMore)? TryReadPage(ReadOnlySpan<byte> page)
+    {
+        var reader = new CanonicalReader(page);
+        var changes = new List<Change>();
+        var hasMore = reader.Byte() == 1;
+        while (!reader.Failed && reader.Position < page.Length)
+        {
+            if (ChangeEncoding.TryRead(reader.Int64(), reader.Take(reader.Int32())) is not { } change)
+                return null;
+            changes.Add(change);
+        }
+
+        return reader.Failed ? null : (changes, hasMore);
+    }
+
+    private static void CountBurst(ref Clock clock, long height, int added, ChangeCause cause)
+    {
+        clock.LastHeightBytes = (height == clock.LastHeight ? clock.LastHeightBytes : 0) + added;
+        clock.LastHeight = height;
+        if (cause == ChangeCause.Timer || clock.LastHeightBytes > UsualBlockBytes)
+            clock.BurstBytes = Math.Min(MaxBurstBytes, clock.BurstBytes + added);
+    }
+
+    private static AnswerKind? ProblemOf(EntryStore store, in Clock clock, PageRequest request)
+    {
+        if (request.After < 0)
+            return clock.LastDropped > 0 && request.From <= clock.DroppedHeight ? AnswerKind.Gone : null;
+        if (request.After < clock.LastDropped)
+            return AnswerKind.Gone;
+        if (request.History is not { } history)
+            return null;
+        if (request.After > clock.LastChange)
+            return AnswerKind.NoSuchChange;
+        if (history == 0)
+            return null;
+        if (!store.Entries.TryGet(KeyOf(request.After), out var change))
+            return AnswerKind.Gone;
+        return ChangePosition.HistoryOf(change) == history ? null : AnswerKind.OtherHistory;
+    }
+
+    private static byte[] KeyOf(long number) => OwnKeys.Of(OwnEntry.Change, number);
+
+    private static long LastBelow(EntryStore store, in Clock clock, long height)
+    {
+        var (low, high) = (clock.LastDropped, clock.LastChange);
+        while (low < high)
+        {
+            var middle = high - ((high - low) / 2);
+            var isBelow = store.Entries.TryGet(KeyOf(middle), out var change) && ChangeEncoding.HeightOf(change) < height;
+            (low, high) = isBelow ? (middle, high) : (low, middle - 1);
+        }
+
+        return low;
+    }
+}

@@ -1,0 +1,107 @@
+using HotStuff.Consensus;
+
+namespace HotStuff.Typed;
+
+/// <summary>The state's counters, stored in one entry. Times are Unix milliseconds.</summary>
+internal record struct Clock
+{
+    public const long Never = long.MaxValue;
+
+    /// <summary>The version of the last command; 0 before the first.</summary>
+    public int Version { get; set; }
+
+    /// <summary>The time of the last command.</summary>
+    public long Time { get; set; }
+
+    /// <summary>The number of timers ever set.</summary>
+    public long Timers { get; set; }
+
+    /// <summary>No timer is due earlier. Storing it saves most commands a scan.</summary>
+    public long NextTimer { get; set; }
+
+    /// <summary>The time at which the next stored response expires.</summary>
+    public long NextExpiry { get; set; }
+
+    /// <summary>The number of the last change.</summary>
+    public long LastChange { get; set; }
+
+    /// <summary>The number of the last change that is no longer retained.</summary>
+    public long LastDropped { get; set; }
+
+    /// <summary>The height of that change.</summary>
+    public long DroppedHeight { get; set; }
+
+    /// <summary>The size of the retained changes.</summary>
+    public long ChangeBytes { get; set; }
+
+    /// <summary>Whether the state has typed format 2. Only that format stores the following counters.</summary>
+    public bool IsFormat2 { get; set; }
+
+    /// <summary>Responses that were stored in format 1 may exist until this time.</summary>
+    public long Format1ResponsesUntil { get; set; }
+
+    /// <summary>The size of the stored responses of commands that changed the state.</summary>
+    public long WritingResponseBytes { get; set; }
+
+    /// <summary>The size of the other stored responses.</summary>
+    public long OtherResponseBytes { get; set; }
+
+    /// <summary>The extra room that the change feed has after a burst of changes.</summary>
+    public long BurstBytes { get; set; }
+
+    /// <summary>The height of the last change.</summary>
+    public long LastHeight { get; set; }
+
+    /// <summary>The size of the changes at that height.</summary>
+    public long LastHeightBytes { get; set; }
+
+    private static ReadOnlySpan<byte> Key => [0, (byte)OwnEntry.Clock];
+
+    public static Clock Read(EntryStore store)
+    {
+        if (!store.Entries.TryGet(Key, out var bytes))
+            return new Clock { NextTimer = Never, NextExpiry = Never };
+        var from = new CanonicalReader(bytes);
+        // A reader returns 0 after the end of its bytes.
+        return new Clock
+        {
+            Version = from.Int32(),
+            Time = from.Int64(),
+            Timers = from.Int64(),
+            NextTimer = from.Int64(),
+            NextExpiry = from.Int64(),
+            LastChange = from.Int64(),
+            LastDropped = from.Int64(),
+            DroppedHeight = from.Int64(),
+            ChangeBytes = from.Int64(),
+            IsFormat2 = from.Byte() == 2,
+            Format1ResponsesUntil = from.Int64(),
+            WritingResponseBytes = from.Int64(),
+            OtherResponseBytes = from.Int64(),
+            BurstBytes = from.Int64(),
+            LastHeight = from.Int64(),
+            LastHeightBytes = from.Int64(),
+        };
+    }
+
+    public readonly void Write(EntryStore store)
+    {
+        Span<byte> bytes = stackalloc byte[4 + (8 * 8) + 1 + (6 * 8)];
+        var writer = new CanonicalWriter(bytes);
+        writer.Int32(Version);
+        Write(ref writer, [Time, Timers, NextTimer, NextExpiry, LastChange, LastDropped, DroppedHeight, ChangeBytes]);
+        if (IsFormat2)
+        {
+            writer.Byte(2);
+            Write(ref writer, [Format1ResponsesUntil, WritingResponseBytes, OtherResponseBytes, BurstBytes, LastHeight, LastHeightBytes]);
+        }
+
+        store.Put(Key, bytes[..writer.Length]);
+    }
+
+    private static void Write(ref CanonicalWriter writer, scoped ReadOnlySpan<long> numbers)
+    {
+        foreach (var number in numbers)
+            writer.Int64(number);
+    }
+}

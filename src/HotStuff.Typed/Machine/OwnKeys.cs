@@ -1,0 +1,54 @@
+using System.Buffers.Binary;
+
+namespace HotStuff.Typed;
+
+/// <summary>The second byte of internal keys, which are not table rows. Their first byte is 0 (docs/typed-format.md).</summary>
+internal enum OwnEntry : byte
+{
+    Clock = (byte)'c',
+    Expiry = (byte)'e',
+    Change = (byte)'j',
+    Format1Response = (byte)'r',
+    Response = (byte)'s',
+    Timer = (byte)'t',
+    Usage = (byte)'u',
+}
+
+/// <summary>Internal keys that are ordered by a number.</summary>
+internal static class OwnKeys
+{
+    private const int HeadBytes = 2 + 8;
+
+    public static byte[] Of(OwnEntry kind, long number, ReadOnlySpan<byte> rest = default)
+    {
+        var key = new byte[HeadBytes + rest.Length];
+        key[1] = (byte)kind;
+        BinaryPrimitives.WriteInt64BigEndian(key.AsSpan(2), number);
+        rest.CopyTo(key.AsSpan(HeadBytes));
+        return key;
+    }
+
+    public static byte[] Of(TimerId timer) => Of(OwnEntry.Timer, timer.Due.ToUnixTimeMilliseconds(), BytesOf(timer.Number));
+
+    public static byte[] BytesOf(long number)
+    {
+        var bytes = new byte[8];
+        BinaryPrimitives.WriteInt64BigEndian(bytes, number);
+        return bytes;
+    }
+
+    public static ReadOnlySpan<byte> RestOf(byte[] key) => key.AsSpan(HeadBytes);
+
+    /// <summary>
+    /// Finds the first key of the same kind at or after the given key, and its number. Starting at that key skips the tombstones of deleted
+    /// keys on disk.
+    /// </summary>
+    public static (byte[]? Key, long Number) FirstFrom(EntryStore store, byte[] first)
+    {
+        using var cursor = store.Entries.OpenCursor();
+        cursor.Seek(first);
+        return cursor.IsValid && cursor.Key.StartsWith(first.AsSpan(0, 2))
+            ? (cursor.Key.ToArray(), BinaryPrimitives.ReadInt64BigEndian(cursor.Key[2..]))
+            : (null, Clock.Never);
+    }
+}

@@ -1,0 +1,87 @@
+using System.Text;
+
+namespace HotStuff.Typed;
+
+/// <summary>Stores the responses of recent commands by request id, so that a retried command runs only once.</summary>
+internal sealed class StoredResponses(EntryStore store)
+{
+    // For this many milliseconds after the deadline, a client can still learn for certain whether its command ran.
+    private const long Grace = 60_000;
+
+    private const long Day = 24 * 60 * 60_000;
+
+    // After an idle period, many responses expire at once. Each command removes at most this many, so that no command is delayed for long.
+    private const int MaxForgotten = 16;
+
+    private readonly ResponseQuota _quota = new(store);
+
+    /// <summary>The time by which all responses that are stored now will have expired.</summary>
+    public static long AllExpiredAt(in Clock clock) => clock.NextExpiry == Clock.Never ? 0 : clock.Time + (2 * Day);
+
+    /// <summary>The response for a command whose deadline does not let it run; null if it may run.</summary>
+    public static byte[]? CheckDeadline(in Envelope command, in Clock clock)
+    {
+        AnswerKind? kind = command.Deadline < clock.Time - Grace || command.Deadline > clock.Time + Day ? AnswerKind.OutOfTime
+            : command.Deadline < clock.Time ? AnswerKind.TooLate
+            : null;
+        // The chain's time lets a client correct its deadline.
+        return kind is null ? null : [(byte)kind, .. clock.IsFormat2 ? OwnKeys.BytesOf(clock.Time) : []];
+    }
+
+    /// <summary>The key of a response in format 1. Clients with different names cannot see or claim each other's request ids.</summary>
+    public static byte[] Format1KeyOf(in Envelope command, ClientGrant? grant) =>
+        [0, (byte)OwnEntry.Format1Response, .. command.Id, .. grant is null ? [] : Encoding.UTF8.GetBytes(grant.Name)];
+
+    /// <summary>
+    /// The key of a response in format 2. A generated id belongs to its command, so that nobody can claim it with another command.
+    /// </summary>
+    public static byte[] KeyOf(in Envelope command, Requester requester, byte[] fingerprint) =>
+        [0, (byte)OwnEntry.Response, .. command.Id, .. requester.IdScope, .. command.Kind == RequestKind.Command ? fingerprint : []];
+
+    /// <summary>The stored response, or <see cref="AnswerKind.RequestReused"/> if it belongs to another command; null if none.</summary>
+    public byte[]? Find(byte[] key, ReadOnlySpan<byte> fingerprint)
+    {
+        if (!store.Entries.TryGet(key, out var known))
+            return null;
+        return known.StartsWith(fingerprint) ? known[fingerprint.Length..].ToArray() : [(byte)AnswerKind.RequestReused];
+    }
+
+    /// <inheritdoc cref="ResponseQuota.HasRoom"/>
+    public bool HasRoom(ResponsePool pool, Requester requester, long maxBytes, in Clock clock) =>
+        _quota.HasRoom(pool, requester, maxBytes, clock);
+
+    /// <summary>Stores a response in format 1, which has no limit.</summary>
+    public void AddFormat1(in Envelope command, byte[] key, byte[] fingerprint, byte[] answer, ref Clock clock) =>
+        Add(command, key, [.. fingerprint, .. answer], receipt: [], ref clock);
+
+    /// <summary>Stores a response in format 2, and charges it to the requester.</summary>
+    public void Add(in Envelope command, byte[] key, byte[] entry, ResponsePool pool, Requester requester, ref Clock clock) =>
+        Add(command, key, entry, _quota.Charge(pool, requester, (2 * key.Length) + entry.Length, ref clock), ref clock);
+
+    public void ForgetOld(ref Clock clock)
+    {
+        if (clock.NextExpiry >= clock.Time)
+            return;
+        var (key, expiry) = OwnKeys.FirstFrom(store, OwnKeys.Of(OwnEntry.Expiry, clock.NextExpiry));
+        for (var i = 0; i < MaxForgotten && expiry < clock.Time; i++)
+        {
+            store.Entries.TryGet(key, out var receipt);
+            var kind = receipt.IsEmpty ? OwnEntry.Format1Response : OwnEntry.Response;
+            if (!receipt.IsEmpty)
+                _quota.Refund(receipt.ToArray(), ref clock);
+            store.Delete([0, (byte)kind, .. OwnKeys.RestOf(key!)]);
+            store.Delete(key);
+            (key, expiry) = OwnKeys.FirstFrom(store, key!);
+        }
+
+        clock.NextExpiry = expiry;
+    }
+
+    private void Add(in Envelope command, byte[] key, byte[] entry, byte[] receipt, ref Clock clock)
+    {
+        var expiry = command.Deadline + (command.Kind == RequestKind.NamedCommand ? Day : Grace);
+        store.Put(key, entry);
+        store.Put(OwnKeys.Of(OwnEntry.Expiry, expiry, key.AsSpan(2)), receipt);
+        clock.NextExpiry = Math.Min(clock.NextExpiry, expiry);
+    }
+}

@@ -1,0 +1,56 @@
+using System.Text;
+
+namespace HotStuff.Typed;
+
+/// <summary>Turns the state machine's responses into results and exceptions.</summary>
+internal static class Responses
+{
+    public static RefusedException Refusal(RefusalKind kind, string message, Exception? cause = null) =>
+        new(kind, kind.ToString(), message, cause);
+
+    public static HotStuffClientException NotTyped() =>
+        new(ClientFailure.WrongChain, "the replicas' response is not from a TypedStateMachine; do they run another state machine?")
+        {
+            MayHaveRun = true,
+        };
+
+    /// <summary>Returns the JSON of a successful response, and throws for any other.</summary>
+    public static ReadOnlyMemory<byte> BodyOf(ReadOnlyMemory<byte> answer, object request, IHotStuffClient client, bool isNamed = false)
+    {
+        if (answer.Span is [(byte)AnswerKind.Answer, _, ..])
+            return answer[1..];
+        var name = request.GetType().Name;
+        var text = answer.IsEmpty ? "" : Encoding.UTF8.GetString(answer.Span[1..]);
+        throw (answer.IsEmpty ? default : (AnswerKind)answer.Span[0]) switch
+        {
+            AnswerKind.Refused => Refused(name, text),
+            AnswerKind.NotUnderstood when text.Length > 0 => Refusal(RefusalKind.NotUnderstood, $"{name} changed nothing: {text}"),
+            AnswerKind.NotUnderstood => Refusal(
+                RefusalKind.NotUnderstood,
+                $"the active rules do not understand this {name}: "
+                + "a value is null or unknown, the version in its [Since] is not active yet, or the state machine has no method for it"),
+            AnswerKind.Failed when text.Length > 0 => Refusal(RefusalKind.Failed, $"{name} failed: {text}"),
+            AnswerKind.Failed => (client as InMemoryClient)?.LastFailure is { } cause
+                ? Refusal(RefusalKind.Failed, $"{name} failed: {cause.Message}", cause)
+                : Refusal(RefusalKind.Failed, $"{name} failed and changed nothing: the replicas' logs have the exception"),
+            AnswerKind.TooLate => TooLate(name, isNamed),
+            AnswerKind.RequestReused => Refusal(RefusalKind.RequestReused, $"{name} has the identifier of an earlier, different request"),
+            AnswerKind.Denied => new HotStuffClientException(ClientFailure.Denied, $"{name}: denied: {text}"),
+            _ => (Exception)NotTyped(),
+        };
+    }
+
+    private static RefusedException Refused(string name, string text) => text.Split('\n', 2) is [var code, var detail]
+        ? new(RefusalKind.Refused, code, $"{name} was refused: {code}: {detail}") { Detail = detail }
+        : new(RefusalKind.Refused, text, $"{name} was refused: {text}");
+
+    /// <summary>The replicas do not record this response, so an earlier call with the same id and a later deadline can still run.</summary>
+    private static RefusedException TooLate(string name, bool isNamed) => new(
+        RefusalKind.TooLate,
+        nameof(RefusalKind.TooLate),
+        $"{name} arrived after its deadline and did not run: the replicas were unavailable, or this machine's clock is behind"
+        + (isNamed ? "; another call with its identifier may still run" : ""))
+    {
+        OtherCallMayRun = isNamed,
+    };
+}

@@ -1,0 +1,111 @@
+using System.Buffers.Binary;
+
+namespace HotStuff.Typed;
+
+/// <summary>Submits ordered requests, and retries them until there is a response or the patience is used up. Thread-safe.</summary>
+internal sealed class Submitter(IHotStuffClient client)
+{
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
+
+    // Extra wait after the deadline: the response to a command that runs just before its deadline arrives a little later.
+    private static readonly TimeSpan LastAnswer = TimeSpan.FromSeconds(2);
+
+    // The chain's time when it last rejected a deadline, in Unix milliseconds. It stays ahead of all clocks after they were set back.
+    private long _chainTime;
+
+    public static bool IsTransient(HotStuffClientException failure) => !failure.ResultsDiffer && failure.Reason
+        is ClientFailure.TimedOut or ClientFailure.Overloaded or ClientFailure.NoQuorumReachable or ClientFailure.SessionExpired
+        or ClientFailure.Rejected;
+
+    public long DeadlineAfter(DateTimeOffset now, TimeSpan patience) =>
+        Math.Max((now + patience).ToUnixTimeMilliseconds(), Volatile.Read(ref _chainTime) + (long)patience.TotalMilliseconds);
+
+    public async Task<ReadOnlyMemory<byte>> SubmitAsync(byte[] request, string name, TimeSpan patience, CancellationToken cancellation)
+    {
+        var start = TimeProvider.System.GetTimestamp();
+        using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        bound.CancelAfter(patience + LastAnswer);
+        // Whether an attempt without a response may have run, or may still run.
+        var isUnsettled = false;
+        for (var pause = FirstPause; ;)
+        {
+            HotStuffClientException failure;
+            var isTransient = true;
+            try
+            {
+                var result = await client.SubmitAsync(request, bound.Token);
+                var answer = result.Status == CommandStatus.Executed ? result.Result : default;
+                // The chain's time has passed the deadline of all attempts, and has not yet made the replicas forget one that ran.
+                isUnsettled &= answer.Span is not [(byte)AnswerKind.TooLate, ..];
+                var left = patience - TimeProvider.System.GetElapsedTime(start);
+                if (LearnChainTime(answer.Span) is { } time && !isUnsettled && left > TimeSpan.Zero)
+                {
+                    request = Envelope.WithDeadline(request, time + (long)left.TotalMilliseconds);
+                    continue;
+                }
+
+                if (FailureOf(result.Status, answer.Span, isUnsettled) is not { } found)
+                    return answer.Span is [(byte)AnswerKind.NotStored, ..] ? answer[1..] : answer;
+                failure = found;
+                isTransient = answer.Span is not [(byte)AnswerKind.NotStored or (byte)AnswerKind.NoRoom, ..];
+            }
+            catch (HotStuffClientException exception)
+            {
+                failure = exception;
+                isTransient = IsTransient(exception);
+            }
+            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+            {
+                failure = new(
+                    ClientFailure.TimedOut, $"fewer than f+1 replicas responded within {patience.TotalSeconds:0.#} s; it may have run");
+            }
+
+            isUnsettled |= failure.MayHaveRun;
+            if (!isTransient || TimeProvider.System.GetElapsedTime(start) + pause >= patience)
+            {
+                var mayHaveRun = isUnsettled || MayHaveRunInEarlierCall(request);
+                var caveat = mayHaveRun && !failure.MayHaveRun ? "; an earlier attempt may have run" : "";
+                throw new HotStuffClientException(failure.Reason, $"{name}: {failure.Message}{caveat}", failure) { MayHaveRun = mayHaveRun };
+            }
+
+            await Task.Delay(pause, cancellation);
+            pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
+        }
+    }
+
+    /// <summary>Null if the response is the final one of the request.</summary>
+    private static HotStuffClientException? FailureOf(CommandStatus status, ReadOnlySpan<byte> answer, bool isUnsettled) => answer switch
+    {
+        _ when status != CommandStatus.Executed => new(ClientFailure.ResultForgotten, "it ran, but its answer is too long to be sent"),
+        [(byte)AnswerKind.OutOfTime, ..] =>
+            new(ClientFailure.TimedOut, "its deadline is far from the chain's time: check the clocks of client and replicas"),
+        [(byte)AnswerKind.NoRoom] => new(
+            ClientFailure.Overloaded,
+            $"this caller has used up its share of the stored responses ({nameof(TypedStateMachine.MaxStoredResponseBytes)}); "
+            + "retry when some have expired")
+        {
+            MayHaveRun = false,
+        },
+        [(byte)AnswerKind.NotStored, ..] when isUnsettled =>
+            new(ClientFailure.TimedOut, "the last attempt changed nothing, but an earlier one has no response and may still run"),
+        _ => null,
+    };
+
+    private long? LearnChainTime(ReadOnlySpan<byte> answer)
+    {
+        if (answer is not [(byte)AnswerKind.TooLate or (byte)AnswerKind.OutOfTime, .. { Length: 8 } bytes])
+            return null;
+        var time = BinaryPrimitives.ReadInt64BigEndian(bytes);
+        Volatile.Write(ref _chainTime, time);
+        return time;
+    }
+
+    /// <summary>
+    /// Only the state machine knows whether an earlier call had the same request id. Such a call may have run under a grant or a size limit
+    /// that no longer applies. So a rejection outside the state machine does not show that the command never ran, unless no epoch allowed
+    /// the command's size.
+    /// </summary>
+    private bool MayHaveRunInEarlierCall(byte[] command) => command[0] == (byte)RequestKind.NamedCommand
+        && command.Length <= ((client as IKnownEpochs)?.MaxCommandBytesEver ?? int.MaxValue);
+}

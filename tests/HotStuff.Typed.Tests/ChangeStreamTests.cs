@@ -1,0 +1,186 @@
+using System.Net;
+using System.Text.Json;
+using HotStuff.Hosting;
+
+namespace HotStuff.Typed.Tests;
+
+public sealed class ChangeStreamTests
+{
+    private readonly InMemoryClient _chain = new(new Old.Shop());
+    private readonly ManualTime _time = new();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Streams_from_the_past_and_from_now_get_each_change_once_and_in_order(bool hasOldReplicas)
+    {
+        await using var host = await WebHost.StartAsync(new Switchable(_chain) { HasOldReplicas = hasOldReplicas });
+        await StockAsync(3);
+        using var fromNow = await Events.OpenAsync(host, lastEventId: "");
+        using var fromPast = await Events.OpenAsync(host, lastEventId: "1");
+
+        Assert.Equal([2, 3], await fromPast.NumbersAsync(2));
+        await StockAsync(2);
+
+        Assert.Equal([4, 5], await fromPast.NumbersAsync(2));
+        Assert.Equal([4, 5], await fromNow.NumbersAsync(2));
+    }
+
+    [Fact]
+    public async Task One_query_feeds_all_streams_of_a_host()
+    {
+        var client = new Switchable(_chain);
+        await using var host = await WebHost.StartAsync(client);
+        var streams = await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => Events.OpenAsync(host, "0")));
+        await StockAsync(1);
+        await Task.WhenAll(streams.Select(stream => stream.NumbersAsync(1)));
+        var pages = client.Pages;
+
+        await StockAsync(1);
+
+        Assert.All(await Task.WhenAll(streams.Select(stream => stream.NumbersAsync(1))), numbers => Assert.Equal([2], numbers));
+        Assert.Equal(pages + 1, client.Pages);
+        Array.ForEach(streams, stream => stream.Dispose());
+    }
+
+    [Fact]
+    public async Task A_stream_passes_a_proxy_and_has_a_position_before_its_first_event()
+    {
+        await using var host = await WebHost.StartAsync(_chain, _time);
+        await StockAsync(2);
+        var last = await new TypedClient(_chain).ChangesAsync(after: 1).FirstAsync().Soon();
+
+        using var events = await Events.OpenAsync(host);
+
+        Assert.Equal(["no"], events.Response.Headers.GetValues("X-Accel-Buffering"));
+        Assert.Equal($"id: {last.Position}", await events.LineAsync());
+        Assert.Equal(":", await PassTimeAsync(events.LineAsync()));
+    }
+
+    [Fact]
+    public async Task A_stream_that_opens_during_an_outage_gets_status_200_and_its_changes_afterwards()
+    {
+        var client = new Switchable(_chain) { Chain = null };
+        await using var host = await WebHost.StartAsync(client, _time);
+        await StockAsync(2);
+
+        using var events = await PassTimeAsync(Events.OpenAsync(host, "1"));
+        client.Chain = _chain;
+
+        Assert.Equal(HttpStatusCode.OK, events.Response.StatusCode);
+        Assert.Equal([2], await events.NumbersAsync(1));
+    }
+
+    [Fact]
+    public async Task A_restore_ends_a_stream_and_its_reconnect_gets_410()
+    {
+        var client = new Switchable(_chain);
+        await using var host = await WebHost.StartAsync(client);
+        using var events = await Events.OpenAsync(host, "0");
+        await StockAsync(1);
+        await events.NumbersAsync(1);
+        var position = (await events.LineAsync())!["id: ".Length..];
+        var restored = new InMemoryClient(new Old.Shop());
+        await new TypedClient(restored).SendAsync(new Old.Stock("jam", 1));
+
+        client.Chain = restored;
+
+        Assert.Equal("event: feed-error", await events.LineAsync());
+        using var again = await Events.OpenAsync(host, position);
+        Assert.Equal(HttpStatusCode.Gone, again.Response.StatusCode);
+        Assert.Contains("\"code\":\"OtherHistory\"", await again.LineAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_command_with_line_breaks_stays_one_event_with_its_rows()
+    {
+        await using var host = await WebHost.StartAsync(_chain);
+        var deadline = TimeProvider.System.GetUtcNow().AddHours(1).ToUnixTimeMilliseconds();
+        await _chain.SubmitAsync(Machines.Command(1, "Stock", "{\"item\":\"tea\",\r\n\n\"count\":1}", deadline));
+
+        using var events = await Events.OpenAsync(host, "0");
+
+        Assert.Equal(("id: 0", "event: Stock"), (await events.LineAsync(), await events.LineAsync()));
+        var data = JsonElement.Parse((await events.LineAsync())!["data: ".Length..]);
+        Assert.Equal("tea", data.GetProperty("rows")[0].GetProperty("key").GetString());
+    }
+
+    [Fact]
+    public async Task A_stream_above_the_limit_is_told_to_reconnect_later()
+    {
+        await using var host = await WebHost.StartAsync(_chain, maxStreams: 1);
+        using var first = await Events.OpenAsync(host);
+
+        using var second = await Events.OpenAsync(host);
+
+        Assert.Equal(HttpStatusCode.OK, second.Response.StatusCode);
+        Assert.Equal(": too many streams (limit 1, HotStuffClient:MaxStreams)", await second.LineAsync());
+        Assert.Equal(("retry: 10000", null), (await second.LineAsync(), await second.LineAsync()));
+    }
+
+    [Fact]
+    public void One_address_cannot_take_all_streams_and_stalled_streams_cannot_take_all_memory()
+    {
+        var limits = new StreamLimits(maxStreams: 4);
+        var streams = Enumerable.Range(0, 8).Select(_ => new CancellationTokenSource()).ToList();
+
+        var added = streams.Select((stream, i) => limits.TryAdd(new IPAddress(i < 5 ? 1 : 2), stream)).ToList();
+
+        Assert.Equal([true, true, true, true, false, true, true, false], added);
+        Assert.Equal(2, streams.Count(stream => stream.IsCancellationRequested));
+
+        streams[5..].ForEach(stream => limits.Hold(stream, 30 * 1024 * 1024));
+        Assert.Equal([true, false, false], streams[5..].Select(stream => stream.IsCancellationRequested));
+        streams.ForEach(stream => stream.Dispose());
+    }
+
+    private async Task StockAsync(int times)
+    {
+        for (var i = 0; i < times; i++)
+            await new TypedClient(_chain).SendAsync(new Old.Stock("tea", 1));
+    }
+
+    /// <summary>The server sets its timer at a moment that the test cannot see.</summary>
+    private async Task<T> PassTimeAsync<T>(Task<T> task)
+    {
+        while (await Task.WhenAny(task, Task.Delay(10)) != task)
+            _time.Advance(TimeSpan.FromSeconds(15));
+        return await task;
+    }
+
+    private sealed class Events(HttpResponseMessage response, StreamReader reader) : IDisposable
+    {
+        public HttpResponseMessage Response => response;
+
+        public static async Task<Events> OpenAsync(WebHost host, string? lastEventId = null)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, "/changes");
+            if (lastEventId is not null)
+                request.Headers.TryAddWithoutValidation("Last-Event-ID", lastEventId);
+            var response = await host.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+            return new Events(response, new StreamReader(await response.Content.ReadAsStreamAsync()));
+        }
+
+        /// <summary>The next line that is not empty; null at the end.</summary>
+        public async Task<string?> LineAsync() => await reader.ReadLineAsync().Soon() is var line && line?.Length == 0 ? await LineAsync() : line;
+
+        public async Task<List<long>> NumbersAsync(int count)
+        {
+            var numbers = new List<long>();
+            while (numbers.Count < count)
+            {
+                if (!(await LineAsync())!.StartsWith("data: ", StringComparison.Ordinal))
+                    continue;
+                numbers.Add(long.Parse((await LineAsync())!["id: ".Length..], System.Globalization.CultureInfo.InvariantCulture));
+            }
+
+            return numbers;
+        }
+
+        public void Dispose()
+        {
+            reader.Dispose();
+            response.Dispose();
+        }
+    }
+}

@@ -1,0 +1,142 @@
+using static HotStuff.Typed.Tests.Machines;
+
+namespace HotStuff.Typed.Tests;
+
+public sealed class StoredResponseTests
+{
+    private const int MaxBytes = 256 * 1024;
+    private const string Order = """{"prices":{},"tags":[]}""";
+
+    private readonly IStateMachine _office = new Office(MaxBytes);
+    private int _requests;
+
+    [Theory]
+    [InlineData("Steal", "{}")]
+    [InlineData("Order", "garbage")]
+    [InlineData("Ring", """{"name":"","bytes":0}""")]
+    public void Garbage_and_denials_are_not_stored(string name, string json)
+    {
+        _office.Run(Envelope.Tick, format: 2);
+        var before = _office.SnapshotOf();
+
+        Assert.Equal(AnswerKind.NotStored, Send(name, json));
+
+        Assert.Equal(before, _office.SnapshotOf());
+    }
+
+    [Fact]
+    public void Refusals_from_any_number_of_sessions_stay_within_their_limit_and_block_no_command()
+    {
+        for (var session = 0; session < 5_000; session++)
+            Send("Reject", """{"why":"no"}""", session: session);
+
+        Assert.InRange(_office.SnapshotOf().Length, 1_000, MaxBytes / 16);
+        Assert.Equal(AnswerKind.NotStored, Send("Reject", """{"why":"no"}"""));
+        Assert.Equal(AnswerKind.Answer, Send("Order", Order));
+    }
+
+    [Fact]
+    public void A_caller_that_has_used_up_its_share_leaves_room_for_others_and_gets_it_back()
+    {
+        var accepted = Enumerable.Range(0, 2_000).Count(_ => Send("Order", Order) == AnswerKind.Answer);
+
+        Assert.InRange(accepted, 500, 1_000);
+        Assert.Equal(AnswerKind.NoRoom, Send("Order", Order));
+        Assert.Equal(AnswerKind.Answer, Send("Order", Order, session: 2));
+
+        var later = Start + (25 * 3_600_000);
+        for (var tick = 0; tick < 100; tick++)
+            _office.Run(Envelope.Tick, later, format: 2);
+        Assert.DoesNotContain(_office.EntriesOf(), entry => entry.Key is [0, (byte)'s' or (byte)'u' or (byte)'e', ..]);
+        Assert.Equal((byte)AnswerKind.Answer, _office.Run(Command(0, "Order", Order, later), later, format: 2)[0]);
+    }
+
+    [Fact]
+    public void An_authority_gains_no_room_by_issuing_names()
+    {
+        for (var name = 0; name < 2_000; name++)
+            Send("Order", Order, Grant($"{name}", authority: 1));
+
+        Assert.Equal(AnswerKind.NoRoom, Send("Order", Order, Grant("new", authority: 1)));
+        Assert.Equal(AnswerKind.Answer, Send("Order", Order, Grant("new", authority: 2)));
+    }
+
+    [Fact]
+    public void An_identifier_belongs_to_authority_and_name_and_a_generated_one_to_its_command()
+    {
+        var named = Command(1, "Order", Order, isNamed: true);
+
+        Assert.Equal("\01"u8, _office.Run(named, grant: Grant("api", authority: 1), format: 2));
+        Assert.Equal("\02"u8, _office.Run(named, grant: Grant("api", authority: 2), format: 2));
+        Assert.Equal("\01"u8, _office.Run(named, grant: Grant("api", authority: 1), format: 2));
+
+        _office.Run(Command(2, "Reject", """{"why":"stolen"}"""), format: 2);
+        Assert.Equal("\03"u8, _office.Run(Command(2, "Order", Order), format: 2));
+        Assert.Equal("\03"u8, _office.Run(Command(2, "Order", Order), format: 2));
+    }
+
+    [Fact]
+    public async Task A_retry_is_the_same_request_whatever_the_order_of_its_maps_and_sets_and_the_scale_of_its_numbers()
+    {
+        var office = new TypedClient(new InMemoryClient(_office));
+
+        Assert.Equal(1, await office.SendAsync(new Order(new() { ["a"] = 19.90m, ["b"] = 100 }, ["x", "y"]), "k"));
+        Assert.Equal(1, await office.SendAsync(new Order(new() { ["b"] = 100.0m, ["a"] = 19.9m }, ["y", "x"]), "k"));
+        var different = new Order(new() { ["a"] = 19.9m, ["b"] = 10 }, ["x", "y"]);
+        Assert.Equal(RefusalKind.RequestReused, await office.SendAsync(different, "k").RefusalAsync());
+    }
+
+    [Fact]
+    public async Task An_empty_identifier_is_none()
+    {
+        var office = new TypedClient(new InMemoryClient(_office));
+
+        await office.SendAsync(new Order([], []), "");
+
+        Assert.Equal(2, await office.SendAsync(new Order([], []), ""));
+    }
+
+    [Fact]
+    public async Task A_caller_without_room_is_told_at_once_that_its_command_did_not_run()
+    {
+        var chain = new InMemoryClient(new Office(maxResponseBytes: 1));
+        await new TypedClient(chain).SendAsync(new Order([], []));
+
+        var failure = await Assert.ThrowsAsync<HotStuffClientException>(() => new TypedClient(chain).SendAsync(new Order([], [])));
+
+        Assert.Equal((ClientFailure.Overloaded, false, 2), (failure.Reason, failure.MayHaveRun, chain.Statistics.SegmentsSent));
+        Assert.Contains("MaxStoredResponseBytes", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_response_that_was_not_stored_is_no_verdict_on_an_attempt_that_is_still_in_flight()
+    {
+        var office = new TypedClient(new ClientTests.Unreliable(new InMemoryClient(_office), ClientFailure.TimedOut));
+
+        Assert.True((await Assert.ThrowsAsync<HotStuffClientException>(() => office.SendAsync(new Do()))).MayHaveRun);
+    }
+
+    [Fact]
+    public async Task A_migration_keeps_rows_timers_stored_responses_and_positions()
+    {
+        var clock = new TestClock();
+        var chain = new InMemoryClient(new RunTwice(() => new Old.Shop()), clock: clock) { TypedFormat = 1 };
+        var shop = new TypedClient(chain);
+        await shop.SendAsync(new Old.Stock("чай", 1), "first");
+        await shop.SendAsync(new Old.Hold("чай", 10));
+        var position = (await shop.ChangesAsync().FirstAsync().Soon()).Position;
+
+        chain.TypedFormat = 2;
+        clock.Advance(TimeSpan.FromHours(23));
+
+        Assert.Equal(1, (await shop.SendAsync(new Old.Stock("чай", 1), "first")).Count);
+        Assert.Equal(RefusalKind.RequestReused, await shop.SendAsync(new Old.Stock("чай", 2), "first").RefusalAsync());
+        var changes = await shop.ChangesAfterAsync(position).Take(2).ToListAsync().Soon();
+        Assert.Equal([("Hold", null), ("Release", 1)], changes.Select(one => (one.Name, one.Version)));
+        clock.Advance(TimeSpan.FromHours(2));
+        Assert.Equal(2, (await shop.SendAsync(new Old.Stock("чай", 1), "first")).Count);
+    }
+
+    private AnswerKind Send(string name, string json, ClientGrant? grant = null, int session = 1) =>
+        (AnswerKind)_office.Run(Command(++_requests, name, json, isNamed: true), grant: grant, format: 2, session: session)[0];
+}

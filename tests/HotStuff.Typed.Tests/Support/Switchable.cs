@@ -1,0 +1,47 @@
+namespace HotStuff.Typed.Tests;
+
+/// <summary>A client whose chain a test can replace, as a restore does, or take away.</summary>
+internal sealed class Switchable(IHotStuffClient chain) : IHotStuffClient
+{
+    private int _pages;
+
+    public IHotStuffClient? Chain { get; set; } = chain;
+
+    /// <summary>Answers the requests that replicas of data format 3 do not know as those replicas do.</summary>
+    public bool HasOldReplicas { get; init; }
+
+    /// <summary>The queries that returned changes.</summary>
+    public int Pages => Volatile.Read(ref _pages);
+
+    public ClientStatistics Statistics => Reachable.Statistics;
+
+    private IHotStuffClient Reachable => Chain ?? throw new HotStuffClientException(ClientFailure.NoQuorumReachable, "all are down");
+
+    public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
+        Reachable.SubmitAsync(command, cancellationToken);
+
+    public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default) =>
+        QueryAsync(query, default, cancellationToken);
+
+    public async Task<QueryResult> QueryAsync(
+        ReadOnlyMemory<byte> query, Consensus.Height atLeast, CancellationToken cancellationToken = default)
+    {
+        var isUnknown = HasOldReplicas && query.Span is [(byte)RequestKind.Changes, .. { Length: > 24 }];
+        var answer = await Reachable.QueryAsync(isUnknown ? default : query, atLeast, cancellationToken);
+        if (answer.Result.Length > 2)
+            Interlocked.Increment(ref _pages);
+        return answer;
+    }
+
+    public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) =>
+        Reachable.StatusAsync(includeDigest, timeout, cancellationToken);
+
+    public Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    public ValueTask SubmitManyAsync(
+        ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink, long tag = 0, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    public ValueTask DisposeAsync() => default;
+}

@@ -1,0 +1,50 @@
+using HotStuff.Hosting;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace HotStuff.Typed.Tests;
+
+public sealed record Booking(Old.Size Size, DateTimeOffset At, long Cents, string? Note);
+
+/// <summary>A web API on a loopback port, in front of a chain in memory.</summary>
+internal sealed class WebHost(WebApplication app) : IAsyncDisposable
+{
+    public HttpClient Http { get; } = new() { BaseAddress = new Uri(app.Urls.Single()) };
+
+    public static async Task<WebHost> StartAsync(IHotStuffClient chain, TimeProvider? time = null, int? maxStreams = null)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Services.AddSingleton(new TypedClient(chain)).AddSingleton(time ?? TimeProvider.System).AddStrictJson();
+        builder.Services.Configure<HotStuffClientOptions>(options => options.MaxStreams = maxStreams);
+        builder.Services.AddOpenApi().AddControllers().AddApplicationPart(typeof(WebHost).Assembly);
+        builder.Services.AddTransient<Microsoft.AspNetCore.Mvc.ApiExplorer.IApiDescriptionProvider, TypedApiDescriptions>();
+        var app = builder.Build();
+        app.UseRefusals<Problem>(_ => 409);
+        app.MapPost("/minimal", (Booking booking, RequestId id) => $"{booking.Size} {id.Value}");
+        app.MapControllers();
+        app.MapOpenApi();
+        app.MapChanges("/changes");
+        await app.StartAsync();
+        return new WebHost(app);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await app.StopAsync();
+        await app.DisposeAsync();
+        Http.Dispose();
+    }
+}
+
+[ApiController]
+[Route("controller")]
+public sealed class BookingController : ControllerBase
+{
+    [HttpPost]
+    public string Post(Booking booking, RequestId id) => $"{booking?.Size} {id.Value}";
+}

@@ -1,0 +1,67 @@
+using System.Text;
+using System.Text.Json;
+
+namespace HotStuff.Typed.Tests;
+
+public sealed class WebJsonTests
+{
+    private const string Valid = """{"size":"Large","at":"2027-03-01T10:00:00Z","cents":7}""";
+
+    [Theory]
+    [InlineData("/minimal")]
+    [InlineData("/controller")]
+    public async Task Routes_reject_the_json_that_replicas_reject(string route)
+    {
+        await using var host = await WebHost.StartAsync(new InMemoryClient(new Old.Shop()));
+        (string Right, string Wrong)[] mistakes =
+        [
+            ("\"Large\"", "\"Small, Large\""), ("\"Large\"", "1"), ("\"Large\"", "\"1\""), (":00Z", ":00"), (":7", ":\"7\""),
+            (",\"cents\":7", ""), ("cents", "CENTS"), (":7", ":7,\"later\":1"), (":7", ":7,\"cents\":8"), (Valid, ""),
+        ];
+
+        Assert.Equal((200, "Large "), await PostAsync(host, route, Valid));
+        foreach (var (right, wrong) in mistakes)
+        {
+            var (status, body) = await PostAsync(host, route, Valid.Replace(right, wrong, StringComparison.Ordinal));
+            Assert.True(status == 400 && !body.Contains("Did you mean", StringComparison.Ordinal), $"{wrong}: {status} {body}");
+        }
+    }
+
+    [Theory]
+    [InlineData("/minimal", "k1", "k1")]
+    [InlineData("/minimal", "\"k1\"", "k1")]
+    [InlineData("/minimal", "\"\"", "")]
+    [InlineData("/controller", "\"k\\\"1\"", "k\"1")]
+    public async Task A_quoted_and_a_bare_idempotency_key_are_the_same(string route, string header, string key)
+    {
+        await using var host = await WebHost.StartAsync(new InMemoryClient(new Old.Shop()));
+        host.Http.DefaultRequestHeaders.TryAddWithoutValidation("Idempotency-Key", header);
+
+        Assert.Equal((200, $"Large {key}"), await PostAsync(host, route, Valid));
+    }
+
+    [Theory]
+    [InlineData("/minimal", "header Idempotency-Key", "200 400 403 409 413 422 500 503")]
+    [InlineData("/controller", "header Idempotency-Key", "200 400 403 409 413 422 500 503")]
+    [InlineData("/changes", "query after", "200 400 403 410")]
+    public async Task The_openapi_document_has_the_header_and_the_errors(string path, string parameter, string statuses)
+    {
+        await using var host = await WebHost.StartAsync(new InMemoryClient(new Old.Shop()));
+
+        var document = JsonElement.Parse(await host.Http.GetStringAsync(new Uri("/openapi/v1.json", UriKind.Relative)));
+
+        var route = document.GetProperty("paths").GetProperty(path).EnumerateObject().Single().Value;
+        Assert.Equal([parameter], route.GetProperty("parameters").EnumerateArray().Select(one => $"{one.GetProperty("in")} {one.GetProperty("name")}"));
+        Assert.Equal(statuses, string.Join(' ', route.GetProperty("responses").EnumerateObject().Select(one => one.Name).Order(StringComparer.Ordinal)));
+        var booking = document.GetProperty("components").GetProperty("schemas");
+        Assert.Equal("""["Small","Large"]""", JsonSerializer.Serialize(booking.GetProperty("Size").GetProperty("enum")));
+        Assert.Equal("date-time", $"{booking.GetProperty("Booking").GetProperty("properties").GetProperty("at").GetProperty("format")}");
+    }
+
+    private static async Task<(int Status, string Body)> PostAsync(WebHost host, string route, string json)
+    {
+        using var content = new StringContent(json, Encoding.UTF8, "application/json");
+        using var response = await host.Http.PostAsync(new Uri(route, UriKind.Relative), content);
+        return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
+    }
+}
