@@ -59,14 +59,17 @@ public static class Contract
         return
         [
             .. Enumerable.Range(1, machine.LatestVersion).SelectMany(version =>
-                LinesOf(machine.Declarations, version).Order(StringComparer.Ordinal).Select(line => $"{version} {line}")),
+                LinesOf(machine, version).Order(StringComparer.Ordinal).Select(line => $"{version} {line}")),
         ];
     }
 
     private static string VersionOf(string line) => line.Split(' ')[0];
 
-    private static IEnumerable<string> LinesOf(Declarations declared, int version)
+    private static IEnumerable<string> LinesOf(TypedStateMachine machine, int version)
     {
+        if (machine.MaxStoredResponseBytesIn(version) is var limit and not TypedStateMachine.DefaultMaxStoredResponseBytes)
+            yield return $"limit of stored responses: {Text(limit)}";
+        var declared = machine.Declarations;
         foreach (var handler in declared.Handlers.Where(handler => handler.Since <= version))
         {
             var kind = handler.IsQuery ? "query" : version >= handler.TimerOnlySince ? "timer" : "command";

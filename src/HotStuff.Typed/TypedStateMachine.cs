@@ -17,6 +17,8 @@ namespace HotStuff.Typed;
 [SuppressMessage("Design", "CA1033:Interface methods should be callable by child types", Justification = "Only replicas call them.")]
 public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine, IExplainedMachine
 {
+    internal const long DefaultMaxStoredResponseBytes = 1024 * 1024 * 1024;
+
     private const int MaxDetailLength = 1000;
 
     private readonly EntryStore _store = new(KeyValueFormat.Instance);
@@ -45,12 +47,6 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     /// <summary>The latest version of the rules that this binary supports. Override it with a constant.</summary>
     public virtual int LatestVersion => 1;
 
-    /// <summary>
-    /// The limit of the responses that are stored for retries, in typed format 2: 1 GiB by default. It is part of the rules, so a different
-    /// value needs a new version.
-    /// </summary>
-    public virtual long MaxStoredResponseBytes => 1024 * 1024 * 1024;
-
     EntryStore IStoredMachine.Store => _store;
 
     internal CommandStore State { get; }
@@ -76,6 +72,13 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
 
     /// <summary>The client's grant. Null in timers, in queries sent with <c>QueryAsync</c>, and on chains without authorities.</summary>
     protected ClientGrant? Caller { get; private set; }
+
+    /// <summary>
+    /// The limit of the responses that are stored for retries, in typed format 2: 1 GiB by default. It is part of the rules, so the value
+    /// for a version that has been active must never change.
+    /// </summary>
+    /// <param name="version">The version of the rules.</param>
+    public virtual long MaxStoredResponseBytesIn(int version) => DefaultMaxStoredResponseBytes;
 
     string? IStateMachine.WhyDenied(ClientGrant grant, ReadOnlySpan<byte> command, bool isQuery)
     {

@@ -27,6 +27,17 @@ public sealed class ChangeStreamTests
     }
 
     [Fact]
+    public async Task A_replica_that_reports_an_old_height_cannot_move_the_start_of_a_stream()
+    {
+        await using var host = await WebHost.StartAsync(new Switchable(_chain) { HasLiar = true });
+        await StockAsync(2);
+
+        using var events = await Events.OpenAsync(host);
+
+        Assert.StartsWith("id: 2-", await events.LineAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task One_query_feeds_all_streams_of_a_host()
     {
         var client = new Switchable(_chain);
@@ -43,9 +54,12 @@ public sealed class ChangeStreamTests
         Array.ForEach(streams, stream => stream.Dispose());
     }
 
-    [Fact]
-    public async Task A_stream_passes_a_proxy_and_has_a_position_before_its_first_event()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task A_stream_passes_a_proxy_and_has_an_id_before_its_first_event(int format)
     {
+        _chain.TypedFormat = format;
         await using var host = await WebHost.StartAsync(_chain, _time);
         await StockAsync(2);
         var last = await new TypedClient(_chain).ChangesAsync(after: 1).FirstAsync().Soon();
@@ -53,7 +67,7 @@ public sealed class ChangeStreamTests
         using var events = await Events.OpenAsync(host);
 
         Assert.Equal(["no"], events.Response.Headers.GetValues("X-Accel-Buffering"));
-        Assert.Equal($"id: {last.Position}", await events.LineAsync());
+        Assert.Equal(format == 1 ? "id: 2" : $"id: {last.Position}", await events.LineAsync());
         Assert.Equal(":", await PassTimeAsync(events.LineAsync()));
     }
 
@@ -127,6 +141,7 @@ public sealed class ChangeStreamTests
         var added = streams.Select((stream, i) => limits.TryAdd(new IPAddress(i < 5 ? 1 : 2), stream)).ToList();
 
         Assert.Equal([true, true, true, true, false, true, true, false], added);
+        Assert.Equal(StreamLimits.NetworkOf(IPAddress.Parse("2001:db8::1")), StreamLimits.NetworkOf(IPAddress.Parse("2001:db8::2:3")));
         Assert.Equal(2, streams.Count(stream => stream.IsCancellationRequested));
 
         streams[5..].ForEach(stream => limits.Hold(stream, 30 * 1024 * 1024));

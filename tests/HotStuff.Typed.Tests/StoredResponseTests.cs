@@ -116,6 +116,28 @@ public sealed class StoredResponseTests
         Assert.True((await Assert.ThrowsAsync<HotStuffClientException>(() => office.SendAsync(new Do()))).MayHaveRun);
     }
 
+    [Theory]
+    [InlineData(null, false)]
+    [InlineData("k", true)]
+    public async Task A_refusal_that_was_not_stored_is_no_verdict_on_another_call_with_its_identifier(string? request, bool mayRun)
+    {
+        var office = new TypedClient(new InMemoryClient(new Office(maxResponseBytes: 1)));
+
+        Assert.Equal(mayRun, (await Assert.ThrowsAsync<RefusedException>(() => office.SendAsync(new Reject("no"), request))).OtherCallMayRun);
+    }
+
+    [Fact]
+    public void A_contract_records_the_limit_and_the_commands_of_timers()
+    {
+        using var folder = new TemporaryDirectory();
+        File.WriteAllText(folder.File("contract.txt"), "1 limit of stored responses: 5");
+
+        var difference = Assert.Throws<TestKitException>(() => Contract.Check(new Office(MaxBytes), folder.File("contract.txt")));
+
+        Assert.Contains($"is:  1 limit of stored responses: {MaxBytes}", difference.Message, StringComparison.Ordinal);
+        Assert.Contains("is:  1 timer Ring -> String", difference.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_migration_keeps_rows_timers_stored_responses_and_positions()
     {

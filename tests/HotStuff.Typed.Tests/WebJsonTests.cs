@@ -15,11 +15,12 @@ public sealed class WebJsonTests
         await using var host = await WebHost.StartAsync(new InMemoryClient(new Old.Shop()));
         (string Right, string Wrong)[] mistakes =
         [
-            ("\"Large\"", "\"Small, Large\""), ("\"Large\"", "1"), ("\"Large\"", "\"1\""), (":00Z", ":00"), (":7", ":\"7\""),
-            (",\"cents\":7", ""), ("cents", "CENTS"), (":7", ":7,\"later\":1"), (":7", ":7,\"cents\":8"), (Valid, ""),
+            ("\"Large\"", "\"Small, Large\""), ("\"Large\"", "1"), ("\"Large\"", "\"1\""), (":00Z", ":00"),
+            (",\"cents\":7", ""), (":7", ":7,\"later\":1"), (":7", ":7,\"cents\":8"), (Valid, ""),
         ];
 
         Assert.Equal((200, "Large "), await PostAsync(host, route, Valid));
+        Assert.Equal((200, "Large "), await PostAsync(host, route, Valid.Replace("\"cents\":7", "\"Cents\":\"7\"", StringComparison.Ordinal)));
         foreach (var (right, wrong) in mistakes)
         {
             var (status, body) = await PostAsync(host, route, Valid.Replace(right, wrong, StringComparison.Ordinal));

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text;
 using System.Text.Json;
 using HotStuff.Client;
@@ -44,7 +43,7 @@ internal sealed class ChangeStream(HttpContext http, StreamLimits limits, Cancel
         var stopping = http.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
         var stream = new ChangeStream(http, limits, end);
-        var address = http.Connection.RemoteIpAddress ?? IPAddress.None;
+        var address = StreamLimits.NetworkOf(http.Connection.RemoteIpAddress);
         try
         {
             await (limits.TryAdd(address, end) ? stream.RunAsync(given is null ? null : after) : stream.TurnAwayAsync());
@@ -68,7 +67,7 @@ internal sealed class ChangeStream(HttpContext http, StreamLimits limits, Cancel
         var feed = SharedFeed.Join(_client);
         try
         {
-            var opening = limits.QueryAsync(() => SharedFeed.OpenAsync(_client, after, _ended), _ended);
+            var opening = limits.OpenAsync(() => SharedFeed.OpenAsync(_client, after, _ended), _ended);
             await KeepAliveAsync(opening, MaxCheck);
             await FollowAsync(feed, await opening);
         }
@@ -87,7 +86,7 @@ internal sealed class ChangeStream(HttpContext http, StreamLimits limits, Cancel
     private async Task FollowAsync(SharedFeed feed, ChangeReader own)
     {
         var position = own.Position;
-        await WriteAsync(position is { } first ? EventPage.IdOf(first) : ":\n\n"u8.ToArray());
+        await WriteAsync(position is { } first ? EventPage.IdOf(first, _client) : ":\n\n"u8.ToArray());
         while (true)
         {
             var (page, changed) = position is { } known ? feed.FindAfter(known) : default;
@@ -119,12 +118,12 @@ internal sealed class ChangeStream(HttpContext http, StreamLimits limits, Cancel
     {
         async Task<EventPage> ReadAsync()
         {
-            var read = new EventPage(await own.NextAsync(_ended));
+            var read = new EventPage(await own.NextAsync(_ended), _client);
             limits.Hold(end, read.Text.Length);
             return read;
         }
 
-        var reading = mayWait ? ReadAsync() : limits.QueryAsync(ReadAsync, _ended);
+        var reading = mayWait ? ReadAsync() : limits.CatchUpAsync(ReadAsync, _ended);
         await KeepAliveAsync(reading, Heartbeat);
         var page = await reading;
         await WriteAsync(page.Text);

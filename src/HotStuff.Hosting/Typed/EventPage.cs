@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using HotStuff.Client;
 using HotStuff.Typed;
 
 namespace HotStuff.Hosting;
@@ -14,7 +15,7 @@ internal sealed class EventPage
     private readonly byte[] _text;
 
     /// <summary>Formats at least one change.</summary>
-    public EventPage(List<Change> changes)
+    public EventPage(List<Change> changes, IHotStuffClient client)
     {
         _positions = [.. changes.Select(change => change.Position)];
         _ends = new int[changes.Count];
@@ -27,7 +28,8 @@ internal sealed class EventPage
             _ends[index] = text.WrittenCount;
         }
 
-        text.Write(IdOf(Last));
+        if (MayHavePositions(client))
+            text.Write(IdOf(Last, client));
         _text = text.WrittenSpan.ToArray();
     }
 
@@ -39,11 +41,15 @@ internal sealed class EventPage
     public long After => _positions[0].Number - 1;
 
     /// <summary>An id without an event. A subscriber sees no event, but sends this id when it reconnects.</summary>
-    public static byte[] IdOf(ChangePosition position) => Encoding.ASCII.GetBytes($"id: {position}\n\n");
+    public static byte[] IdOf(ChangePosition position, IHotStuffClient client) =>
+        Encoding.ASCII.GetBytes($"id: {(MayHavePositions(client) ? position : new ChangePosition(position.Number, history: 0))}\n\n");
 
     public ChangePosition PositionOf(long number) => _positions[number - After - 1];
 
     public ReadOnlyMemory<byte> TextAfter(long number) => number == After ? _text : _text.AsMemory(_ends[number - After - 1]);
+
+    // With typed format 1, a browser may reconnect to a host of data format 3, whose status 400 would close the stream permanently.
+    private static bool MayHavePositions(IHotStuffClient client) => client is not IKnownEpochs { TypedFormat: 1 };
 
     private static void WriteData(Change change, IBufferWriter<byte> text)
     {

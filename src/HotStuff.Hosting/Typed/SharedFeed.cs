@@ -117,7 +117,7 @@ internal sealed class SharedFeed
             Publish(reader.Position, page: null);
             while (true)
             {
-                var page = new EventPage(await reader.NextAsync(_unused.Token));
+                var page = new EventPage(await reader.NextAsync(_unused.Token), client);
                 Publish(new ChangePosition(page.After, history: 0), page);
                 if (!reader.HasMore)
                     await Task.Delay(PausePerStream * Volatile.Read(ref _streams), _unused.Token);

@@ -1,9 +1,10 @@
 using System.Net;
+using System.Net.Sockets;
 
 namespace HotStuff.Hosting;
 
 /// <summary>Bounds the streams of one endpoint: their number, their own queries, and the memory of their own pages. Thread-safe.</summary>
-#pragma warning disable CA1001 // The semaphore has no wait handle, so it holds no resources.
+#pragma warning disable CA1001 // The semaphores have no wait handles, so they hold no resources.
 internal sealed class StreamLimits(int maxStreams)
 #pragma warning restore CA1001
 {
@@ -13,13 +14,20 @@ internal sealed class StreamLimits(int maxStreams)
     private const long MaxHeldBytes = 64 * 1024 * 1024;
 
     private readonly Lock _lock = new();
-    private readonly SemaphoreSlim _queries = new(MaxQueries);
+    private readonly SemaphoreSlim _opening = new(MaxQueries);
+    private readonly SemaphoreSlim _catchingUp = new(MaxQueries);
     private readonly Dictionary<IPAddress, HashSet<CancellationTokenSource>> _byAddress = [];
     private readonly OrderedDictionary<CancellationTokenSource, int> _held = [];
     private int _streams;
     private long _heldBytes;
 
     public int MaxStreams => maxStreams;
+
+    /// <summary>The address that a stream counts for. One IPv6 subscriber has all addresses of a /64 network.</summary>
+    public static IPAddress NetworkOf(IPAddress? address) =>
+        address is { AddressFamily: AddressFamily.InterNetworkV6, IsIPv4MappedToIPv6: false }
+            ? new IPAddress([.. address.GetAddressBytes()[..8], .. new byte[8]])
+            : address ?? IPAddress.None;
 
     /// <summary>At the limit, a stream displaces one of the address that has the most, unless that is about its own number.</summary>
     public bool TryAdd(IPAddress address, CancellationTokenSource stream)
@@ -57,19 +65,11 @@ internal sealed class StreamLimits(int maxStreams)
         }
     }
 
-    /// <summary>Runs a stream's own queries when it is its turn, so that a crowd of streams cannot delay the host's commands.</summary>
-    public async Task<T> QueryAsync<T>(Func<Task<T>> query, CancellationToken cancellation)
-    {
-        await _queries.WaitAsync(cancellation);
-        try
-        {
-            return await query();
-        }
-        finally
-        {
-            _queries.Release();
-        }
-    }
+    /// <summary>Runs the queries that open a stream when it is their turn, so that a crowd cannot delay the host's commands.</summary>
+    public Task<T> OpenAsync<T>(Func<Task<T>> query, CancellationToken cancellation) => QueryAsync(_opening, query, cancellation);
+
+    /// <summary>Runs the query for a stream's own page when it is its turn.</summary>
+    public Task<T> CatchUpAsync<T>(Func<Task<T>> query, CancellationToken cancellation) => QueryAsync(_catchingUp, query, cancellation);
 
     /// <summary>Counts a page that only this stream writes. Above the limit, the streams that have held theirs longest are ended.</summary>
     public void Hold(CancellationTokenSource stream, int bytes)
@@ -94,6 +94,19 @@ internal sealed class StreamLimits(int maxStreams)
         {
             if (_held.Remove(stream, out var bytes))
                 _heldBytes -= bytes;
+        }
+    }
+
+    private static async Task<T> QueryAsync<T>(SemaphoreSlim slots, Func<Task<T>> query, CancellationToken cancellation)
+    {
+        await slots.WaitAsync(cancellation);
+        try
+        {
+            return await query();
+        }
+        finally
+        {
+            slots.Release();
         }
     }
 }

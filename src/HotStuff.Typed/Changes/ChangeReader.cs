@@ -31,6 +31,8 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
             return reader;
         }
 
+        // A query sees this client's commands. Without one, a faulty replica could pass off any old height as the current one.
+        await client.SubmitAsync(Envelope.Tick, cancellation);
         var height = (await client.QueryAsync(new PageRequest(long.MaxValue, 0, 0).Write(), cancellation)).Height;
         var request = new PageRequest(PageRequest.Last, height.Next.Number, 0, History: 0);
         var last = (await client.QueryAsync(request.Write(), height, cancellation)).Result;

@@ -1,9 +1,8 @@
 using System.Buffers;
-using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 
 namespace HotStuff.Typed;
 
@@ -12,27 +11,24 @@ internal static class Fingerprint
 {
     private const int Bytes = 16;
 
-    private static readonly ConcurrentDictionary<int, JsonSerializerOptions> ByVersion = new();
-
     public static byte[] OfBytes(ReadOnlySpan<byte> call) => SHA256.HashData(call)[..Bytes];
 
-    /// <summary>Equal for commands that differ only in the order of a dictionary or set, or in the trailing zeros of a decimal.</summary>
-    public static byte[] OfMeaning(object command, int version)
+    /// <summary>
+    /// Equal for calls that differ only in escapes, in the order of members, dictionaries and sets, or in the trailing zeros of a decimal.
+    /// It reads the JSON that was sent, because the record may have initializers that give each replica another value.
+    /// </summary>
+    public static byte[] OfMeaning(ReadOnlySpan<byte> call, JsonTypeInfo type) =>
+        OfBytes([.. Envelope.NameOf(call), .. Canonical(JsonElement.Parse(Envelope.JsonOf(call)), type)]);
+
+    private static byte[] Canonical(JsonElement value, JsonTypeInfo? type)
     {
-        var options = ByVersion.GetOrAdd(version, static one => new(TypedJson.In(one)) { Converters = { new SortedSets() } });
-        var canonical = new ArrayBufferWriter<byte>();
-        canonical.Write(Encoding.UTF8.GetBytes(command.GetType().Name));
-        WriteCanonical(JsonSerializer.SerializeToElement(command, command.GetType(), options), canonical);
-        return OfBytes(canonical.WrittenSpan);
+        var bytes = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(bytes, new JsonWriterOptions { Encoder = Utf8TextEncoder.Instance }))
+            Write(value, type, writer);
+        return bytes.WrittenSpan.ToArray();
     }
 
-    private static void WriteCanonical(JsonElement value, IBufferWriter<byte> output)
-    {
-        using var writer = new Utf8JsonWriter(output, new JsonWriterOptions { Encoder = Utf8TextEncoder.Instance });
-        WriteCanonical(value, writer);
-    }
-
-    private static void WriteCanonical(JsonElement value, Utf8JsonWriter writer)
+    private static void Write(JsonElement value, JsonTypeInfo? type, Utf8JsonWriter writer)
     {
         switch (value.ValueKind)
         {
@@ -41,19 +37,16 @@ internal static class Fingerprint
                 foreach (var member in value.EnumerateObject().OrderBy(member => member.Name, StringComparer.Ordinal))
                 {
                     writer.WritePropertyName(member.Name);
-                    WriteCanonical(member.Value, writer);
+                    Write(member.Value, TypeOfPart(type, member.Name), writer);
                 }
 
                 writer.WriteEndObject();
                 break;
             case JsonValueKind.Array:
-                writer.WriteStartArray();
-                foreach (var item in value.EnumerateArray())
-                    WriteCanonical(item, writer);
-                writer.WriteEndArray();
+                WriteArray(value, type, writer);
                 break;
             case JsonValueKind.Number when value.GetRawText() is var text && text.Contains('.', StringComparison.Ordinal)
-                && !text.Contains('E', StringComparison.Ordinal):
+                && !text.AsSpan().ContainsAny('e', 'E'):
                 writer.WriteRawValue(text.TrimEnd('0').TrimEnd('.'));
                 break;
             default:
@@ -62,34 +55,35 @@ internal static class Fingerprint
         }
     }
 
-    /// <summary>A <see cref="HashSet{T}"/> is the only set without a fixed order that a command may contain.</summary>
-    private sealed class SortedSets : JsonConverterFactory
+    private static void WriteArray(JsonElement array, JsonTypeInfo? type, Utf8JsonWriter writer)
     {
-        public override bool CanConvert(Type typeToConvert) =>
-            typeToConvert.IsGenericType && typeToConvert.GetGenericTypeDefinition() == typeof(HashSet<>);
+        var itemType = TypeOfPart(type, name: null);
+        writer.WriteStartArray();
+        // It is the only set without a fixed order that a command may contain.
+        if (type is { Type.IsGenericType: true } && type.Type.GetGenericTypeDefinition() == typeof(HashSet<>))
+        {
+            var items = array.EnumerateArray().Select(item => Encoding.UTF8.GetString(Canonical(item, itemType)));
+            foreach (var item in items.Order(StringComparer.Ordinal))
+                writer.WriteRawValue(item);
+        }
+        else
+        {
+            foreach (var item in array.EnumerateArray())
+                Write(item, itemType, writer);
+        }
 
-        public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
-            (JsonConverter)Activator.CreateInstance(typeof(Sorted<>).MakeGenericType(typeToConvert.GenericTypeArguments))!;
+        writer.WriteEndArray();
     }
 
-    private sealed class Sorted<T> : JsonConverter<HashSet<T>>
+    /// <summary>The type of a member or an element; null if it is unknown.</summary>
+    private static JsonTypeInfo? TypeOfPart(JsonTypeInfo? type, string? name)
     {
-        public override HashSet<T> Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            throw new NotSupportedException();
-
-        public override void Write(Utf8JsonWriter writer, HashSet<T> value, JsonSerializerOptions options)
-        {
-            writer.WriteStartArray();
-            foreach (var item in value.Select(item => TextOf(item, options)).Order(StringComparer.Ordinal))
-                writer.WriteRawValue(item);
-            writer.WriteEndArray();
-        }
-
-        private static string TextOf(T item, JsonSerializerOptions options)
-        {
-            var canonical = new ArrayBufferWriter<byte>();
-            WriteCanonical(JsonSerializer.SerializeToElement(item, options), canonical);
-            return Encoding.UTF8.GetString(canonical.WrittenSpan);
-        }
+        if (type is null)
+            return null;
+        var subtypes = (type.PolymorphismOptions?.DerivedTypes ?? []).Select(one => type.Options.GetTypeInfo(one.DerivedType));
+        var part = type.ElementType
+            ?? subtypes.Prepend(type).SelectMany(one => one.Properties)
+                .FirstOrDefault(member => member.Name == name && member.CustomConverter is null)?.PropertyType;
+        return part is null ? null : type.Options.GetTypeInfo(Nullable.GetUnderlyingType(part) ?? part);
     }
 }

@@ -33,13 +33,12 @@ internal static class TypedJson
         return bytes.WrittenSpan.ToArray();
     }
 
-    /// <summary>Makes a web API's options accept the JSON that replicas accept, and write values in the same form.</summary>
+    /// <summary>Makes a web API's options accept the values that replicas accept, and write them in the same form.</summary>
+    /// <remarks>Quoted numbers and member names in another case stay allowed: callers rely on them, and they change no value.</remarks>
     public static void Align(JsonSerializerOptions web)
     {
         web.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow;
         web.AllowDuplicateProperties = false;
-        web.PropertyNameCaseInsensitive = false;
-        web.NumberHandling = JsonNumberHandling.Strict;
         web.RespectRequiredConstructorParameters = true;
         web.RespectNullableAnnotations = true;
         web.IncludeFields = true;

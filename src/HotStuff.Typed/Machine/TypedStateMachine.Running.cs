@@ -66,7 +66,7 @@ public abstract partial class TypedStateMachine
             or (IOException and not EndOfStreamException) or BadImageFormatException or ThreadInterruptedException
             || IsOfMachine(exception.InnerException));
 
-    /// <summary>Null if the record cannot be serialized, although it was read: its getters may throw anything.</summary>
+    /// <summary>Null if a request cannot be encoded again: it may have invalid text, and its record's getters may throw.</summary>
     private static byte[]? TryEncode(Func<byte[]> encode)
     {
         try
@@ -149,8 +149,8 @@ public abstract partial class TypedStateMachine
         var read = TryRead(command.Body, isQuery: false);
         var requester = Requester.Of(_context);
         // Retries of one call have the same bytes. Only a caller that names its request can send it in another form.
-        var fingerprint = command.Kind == RequestKind.NamedCommand && read is var (_, record)
-            ? TryEncode(() => Fingerprint.OfMeaning(record, RulesVersion)) ?? Fingerprint.OfBytes(command.Body)
+        var fingerprint = command.Kind == RequestKind.NamedCommand && read is var (handler, _)
+            ? MeaningOf(command.Body.ToArray(), handler)
             : Fingerprint.OfBytes(command.Body);
         var key = StoredResponses.KeyOf(command, requester, fingerprint);
         if ((_responses.Find(key, fingerprint) ?? FindInFormat1(command, read?.Request) ?? StoredResponses.CheckDeadline(command, _clock))
@@ -159,14 +159,15 @@ public abstract partial class TypedStateMachine
             return known;
         }
 
-        if (read is not null && !_responses.HasRoom(ResponsePool.Writing, requester, MaxStoredResponseBytes, _clock))
+        var maxBytes = MaxStoredResponseBytesIn(RulesVersion);
+        if (read is not null && !_responses.HasRoom(ResponsePool.Writing, requester, maxBytes, _clock))
             return [(byte)AnswerKind.NoRoom];
 
         var lastChange = _clock.LastChange;
         var answer = Run(command.Body, read, ChangeCause.Client);
         var pool = _clock.LastChange > lastChange ? ResponsePool.Writing : ResponsePool.Other;
         if ((AnswerKind)answer[0] is AnswerKind.NotUnderstood or AnswerKind.Denied
-            || (pool == ResponsePool.Other && !_responses.HasRoom(pool, requester, MaxStoredResponseBytes, _clock)))
+            || (pool == ResponsePool.Other && !_responses.HasRoom(pool, requester, maxBytes, _clock)))
         {
             return [(byte)AnswerKind.NotStored, .. answer];
         }
@@ -174,6 +175,9 @@ public abstract partial class TypedStateMachine
         _responses.Add(command, key, [.. fingerprint, .. answer], pool, requester, ref _clock);
         return answer;
     }
+
+    private byte[] MeaningOf(byte[] call, Handler handler) =>
+        TryEncode(() => Fingerprint.OfMeaning(call, handler.JsonIn(RulesVersion).Request)) ?? Fingerprint.OfBytes(call);
 
     /// <summary>Finds a response from before the migration. The retry may have UTF-8 where the first attempt had escapes.</summary>
     private byte[]? FindInFormat1(in Envelope command, object? record)

@@ -17,13 +17,16 @@ internal static class Responses
     /// <summary>Returns the JSON of a successful response, and throws for any other.</summary>
     public static ReadOnlyMemory<byte> BodyOf(ReadOnlyMemory<byte> answer, object request, IHotStuffClient client, bool isNamed = false)
     {
+        var isStored = answer.Span is not [(byte)AnswerKind.NotStored, ..];
+        if (!isStored)
+            answer = answer[1..];
         if (answer.Span is [(byte)AnswerKind.Answer, _, ..])
             return answer[1..];
         var name = request.GetType().Name;
         var text = answer.IsEmpty ? "" : Encoding.UTF8.GetString(answer.Span[1..]);
         throw (answer.IsEmpty ? default : (AnswerKind)answer.Span[0]) switch
         {
-            AnswerKind.Refused => Refused(name, text),
+            AnswerKind.Refused => Refused(name, text, otherCallMayRun: isNamed && !isStored),
             AnswerKind.NotUnderstood when text.Length > 0 => Refusal(RefusalKind.NotUnderstood, $"{name} changed nothing: {text}"),
             AnswerKind.NotUnderstood => Refusal(
                 RefusalKind.NotUnderstood,
@@ -40,9 +43,16 @@ internal static class Responses
         };
     }
 
-    private static RefusedException Refused(string name, string text) => text.Split('\n', 2) is [var code, var detail]
-        ? new(RefusalKind.Refused, code, $"{name} was refused: {code}: {detail}") { Detail = detail }
-        : new(RefusalKind.Refused, text, $"{name} was refused: {text}");
+    private static RefusedException Refused(string name, string text, bool otherCallMayRun)
+    {
+        var parts = text.Split('\n', 2);
+        var caveat = otherCallMayRun ? "; there was no room to store this response, so another call with its identifier may still run" : "";
+        return new RefusedException(RefusalKind.Refused, parts[0], $"{name} was refused: {string.Join(": ", parts)}{caveat}")
+        {
+            Detail = parts.ElementAtOrDefault(1),
+            OtherCallMayRun = otherCallMayRun,
+        };
+    }
 
     /// <summary>The replicas do not record this response, so an earlier call with the same id and a later deadline can still run.</summary>
     private static RefusedException TooLate(string name, bool isNamed) => new(

@@ -46,7 +46,7 @@ internal sealed class Submitter(IHotStuffClient client)
                 }
 
                 if (FailureOf(result.Status, answer.Span, isUnsettled) is not { } found)
-                    return answer.Span is [(byte)AnswerKind.NotStored, ..] ? answer[1..] : answer;
+                    return answer;
                 failure = found;
                 isTransient = answer.Span is not [(byte)AnswerKind.NotStored or (byte)AnswerKind.NoRoom, ..];
             }
@@ -63,11 +63,7 @@ internal sealed class Submitter(IHotStuffClient client)
 
             isUnsettled |= failure.MayHaveRun;
             if (!isTransient || TimeProvider.System.GetElapsedTime(start) + pause >= patience)
-            {
-                var mayHaveRun = isUnsettled || MayHaveRunInEarlierCall(request);
-                var caveat = mayHaveRun && !failure.MayHaveRun ? "; an earlier attempt may have run" : "";
-                throw new HotStuffClientException(failure.Reason, $"{name}: {failure.Message}{caveat}", failure) { MayHaveRun = mayHaveRun };
-            }
+                throw GiveUp(request, name, failure, isUnsettled);
 
             await Task.Delay(pause, cancellation);
             pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
@@ -82,7 +78,7 @@ internal sealed class Submitter(IHotStuffClient client)
             new(ClientFailure.TimedOut, "its deadline is far from the chain's time: check the clocks of client and replicas"),
         [(byte)AnswerKind.NoRoom] => new(
             ClientFailure.Overloaded,
-            $"this caller has used up its share of the stored responses ({nameof(TypedStateMachine.MaxStoredResponseBytes)}); "
+            $"this caller has used up its share of the stored responses ({nameof(TypedStateMachine.MaxStoredResponseBytesIn)}); "
             + "retry when some have expired")
         {
             MayHaveRun = false,
@@ -91,6 +87,15 @@ internal sealed class Submitter(IHotStuffClient client)
             new(ClientFailure.TimedOut, "the last attempt changed nothing, but an earlier one has no response and may still run"),
         _ => null,
     };
+
+    private HotStuffClientException GiveUp(byte[] request, string name, HotStuffClientException failure, bool isUnsettled)
+    {
+        var mayHaveRun = isUnsettled || MayHaveRunInEarlierCall(request);
+        var caveat = mayHaveRun && !failure.MayHaveRun ? "; an earlier attempt may have run" : "";
+        if (isUnsettled && Envelope.Read(request) is { IsCommand: true, Deadline: var deadline })
+            caveat += FormattableString.Invariant($"; its deadline is {DateTimeOffset.FromUnixTimeMilliseconds(deadline):O}");
+        return new HotStuffClientException(failure.Reason, $"{name}: {failure.Message}{caveat}", failure) { MayHaveRun = mayHaveRun };
+    }
 
     private long? LearnChainTime(ReadOnlySpan<byte> answer)
     {

@@ -25,7 +25,7 @@ public sealed class Office(long maxResponseBytes = 1 << 30, int migratedRows = 1
 
     public override int LatestVersion => 2;
 
-    public override long MaxStoredResponseBytes => maxResponseBytes;
+    public override long MaxStoredResponseBytesIn(int version) => maxResponseBytes;
 
     public int Apply(Order order) => _counts["orders"] = _counts.GetValueOrDefault("orders") + 1;
 

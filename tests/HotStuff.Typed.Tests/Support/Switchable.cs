@@ -4,11 +4,15 @@ namespace HotStuff.Typed.Tests;
 internal sealed class Switchable(IHotStuffClient chain) : IHotStuffClient
 {
     private int _pages;
+    private Consensus.Height _executed;
 
     public IHotStuffClient? Chain { get; set; } = chain;
 
     /// <summary>Answers the requests that replicas of data format 3 do not know as those replicas do.</summary>
     public bool HasOldReplicas { get; init; }
+
+    /// <summary>Reports the lowest height that a real client would accept.</summary>
+    public bool HasLiar { get; init; }
 
     /// <summary>The queries that returned changes.</summary>
     public int Pages => Volatile.Read(ref _pages);
@@ -17,11 +21,16 @@ internal sealed class Switchable(IHotStuffClient chain) : IHotStuffClient
 
     private IHotStuffClient Reachable => Chain ?? throw new HotStuffClientException(ClientFailure.NoQuorumReachable, "all are down");
 
-    public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
-        Reachable.SubmitAsync(command, cancellationToken);
+    public async ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
+    {
+        var result = await Reachable.SubmitAsync(command, cancellationToken);
+        // A chain in memory has one command per block.
+        _executed = new Consensus.Height(result.Sequence);
+        return result;
+    }
 
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default) =>
-        QueryAsync(query, default, cancellationToken);
+        QueryAsync(query, HasLiar ? _executed : default, cancellationToken);
 
     public async Task<QueryResult> QueryAsync(
         ReadOnlyMemory<byte> query, Consensus.Height atLeast, CancellationToken cancellationToken = default)
@@ -30,7 +39,7 @@ internal sealed class Switchable(IHotStuffClient chain) : IHotStuffClient
         var answer = await Reachable.QueryAsync(isUnknown ? default : query, atLeast, cancellationToken);
         if (answer.Result.Length > 2)
             Interlocked.Increment(ref _pages);
-        return answer;
+        return HasLiar ? answer with { Height = atLeast } : answer;
     }
 
     public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) =>
