@@ -21,8 +21,9 @@ internal sealed class AddressScheduler(TimeProvider time, Action<GatewayBatch> a
     // Sizes are measured in parts, of which a full block has this many. A batch takes at least one part.
     private const int PartsOfBlock = 512;
 
-    // Every replica verifies a batch's signature, and 64 of them take about as long as a full block.
-    private const int PartsOfSignature = PartsOfBlock / 64;
+    // Every replica verifies a batch's signature and signs a reply. About 25 batches cost as much CPU time as a full block of cheap
+    // commands. They are charged more than that, so that a flood of small batches gets the smaller part of the CPU.
+    private const int PartsOfSignature = PartsOfBlock / 16;
 
     // About half of the consensus mailbox's default capacity. It also applies to the only address, which may be a proxy: one of its
     // sessions could otherwise fill the mailbox ahead of all others.
@@ -32,7 +33,7 @@ internal sealed class AddressScheduler(TimeProvider time, Action<GatewayBatch> a
     private const double Decay = 0.99;
 
     // After this time a batch is probably waiting for the network and not for the CPU, so its signature no longer counts.
-    private static readonly TimeSpan SignatureCountsFor = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan SignatureCountsFor = TimeSpan.FromMilliseconds(50);
 
     private static readonly TimeSpan ActiveFor = TimeSpan.FromSeconds(5);
 

@@ -57,10 +57,10 @@ public sealed class AddressShareTests
         _scheduler.Addresses.Limits = new ProtocolLimits();
         Submit(Honest);
         var flood = Enumerable.Range(0, 1_000).Select(_ => Submit(Hostile)).ToList();
-        Assert.Equal(1 + 64, _ordered.Count);
+        Assert.Equal(1 + 16, _ordered.Count);
 
         flood.Take(10).ToList().ForEach(_scheduler.End);
-        Assert.Equal(1 + 74, _ordered.Count);
+        Assert.Equal(1 + 26, _ordered.Count);
     }
 
     [Fact]
@@ -70,9 +70,9 @@ public sealed class AddressShareTests
         Submit(Hostile);
         var batches = Enumerable.Range(0, 500).Select(_ => Submit(Honest)).ToList();
 
-        for (var i = 0; i < 40; i++)
+        for (var i = 0; i < 100; i++)
         {
-            _time.Advance(TimeSpan.FromMilliseconds(100));
+            _time.Advance(TimeSpan.FromMilliseconds(50));
             _scheduler.Addresses.Sweep();
         }
 
@@ -82,7 +82,7 @@ public sealed class AddressShareTests
         batches.ForEach(_scheduler.End);
         for (var i = 0; i < 100; i++)
             Submit(Honest);
-        Assert.Equal(1 + 500 + 64, _ordered.Count);
+        Assert.Equal(1 + 500 + 16, _ordered.Count);
     }
 
     [Fact]
