@@ -18,7 +18,10 @@ internal sealed class PageFetch : IDisposable
     private readonly Action _install;
     private (Page Page, byte[] Entries)? _next;
 
-    /// <summary>Takes ownership of all databases. <paramref name="install"/> runs once they are complete and closed.</summary>
+    /// <summary>
+    /// Takes ownership of <paramref name="target"/> and <paramref name="sources"/>. <paramref name="install"/> runs once the target has all
+    /// pages and all these databases are closed.
+    /// </summary>
     public PageFetch(IEnumerable<Page> pages, IEntryDatabase target, IEnumerable<IEntryDatabase> sources, int chunkBytes, Action install)
     {
         (_pages, _loader, _chunkBytes, _install) = (pages.GetEnumerator(), new EntryLoader(target), chunkBytes, install);
