@@ -190,7 +190,7 @@ internal sealed class BatchAdmission
     }
 
     private static void RejectAsOverloaded(ClientConnection connection, CommandSegment segment) =>
-        connection.TrySendRejected(segment, RejectReason.Overloaded, "too many commands wait here", RetryAfter);
+        connection.TrySendRejected(segment, RejectReason.Overloaded, "this replica has too many pending commands", RetryAfter);
 
     /// <summary>
     /// Handles another copy of a pending batch. The copy is charged to its sender and does not extend the batch's timeout.
