@@ -8,10 +8,10 @@ namespace HotStuff.Cluster;
 /// <summary>Executes committed blocks in order on the executor's thread. It pauses while the gateway has a backlog of results.</summary>
 /// <remarks>
 /// An executor that is slower than the other replicas would fill its memory with queued blocks. When it is far behind, it therefore reads
-/// the blocks from the store, a few per actor run. <paramref name="takeTurn"/> schedules <see cref="Continue"/> through the executor's
+/// the blocks from the store, a few per actor run. <paramref name="scheduleRun"/> requests <see cref="Continue"/> through the executor's
 /// mailbox.
 /// </remarks>
-internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Action<Block> takeSnapshot, Action takeTurn)
+internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Action<Block> takeSnapshot, Action scheduleRun)
 {
     // Size in bytes at which the collected results are sent to the gateway.
     private const long LongResults = 1024 * 1024;
@@ -57,7 +57,7 @@ internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Act
         if (_isScheduled || _skipped <= Queued || backlog.IsFull)
             return;
         _isScheduled = true;
-        takeTurn();
+        scheduleRun();
     }
 
     public void Continue()

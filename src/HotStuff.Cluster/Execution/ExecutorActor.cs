@@ -30,10 +30,10 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         _committed = committed;
         _recovery = new StateRecovery(setup, _log);
         var self = Self;
-        var turn = new AnswerQuery();
+        var answer = new AnswerQuery();
         _blocks = new BlockQueue(setup, _backlog, TakeSnapshot, () => self.Tell(new ExecuteMore()));
         setup.Stored?.Failed = () => self.Tell(new StateFailed());
-        _queries = new QueryScheduler(setup.State, _log, setup.Counters, _backlog, () => self.Tell(turn)) { Time = setup.Time };
+        _queries = new QueryScheduler(setup.State, _log, setup.Counters, _backlog, () => self.Tell(answer)) { Time = setup.Time };
         _digests = new DigestScheduler(
             setup, after => Timers!.StartSingleTimer(nameof(AnswerDigests), new AnswerDigests(), after));
     }

@@ -11,10 +11,10 @@ namespace HotStuff.Cluster;
 /// <summary>Answers queries on the executor's thread, one per actor run, so a committed block waits for at most one query.</summary>
 /// <remarks>
 /// Clients are scheduled fairly by query cost. A query for a future height waits until that height is executed. An exception in the state
-/// machine fails only that query. <paramref name="takeTurn"/> schedules <see cref="AnswerNext"/> through the executor's mailbox.
+/// machine fails only that query. <paramref name="scheduleRun"/> requests <see cref="AnswerNext"/> through the executor's mailbox.
 /// </remarks>
 internal sealed class QueryScheduler(
-    ReplicatedState state, ILoggingAdapter log, NodeCounters? counters, ResultBacklog backlog, Action takeTurn)
+    ReplicatedState state, ILoggingAdapter log, NodeCounters? counters, ResultBacklog backlog, Action scheduleRun)
 {
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
@@ -72,7 +72,7 @@ internal sealed class QueryScheduler(
         if (_isScheduled || _ready.Count == 0 || backlog.IsFull)
             return;
         _isScheduled = true;
-        takeTurn();
+        scheduleRun();
     }
 
     /// <summary>Wakes the queries whose minimum height has been reached, and the overdue ones.</summary>

@@ -27,12 +27,12 @@ internal sealed class InlineRuns(int maxRuns)
     /// <summary>Delivers received messages, then executes the actor runs that they trigger.</summary>
     public static void Read(Action deliver) => (_ofReader ??= new InlineRuns(MaxReaderRuns)).Run(deliver);
 
-    public static void RunOnReader(IRunnable turn)
+    public static void RunOnReader(IRunnable run)
     {
         if (_ofReader is { _isRunning: true } reader)
-            reader._waiting.Enqueue(turn);
+            reader._waiting.Enqueue(run);
         else
-            ThreadPool.UnsafeQueueUserWorkItem(turn, preferLocal: false);
+            ThreadPool.UnsafeQueueUserWorkItem(run, preferLocal: false);
     }
 
     /// <summary>
@@ -46,18 +46,18 @@ internal sealed class InlineRuns(int maxRuns)
         reader?._takesLast = false;
     }
 
-    public static void RunOnPoolOrLast(IRunnable turn)
+    public static void RunOnPoolOrLast(IRunnable run)
     {
         if (_ofReader is { _takesLast: true } reader)
-            reader._last.Enqueue(turn);
+            reader._last.Enqueue(run);
         else
-            ThreadPool.UnsafeQueueUserWorkItem(turn, preferLocal: false);
+            ThreadPool.UnsafeQueueUserWorkItem(run, preferLocal: false);
     }
 
-    public static void RunOnCaller(IRunnable turn)
+    public static void RunOnCaller(IRunnable run)
     {
         var caller = _ofCaller ??= new InlineRuns(int.MaxValue);
-        caller._waiting.Enqueue(turn);
+        caller._waiting.Enqueue(run);
         if (!caller._isRunning)
             caller.Run(first: null);
     }
@@ -68,19 +68,19 @@ internal sealed class InlineRuns(int maxRuns)
         try
         {
             first?.Invoke();
-            for (var taken = 0; taken < maxRuns && TryTake(out var turn); taken++)
-                turn.Run();
+            for (var taken = 0; taken < maxRuns && TryTake(out var run); taken++)
+                run.Run();
         }
         finally
         {
             _isRunning = false;
             // Queued actor runs must still execute, even after an unexpected exception.
-            while (TryTake(out var turn))
-                ThreadPool.UnsafeQueueUserWorkItem(turn, preferLocal: false);
+            while (TryTake(out var run))
+                ThreadPool.UnsafeQueueUserWorkItem(run, preferLocal: false);
         }
     }
 
-    private bool TryTake([NotNullWhen(true)] out IRunnable? turn) => _waiting.TryDequeue(out turn) || _last.TryDequeue(out turn);
+    private bool TryTake([NotNullWhen(true)] out IRunnable? run) => _waiting.TryDequeue(out run) || _last.TryDequeue(out run);
 
     public sealed class Executor(string id, Action<IRunnable> execute) : ExecutorService(id)
     {
