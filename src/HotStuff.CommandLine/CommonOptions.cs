@@ -24,7 +24,7 @@ internal static class CommonOptions
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw ProblemException.Usage(
-                $"{option} is '{path}', which cannot be created ({e.Message}); allowed is a directory that this user may write");
+                $"{option} is '{path}', which cannot be created ({e.Message}); allowed: a directory that this user may write");
         }
     }
 
@@ -57,7 +57,7 @@ internal static class CommonOptions
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw ProblemException.Usage(
-                $"{option.Name} is '{path}', which cannot be written ({e.Message}); allowed is a file that this user may write");
+                $"{option.Name} is '{path}', which cannot be written ({e.Message}); allowed: a file that this user may write");
         }
     }
 
@@ -70,7 +70,7 @@ internal static class CommonOptions
     {
         var given = arguments.GetValue(replicas);
         return GenesisRules.AllowedInsteadOf(protocol, given) is { } allowed
-            ? throw ProblemException.Usage($"{replicas.Name} is '{given}'; allowed are {allowed}")
+            ? throw ProblemException.Usage($"{replicas.Name} is '{given}'; allowed: {allowed}")
             : given;
     }
 

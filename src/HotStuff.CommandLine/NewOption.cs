@@ -89,7 +89,7 @@ internal static class NewOption
             return other == "all" ? allowed : [];
         var words = HostNames.Split(text);
         if (words.FirstOrDefault(word => Words.Find(word, allowed) is null) is { } unknown)
-            result.AddError($"{name} has '{unknown}'; allowed are {others}, or some of {string.Join(", ", allowed)}");
+            result.AddError($"{name} has '{unknown}'; allowed: {others}, or some of {string.Join(", ", allowed)}");
         return [.. words.Select(word => Words.Find(word, allowed) ?? word)];
     }
 
@@ -117,7 +117,7 @@ internal static class NewOption
                 foreach (var path in result.Tokens)
                 {
                     if (PathNames.Problem(path.Value) is { } problem)
-                        result.AddError($"{option.Name} is '{path.Value}', {problem}; allowed is a literal path");
+                        result.AddError($"{option.Name} is '{path.Value}', {problem}; allowed: a literal path");
                 }
             });
         }
@@ -137,7 +137,7 @@ internal static class NewOption
         var text = result.Tokens[0].Value;
         if (Words.Find(text, allowed) is { } word)
             return word;
-        result.AddError($"{name} is '{text}'; allowed are {string.Join(", ", allowed)}");
+        result.AddError($"{name} is '{text}'; allowed: {string.Join(", ", allowed)}");
         return text;
     }
 
@@ -164,7 +164,7 @@ internal static class NewOption
         var text = result.Tokens[0].Value;
         if (kind.TryParse(text, out var value, out var problem) && value.CompareTo(min) >= 0 && value.CompareTo(max) <= 0)
             return value;
-        result.AddError($"{name} is '{text}'{(problem is null ? "" : $", {problem}")}; allowed is {kind.Description} from {min} to {max}");
+        result.AddError($"{name} is '{text}'{(problem is null ? "" : $", {problem}")}; allowed: {kind.Description} from {min} to {max}");
         return null;
     }
 

@@ -107,11 +107,11 @@ public sealed record ProtocolLimits
         {
             var (min, max) = Ranges[name];
             if (value < min || value > max)
-                return $"{name} is {value}; allowed are {min} to {max}";
+                return $"{name} is {value}; allowed: {min} to {max}";
         }
 
         if (TypedFormat < 1 || TypedFormat > LatestTypedFormat)
-            return $"typedFormat is {TypedFormat}; allowed are 1 to {LatestTypedFormat}";
+            return $"typedFormat is {TypedFormat}; allowed: 1 to {LatestTypedFormat}";
         if (BatchDigests && !SignedCommands)
             return "block version 3 requires signed commands";
         return MaxCommandBytes + SegmentOverhead + Varint.MaxSize > MaxBlockBytes

@@ -40,7 +40,7 @@ public sealed class CommandArguments
             {
                 operand = command.Choices.Count == 0 ? words[i] : Words.Find(words[i], command.Choices)
                     ?? throw CommandProblemException.Usage(
-                        $"{command.Operand} is '{words[i]}'; allowed are {string.Join(", ", command.Choices)}");
+                        $"{command.Operand} is '{words[i]}'; allowed: {string.Join(", ", command.Choices)}");
             }
             else
             {
@@ -69,7 +69,7 @@ public sealed class CommandArguments
             return otherwise;
         return Units.TryParseInteger(text, out var number, out _) && number >= least && number <= most
             ? (int)number
-            : throw CommandProblemException.Usage($"{option.Name} is '{text}'; allowed is a whole number from {least} to {most}");
+            : throw CommandProblemException.Usage($"{option.Name} is '{text}'; allowed: a whole number from {least} to {most}");
     }
 
     private static string Allowed(OperatorCommand command)

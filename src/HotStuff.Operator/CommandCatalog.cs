@@ -18,12 +18,12 @@ public sealed class CommandCatalog(IReadOnlyList<ICommandPalette> palettes)
         if (words.Count == 0)
             throw CommandProblemException.Usage($"a command is needed; it begins with one of {names}");
         var palette = Palettes.FirstOrDefault(known => known.Name == words[0])
-            ?? throw CommandProblemException.Usage($"'{words[0]}' is not a command; allowed are {names}");
+            ?? throw CommandProblemException.Usage($"'{words[0]}' is not a command; allowed: {names}");
         var further = words.Skip(1).ToArray();
         var command = palette.Commands.FirstOrDefault(known =>
                 known.Name.Split(' ') is var name && further.Take(name.Length).SequenceEqual(name, StringComparer.Ordinal))
             ?? throw CommandProblemException.Usage(further.Length == 0
-                ? $"'{palette.Name}' needs a command; allowed are {NamesOf(palette)}"
+                ? $"'{palette.Name}' needs a command; allowed: {NamesOf(palette)}"
                 : $"'{palette.Name} {further[0]}' is not a command; allowed after '{palette.Name}' are {NamesOf(palette)}");
         return (command, CommandArguments.Parse(palette.Name, command, further.AsSpan(command.Name.Split(' ').Length)));
     }

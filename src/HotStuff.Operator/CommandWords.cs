@@ -38,7 +38,7 @@ public static partial class CommandWords
         var palettes = catalog.Palettes.Where(palette => name is null || palette.Name == name).ToArray();
         if (palettes.Length == 0)
             throw CommandProblemException.Usage(
-                $"'{name}' is not a command; allowed are {string.Join(", ", catalog.Palettes.Select(palette => palette.Name))}");
+                $"'{name}' is not a command; allowed: {string.Join(", ", catalog.Palettes.Select(palette => palette.Name))}");
         var width = palettes
             .SelectMany(palette => palette.Commands.Select(command => palette.Name.Length + command.Usage.Length))
             .Max() + 3;

@@ -200,7 +200,7 @@ public sealed class GenesisTests : IDisposable
     [InlineData("leaders", "\"none\"", "leaders is \"none\"; allowed: round-robin")]
     [InlineData("signatures", "\"rsa\"", "signatures is \"rsa\"; allowed: ed25519")]
     [InlineData("limits", "[]", "limits is a list; allowed: an object")]
-    [InlineData("limits.maxBlockBytes", "10", "limits.maxBlockBytes is 10; allowed are 1024 to 16777216")]
+    [InlineData("limits.maxBlockBytes", "10", "limits.maxBlockBytes is 10; allowed: 1024 to 16777216")]
     [InlineData("limits.maxBlockBytes", "1.5", "limits.maxBlockBytes is 1.5; allowed: 1024 to 16777216")]
     [InlineData("limits.maxBlockCommands", "\"n/a\"", "limits.maxBlockCommands is the text \"n/a\"; allowed: 1 to 1000000")]
     [InlineData("limits.maxBlocks", "10", "limits.maxBlocks is not a known key; allowed: maxBlockCommands, maxBlockBytes, maxCommandBytes, clientWindow, maxSessions")]

@@ -56,7 +56,7 @@ public sealed class CertificateCommandTests : IDisposable
 
     [Theory]
     [InlineData("a:8080", "which has a port")]
-    [InlineData("not a host", "allowed is a host name or an IP address, or with --operator any name")]
+    [InlineData("not a host", "allowed: a host name or an IP address, or with --operator any name")]
     public async Task A_node_has_a_host_name(string name, string problem)
     {
         var result = await RunAsync(name, "--ca", _directory.File("ca.key"));

@@ -17,32 +17,32 @@ public sealed class CommandLineTests
     }
 
     [Theory]
-    [InlineData("--replicas is '0'; allowed is a whole number from 1 to 100", "bench", "--replicas", "0")]
-    [InlineData("--replicas is 'four'; allowed is a whole number from 1 to 100", "demo", "--replicas", "four")]
-    [InlineData("--durability is 'paper'; allowed are fsync, os, memory", "bench", "--durability", "paper")]
-    [InlineData("--duration is '-1'; allowed is a number of seconds from 0.1 to 86400", "bench", "--duration", "-1")]
-    [InlineData("--timeout is '0'; allowed is a whole number of milliseconds from 1 to 600000", "up", "--timeout", "0")]
+    [InlineData("--replicas is '0'; allowed: a whole number from 1 to 100", "bench", "--replicas", "0")]
+    [InlineData("--replicas is 'four'; allowed: a whole number from 1 to 100", "demo", "--replicas", "four")]
+    [InlineData("--durability is 'paper'; allowed: fsync, os, memory", "bench", "--durability", "paper")]
+    [InlineData("--duration is '-1'; allowed: a number of seconds from 0.1 to 86400", "bench", "--duration", "-1")]
+    [InlineData("--timeout is '0'; allowed: a whole number of milliseconds from 1 to 600000", "up", "--timeout", "0")]
     [InlineData("--outstanding is '2'; it must be at least --clients, which is 4", "bench", "--outstanding", "2", "--clients", "4")]
     [InlineData("--kill-leader-at is '9'; it must be less than --duration, which is 5", "bench", "--duration", "5", "--kill-leader-at", "9")]
     [InlineData("--batch is only for a cluster that bench starts itself; it cannot be combined with --genesis", "bench", "--genesis", "x", "--batch", "1")]
     [InlineData("--hostile-client is only for a cluster that bench starts itself; it cannot be combined with --genesis", "bench", "--genesis", "x", "--hostile-client", "flood")]
     [InlineData("--payload sets the size of no-op commands; it cannot be combined with --check", "bench", "--check", "--payload", "8")]
     [InlineData("--typed starts replica processes and sends its own commands in a closed loop; it cannot be combined with --rate", "bench", "--typed", "--rate", "8")]
-    [InlineData("--rate is '0'; allowed is a number of commands per second from 0.01 to 100000000", "bench", "--rate", "0")]
+    [InlineData("--rate is '0'; allowed: a number of commands per second from 0.01 to 100000000", "bench", "--rate", "0")]
     [InlineData(
-        "KEY is 'alice'; allowed is a public key as hotstuff client-key prints it, 64 hexadecimal digits",
+        "KEY is 'alice'; allowed: a public key as hotstuff client-key prints it, 64 hexadecimal digits",
         "grant", "alice", "--authority", "x", "--name", "alice", "--until", "2027-12-31")]
     [InlineData(
-        "--name has 0 bytes; allowed are 1 to 64",
+        "--name has 0 bytes; allowed: 1 to 64",
         "grant", "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a",
         "--authority", "x", "--name", "", "--until", "2027-12-31")]
     [InlineData(
-        "--authorities is '00'; allowed is a public key as hotstuff client-key prints it, 64 hexadecimal digits",
+        "--authorities is '00'; allowed: a public key as hotstuff client-key prints it, 64 hexadecimal digits",
         "keygen", "--authorities", "00")]
-    [InlineData("--replicas is '3'; allowed are 4 to 100 with the protocol fast", "keygen", "--protocol", "fast", "--replicas", "3")]
-    [InlineData("--replicas is '2'; allowed are 4 to 100 with the protocol fast", "bench", "--protocol", "fast", "--replicas", "2")]
-    [InlineData("--spec is '{'; allowed is what bench writes", "load", "--genesis", "x", "--spec", "{")]
-    [InlineData("--faults has 'flood'; allowed are all, or some of kill, freeze, die, damage, blackout, fill, isolate, split, weather, reconfigure, power", "chaos", "--faults", "kill,flood")]
+    [InlineData("--replicas is '3'; allowed: 4 to 100 with the protocol fast", "keygen", "--protocol", "fast", "--replicas", "3")]
+    [InlineData("--replicas is '2'; allowed: 4 to 100 with the protocol fast", "bench", "--protocol", "fast", "--replicas", "2")]
+    [InlineData("--spec is '{'; allowed: what bench writes", "load", "--genesis", "x", "--spec", "{")]
+    [InlineData("--faults has 'flood'; allowed: all, or some of kill, freeze, die, damage, blackout, fill, isolate, split, weather, reconfigure, power", "chaos", "--faults", "kill,flood")]
     [InlineData("--faults is 'kill,weather'; isolate, split, weather need --network", "chaos", "--faults", "kill,weather")]
     [InlineData("--faults is 'reconfigure'; reconfigure cannot be combined with --network", "chaos", "--network", "--faults", "reconfigure")]
     [InlineData("no change was specified; use one of --replace, --add, --remove, --rotate, --protocol, --leaders, --state-machine-version, --distributed, --refresh, --batch, --block-bytes, --command-bytes, --client-window, --sessions, --snapshot-blocks, --snapshot-bytes, --checkpoints, --wide, --authorities", "epoch", "draft")]
@@ -50,20 +50,20 @@ public sealed class CommandLineTests
     [InlineData("--distributed cannot be combined with --rotate; use --replace to replace the replica with a new one", "epoch", "draft", "--distributed", "--rotate", "3")]
     [InlineData("replica 3 is named twice; it may appear only once across --replace, --remove and --rotate", "epoch", "draft", "--replace", "3,4", "--rotate", "3")]
     [InlineData("--replicas is '3'; a cluster that survives a killed replica has 4 or more", "chaos", "--replicas", "3")]
-    [InlineData("--durability is 'memory'; allowed are fsync, os, because a replica that forgets its votes must not come back", "chaos", "--durability", "memory")]
-    [InlineData("--die-at is 'lunch:1'; allowed is POINT:N, N from 1 up, POINT one of before-persist, after-persist, before-commit, after-commit, before-put, before-batch, after-batch, after-link", "node", "--die-at", "lunch:1")]
+    [InlineData("--durability is 'memory'; allowed: fsync, os, because a replica that forgets its votes must not come back", "chaos", "--durability", "memory")]
+    [InlineData("--die-at is 'lunch:1'; allowed: POINT:N, N from 1 up, POINT one of before-persist, after-persist, before-commit, after-commit, before-put, before-batch, after-batch, after-link", "node", "--die-at", "lunch:1")]
     [InlineData(
         "--signer cannot be combined with --key: the signer process holds the keys",
         "node", "--signer", "unix:s", "--key", "k")]
-    [InlineData("--listen is 'nowhere'; allowed is unix:PATH, or HOST:PORT", "signer", "--listen", "nowhere")]
-    [InlineData("--kill is 'all'; allowed are leader, random, none", "demo", "--kill", "all")]
+    [InlineData("--listen is 'nowhere'; allowed: unix:PATH, or HOST:PORT", "signer", "--listen", "nowhere")]
+    [InlineData("--kill is 'all'; allowed: leader, random, none", "demo", "--kill", "all")]
     [InlineData("--replicas is '3'; a cluster that survives a killed replica has 4 or more (or --kill none)", "demo", "--replicas", "3")]
-    [InlineData("--read is 'fast'; allowed are linearizable, stale", "kv", "get", "a", "--read", "fast")]
+    [InlineData("--read is 'fast'; allowed: linearizable, stale", "kv", "get", "a", "--read", "fast")]
     [InlineData("--wait can only be used with --proof", "kv", "get", "a", "--wait", "5")]
     [InlineData("no setting has 'durabilty' in its name; hotstuff settings lists all of them", "settings", "durabilty")]
-    [InlineData("kv needs an operation; allowed are get, put, delete, cas, incr, scan, watch", "kv")]
-    [InlineData("--misbehave is 'lazy'; allowed are silent-leader, equivocate, double-vote, withhold-votes, withhold-certificates, spam-complaints, forge, stale-justify, selective, fork-tail, rewrite-commands, lie-in-sync, flood, replay, wrong-clock, improvise", "node", "--misbehave", "lazy")]
-    [InlineData("DELTA is 'much'; allowed is a whole number of 64 bits", "kv", "incr", "a", "much")]
+    [InlineData("kv needs an operation; allowed: get, put, delete, cas, incr, scan, watch", "kv")]
+    [InlineData("--misbehave is 'lazy'; allowed: silent-leader, equivocate, double-vote, withhold-votes, withhold-certificates, spam-complaints, forge, stale-justify, selective, fork-tail, rewrite-commands, lie-in-sync, flood, replay, wrong-clock, improvise", "node", "--misbehave", "lazy")]
+    [InlineData("DELTA is 'much'; allowed: a whole number of 64 bits", "kv", "incr", "a", "much")]
     [InlineData("'--speed' is not a command or option of 'bench'; --help lists them", "bench", "--speed", "9")]
     public async Task Bad_usage_is_one_line_that_says_what_was_given_and_what_is_allowed(string line, params string[] arguments)
     {
@@ -78,7 +78,7 @@ public sealed class CommandLineTests
         const string Key = "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a";
         var result = await InProcess.RunAsync("grant", Key, "--authority", "x", "--name", "alice", "--until", "2020-01-01");
 
-        Assert.StartsWith("hotstuff: --until is '2020-01-01', which is in the past; allowed is ", result.FailedWith(2), StringComparison.Ordinal);
+        Assert.StartsWith("hotstuff: --until is '2020-01-01', which is in the past; allowed: ", result.FailedWith(2), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -119,7 +119,7 @@ public sealed class CommandLineTests
         var result = await InProcess.RunAsync("chaos", "--dir", directory.Path);
 
         Assert.Equal(
-            $"hotstuff: --dir is '{directory.Path}', which is not empty; allowed is a new or empty directory",
+            $"hotstuff: --dir is '{directory.Path}', which is not empty; allowed: a new or empty directory",
             result.FailedWith(2));
     }
 

@@ -247,7 +247,7 @@ public sealed class ProvisionTests : IDisposable
     [InlineData("--hosts has 'operator'", "--hosts", "a,b,c,operator")]
     [InlineData("--hosts has '10.0.0.300', which is not a valid IPv4 address", "--hosts", "a,10.0.0.300")]
     [InlineData("--hosts has 'b.example'; allowed with --kubernetes", "--hosts", "a,b.example", "--kubernetes")]
-    [InlineData("--hosts names 2 hosts; allowed are 4", "--hosts", "a,b", "--protocol", "fast")]
+    [InlineData("--hosts names 2 hosts; allowed: 4", "--hosts", "a,b", "--protocol", "fast")]
     [InlineData("--open", "--hosts", "a", "--open", "--authorities", "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a")]
     public async Task A_cluster_that_cannot_be_is_refused_and_leaves_nothing_behind(string problem, params string[] arguments)
     {

@@ -7,14 +7,14 @@ namespace HotStuff.Host.Tests;
 public sealed class SimulateTests
 {
     [Theory]
-    [InlineData("--seeds is '9..3'; allowed is FROM..TO, whole numbers from 0 to 2147483647, the first not above the last", "--seeds", "9..3")]
-    [InlineData("--seeds is '7'; allowed is FROM..TO, whole numbers from 0 to 2147483647, the first not above the last", "--seeds", "7")]
+    [InlineData("--seeds is '9..3'; allowed: FROM..TO, whole numbers from 0 to 2147483647, the first not above the last", "--seeds", "9..3")]
+    [InlineData("--seeds is '7'; allowed: FROM..TO, whole numbers from 0 to 2147483647, the first not above the last", "--seeds", "7")]
     [InlineData(
-        "--faults has 'rain'; allowed are all, none, or some of loss, duplication, reordering, partition, filter, crash, blackout, disk, clock, byzantine, restore, reconfigure, time, timeouts, snapshots, salvage, stall, load, settings, pipelining, clients, improvisers", "--faults", "loss,rain")]
-    [InlineData("--protocol is 'paxos'; allowed are chained, hotstuff2, basic, fast", "--protocol", "paxos")]
-    [InlineData("--leaders is 'me'; allowed are round-robin, reputation, shuffled, any", "--leaders", "me")]
-    [InlineData("--replicas is '0'; allowed is a whole number from 1 to 64", "--replicas", "0")]
-    [InlineData("--scenario is 'strange'; allowed are normal, view-change", "--scenario", "strange")]
+        "--faults has 'rain'; allowed: all, none, or some of loss, duplication, reordering, partition, filter, crash, blackout, disk, clock, byzantine, restore, reconfigure, time, timeouts, snapshots, salvage, stall, load, settings, pipelining, clients, improvisers", "--faults", "loss,rain")]
+    [InlineData("--protocol is 'paxos'; allowed: chained, hotstuff2, basic, fast", "--protocol", "paxos")]
+    [InlineData("--leaders is 'me'; allowed: round-robin, reputation, shuffled, any", "--leaders", "me")]
+    [InlineData("--replicas is '0'; allowed: a whole number from 1 to 64", "--replicas", "0")]
+    [InlineData("--scenario is 'strange'; allowed: normal, view-change", "--scenario", "strange")]
     [InlineData("--replicas applies only to seeded runs; it cannot be combined with --scenario", "--scenario", "normal", "--replicas", "7")]
     [InlineData("--trace, --mermaid and --page show one run; they need --seed or --scenario", "--trace")]
     [InlineData("--seeds is for many seeds; it cannot be combined with --seed", "--seed", "1", "--seeds", "1..2")]

@@ -5,12 +5,12 @@ namespace HotStuff.Host.Tests;
 public sealed class SimulateTwinsTests
 {
     [Theory]
-    [InlineData("--replicas is '3'; with --twins allowed are 4 to 10", "--replicas", "3")]
-    [InlineData("--replicas is '11'; with --twins allowed are 4 to 10", "--replicas", "11")]
+    [InlineData("--replicas is '3'; allowed with --twins: 4 to 10", "--replicas", "3")]
+    [InlineData("--replicas is '11'; allowed with --twins: 4 to 10", "--replicas", "11")]
     [InlineData("--leaders applies only to seeded runs; it cannot be combined with --twins", "--leaders", "reputation")]
     [InlineData("--faults applies only to seeded runs; it cannot be combined with --twins", "--faults", "loss")]
-    [InlineData("the exhaustive set has no scenario 157499; allowed are 1 to 157498", "--seeds", "9..157499")]
-    [InlineData("the exhaustive set has no scenario 0; allowed are 1 to 157498", "--seed", "0")]
+    [InlineData("the exhaustive set has no scenario 157499; allowed: 1 to 157498", "--seeds", "9..157499")]
+    [InlineData("the exhaustive set has no scenario 0; allowed: 1 to 157498", "--seed", "0")]
     [InlineData("--trace, --mermaid and --page show one run; they need --seed or --scenario", "--trace")]
     public async Task Options_that_conflict_with_twins_fail_with_one_line(string line, params string[] arguments) =>
         Assert.Equal($"hotstuff: {line}", (await InProcess.RunAsync(["simulate", "--twins", .. arguments])).FailedWith(2));

@@ -29,18 +29,18 @@ public sealed class WrittenOptionTests
     [Theory]
     [InlineData(
         "bench --duration 1,500",
-        "--duration is '1,500', whose comma could be a decimal or a thousands separator; allowed is a number of seconds from 0.1 to 86400")]
+        "--duration is '1,500', whose comma could be a decimal or a thousands separator; allowed: a number of seconds from 0.1 to 86400")]
     [InlineData(
         "bench --outstanding 100.000",
-        "--outstanding is '100.000', whose dot could be a thousands separator; allowed is a whole number from 1 to 1000000")]
+        "--outstanding is '100.000', whose dot could be a thousands separator; allowed: a whole number from 1 to 1000000")]
     [InlineData(
         "up --timeout 5parsec",
-        "--timeout is '5parsec', whose unit is not one of ns, us, ms, s, m, h or d; allowed is a whole number of milliseconds")]
-    [InlineData("up --dir=~/local", "--dir is '~/local', whose ~ only a shell expands; allowed is a literal path")]
+        "--timeout is '5parsec', whose unit is not one of ns, us, ms, s, m, h or d; allowed: a whole number of milliseconds")]
+    [InlineData("up --dir=~/local", "--dir is '~/local', whose ~ only a shell expands; allowed: a literal path")]
     [InlineData(
         "status --genesis=$HOME/genesis.json",
-        "--genesis is '$HOME/genesis.json', whose variable only a shell expands; allowed is a literal path")]
-    [InlineData("simulate --faults loss,fire", "--faults has 'fire'; allowed are all, none, or some of ")]
+        "--genesis is '$HOME/genesis.json', whose variable only a shell expands; allowed: a literal path")]
+    [InlineData("simulate --faults loss,fire", "--faults has 'fire'; allowed: all, none, or some of ")]
     public void An_unclear_value_is_rejected_with_the_reason(string line, string problem) =>
         Assert.StartsWith(problem, Assert.Single(Program.CommandLine.Create().Parse(line.Split(' ')).Errors).Message, StringComparison.Ordinal);
 }

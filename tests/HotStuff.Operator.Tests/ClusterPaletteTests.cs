@@ -39,7 +39,7 @@ public sealed class ClusterPaletteTests : IAsyncLifetime
         Assert.Contains("status       up", await LinesAsync("cluster status"));
         Assert.Equal(["no member is unreachable"], await LinesAsync("cluster down-unreachable"));
         var both = _own.Members.Select(member => member.Address);
-        Assert.Equal($"-a is '127.0.0.1:1', which is not a member; allowed are {string.Join(", ", both)}", await ProblemAsync("cluster down -a 127.0.0.1:1"));
+        Assert.Equal($"-a is '127.0.0.1:1', which is not a member; allowed: {string.Join(", ", both)}", await ProblemAsync("cluster down -a 127.0.0.1:1"));
 
         var tail = Assert.IsType<LineStream>(await AnswerAsync("cluster tail")).Lines.GetAsyncEnumerator();
         Assert.True(await tail.MoveNextAsync());

@@ -108,7 +108,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
         foreach (var name in (string[])[elsewhere, "below/epoch-1.json", "../epoch-1.json"])
         {
             Assert.Equal(
-                $"FILE is '{name}'; allowed are files in {_directory}, beside replica-1.key",
+                $"FILE is '{name}'; allowed: files in {_directory}, beside replica-1.key",
                 await UsageProblemAsync($"{command} {name}"));
         }
 
@@ -236,7 +236,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
 
     [Theory]
     [InlineData("-r 3 -k 3", "replica 3 is named twice; it may appear only once across --replace, --remove and --rotate")]
-    [InlineData("-d 9", "--remove has '9'; allowed are numbers of replicas: 0, 1, 2, 3")]
+    [InlineData("-d 9", "--remove has '9'; allowed: numbers of replicas: 0, 1, 2, 3")]
     [InlineData("-a 2 -n e.example", "--hosts names 1 hosts; allowed: one for each of the 2 new replicas")]
     public async Task An_invalid_draft_writes_nothing(string options, string problem)
     {
@@ -246,8 +246,8 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
 
     [Theory]
     [InlineData("", "no change was specified; use one of --replace, --add, --remove, --rotate, ")]
-    [InlineData("-a 0", "-a is '0'; allowed is a whole number from 1 to ")]
-    [InlineData("-a 1 -o ../epoch-1.json", "FILE is '../epoch-1.json'; allowed are files in ")]
+    [InlineData("-a 0", "-a is '0'; allowed: a whole number from 1 to ")]
+    [InlineData("-a 1 -o ../epoch-1.json", "FILE is '../epoch-1.json'; allowed: files in ")]
     public async Task Invalid_draft_options_are_reported_as_usage_errors(string options, string problem) =>
         Assert.StartsWith(problem, await UsageProblemAsync($"epoch draft {options}"), StringComparison.Ordinal);
 

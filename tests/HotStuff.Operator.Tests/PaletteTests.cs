@@ -54,7 +54,7 @@ public sealed class PaletteTests : PaletteTest
             await LinesAsync("hotstuff blocks -n 2"));
         Assert.Equal(3, (await ResultAsync("hotstuff blocks")).Data.AsArray().Count);
         Assert.Equal(64, (await ResultAsync("hotstuff blocks")).Data[0]!["block"]!.GetValue<string>().Length);
-        Assert.Equal("-n is '0'; allowed is a whole number from 1 to 1000", await UsageProblemAsync("hotstuff blocks -n 0"));
+        Assert.Equal("-n is '0'; allowed: a whole number from 1 to 1000", await UsageProblemAsync("hotstuff blocks -n 0"));
     }
 
     [Fact]
@@ -133,7 +133,7 @@ public sealed class PaletteTests : PaletteTest
         Assert.Equal("debug", Log.Level);
         Assert.Equal(Akka.Event.LogLevel.DebugLevel, Node.ConsensusSystem.EventStream.LogLevel);
         Assert.Equal(["the log level is now warning; it was debug"], await LinesAsync("log level Warn"));
-        Assert.Equal("LEVEL is 'loud'; allowed are debug, info, warning, error, off", await UsageProblemAsync("log level loud"));
+        Assert.Equal("LEVEL is 'loud'; allowed: debug, info, warning, error, off", await UsageProblemAsync("log level loud"));
     }
 
     [Fact]

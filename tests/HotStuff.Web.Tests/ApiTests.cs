@@ -54,10 +54,10 @@ public sealed class ApiTests
     }
 
     [Theory]
-    [InlineData("GET", "/api/v1/blocks?n=0", 400, "n is 0; allowed are 1 to 1000")]
-    [InlineData("GET", "/api/v1/blocks?n=1001", 400, "n is 1001; allowed are 1 to 1000")]
-    [InlineData("GET", "/api/v1/blocks?n=many", 400, "n is 'many'; allowed are 1 to 1000")]
-    [InlineData("GET", "/api/v1/blocks?n=9999999999", 400, "n is '9999999999'; allowed are 1 to 1000")]
+    [InlineData("GET", "/api/v1/blocks?n=0", 400, "n is 0; allowed: 1 to 1000")]
+    [InlineData("GET", "/api/v1/blocks?n=1001", 400, "n is 1001; allowed: 1 to 1000")]
+    [InlineData("GET", "/api/v1/blocks?n=many", 400, "n is 'many'; allowed: 1 to 1000")]
+    [InlineData("GET", "/api/v1/blocks?n=9999999999", 400, "n is '9999999999'; allowed: 1 to 1000")]
     [InlineData("GET", "/api/v1/block", 404, "there is no such route; /openapi.json lists the routes")]
     [InlineData("DELETE", "/api/v1/blocks", 405, "this route allows only GET")]
     public async Task A_wrong_request_gets_problem_details_that_say_what_is_allowed(string method, string path, int status, string detail)

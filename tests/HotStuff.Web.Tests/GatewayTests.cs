@@ -120,7 +120,7 @@ public sealed class GatewayTests
     [Theory]
     [InlineData("/kv/", "is not a key")]
     [InlineData("/KV/a", "is not a key")]
-    [InlineData("/kv/a?read=dirty", "allowed are linearizable, stale")]
+    [InlineData("/kv/a?read=dirty", "allowed: linearizable, stale")]
     public async Task A_bad_request_is_a_problem(string path, string detail)
     {
         await using var server = await ServerUnderTest.StartAsync(new FakeGateway());

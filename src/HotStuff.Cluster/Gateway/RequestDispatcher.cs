@@ -46,7 +46,7 @@ internal sealed class RequestDispatcher(
         handshake.IsWelcome && options.Epochs is not null && _proposals < MaxProposals ? Frame.MaxProposalBytes : 0;
 
     private string TooLargeText =>
-        $"allowed are {options.CurrentLimits.MaxCommandBytes} bytes a command, " +
+        $"allowed: {options.CurrentLimits.MaxCommandBytes} bytes a command, " +
         $"{options.SegmentCommands} commands and {options.SegmentBytes} bytes a segment";
 
     public ClientDisconnect? Dispatch(FrameType type, ReadOnlySequence<byte> message)

@@ -274,14 +274,14 @@ internal sealed class KeygenCommand : HostCommand
 
     private ReplicaAddress AddressOf(ReplicaId replica, ParseResult arguments, int replicas) => replica.Index < replicas
         ? CommonOptions.AddressesOf(arguments.GetValue(_hosts), arguments.GetValue(_basePort), replicas)(replica.Index)
-        : throw ProblemException.Usage($"--replica is '{replica.Index}'; allowed is a whole number from 0 to {replicas - 1}");
+        : throw ProblemException.Usage($"--replica is '{replica.Index}'; allowed: a whole number from 0 to {replicas - 1}");
 
     private static ReplicaId[] LeftOut(string? list) =>
     [
         .. HostNames.Split(list ?? "").Select(text =>
             int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
                 ? new ReplicaId(index)
-                : throw ProblemException.Usage($"--without is '{list}'; allowed are indices of replicas, separated by commas")),
+                : throw ProblemException.Usage($"--without is '{list}'; allowed: indices of replicas, separated by commas")),
     ];
 
     private static void MakeRoom(IReadOnlyList<string> files, bool force)

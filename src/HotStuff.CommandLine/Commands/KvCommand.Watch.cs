@@ -30,7 +30,7 @@ internal sealed partial class KvCommand
                 throw ProblemException.Usage($"{other.Name} cannot be used with watch, because it needs a single result");
             var after = arguments.GetValue(_after) is not { } text ? (Height?)null
                 : long.TryParse(text, out var number) && number >= 0 ? new Height(number)
-                : throw ProblemException.Usage($"--after is '{text}'; allowed is a height, 0 or more");
+                : throw ProblemException.Usage($"--after is '{text}'; allowed: a height, 0 or more");
             var (prefix, isHex) = (_parent.Key(arguments, _prefix, min: 0), arguments.GetValue(_parent._hex));
             var options = _parent._credentials.AddTo(_parent._replicas.Read(arguments), arguments);
             await using var client = await HotStuffClient.ConnectAsync(options, cancellationToken);

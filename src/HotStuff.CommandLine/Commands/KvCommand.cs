@@ -77,7 +77,7 @@ internal sealed partial class KvCommand : HostCommand
 
     protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken) =>
         throw ProblemException.Usage(
-            $"kv needs an operation; allowed are {string.Join(", ", Subcommands.Select(command => command.Name))}");
+            $"kv needs an operation; allowed: {string.Join(", ", Subcommands.Select(command => command.Name))}");
 
     private byte[] Key(ParseResult arguments, Argument<string> argument, int min = 1) =>
         Key(arguments, argument.Name, arguments.GetRequiredValue(argument), min);
@@ -87,7 +87,7 @@ internal sealed partial class KvCommand : HostCommand
         var bytes = Bytes(arguments, name, text);
         return bytes.Length >= min && bytes.Length <= KeyValueCommand.MaxKeyBytes
             ? bytes
-            : throw ProblemException.Usage($"{name} has {bytes.Length} bytes; allowed are {min} to {KeyValueCommand.MaxKeyBytes}");
+            : throw ProblemException.Usage($"{name} has {bytes.Length} bytes; allowed: {min} to {KeyValueCommand.MaxKeyBytes}");
     }
 
     private byte[] Bytes(ParseResult arguments, Argument<string> argument) =>
@@ -104,7 +104,7 @@ internal sealed partial class KvCommand : HostCommand
         }
         catch (FormatException)
         {
-            throw ProblemException.Usage($"{name} is '{text}'; with --hex allowed are two hexadecimal digits for each byte");
+            throw ProblemException.Usage($"{name} is '{text}'; allowed with --hex: two hexadecimal digits for each byte");
         }
     }
 
@@ -112,7 +112,7 @@ internal sealed partial class KvCommand : HostCommand
     {
         var text = result.Tokens[0].Value;
         if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var delta))
-            result.AddError($"DELTA is '{text}'; allowed is a whole number of 64 bits");
+            result.AddError($"DELTA is '{text}'; allowed: a whole number of 64 bits");
         return delta;
     }
 

@@ -51,7 +51,7 @@ internal sealed class PbmCommand : HostCommand
         return HostNames.TryParseEndPoint(first, out var host, out var port, out var problem)
             ? (host, port, command)
             : throw ProblemException.Usage(
-                $"the node is '{first}'{(problem is null ? "" : $", {problem}")}; allowed is HOST:PORT, PORT from 1 to 65535");
+                $"the node is '{first}'{(problem is null ? "" : $", {problem}")}; allowed: HOST:PORT, PORT from 1 to 65535");
     }
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)

@@ -37,7 +37,7 @@ internal sealed class RehearseCommand : HostCommand
         var (genesis, data) = (Path.GetFullPath(arguments.GetRequiredValue(_genesis)), Path.GetFullPath(arguments.GetRequiredValue(_data)));
         Genesis.Load(genesis);
         if (!RehearsalPlan.HasStore(data))
-            throw ProblemException.Usage($"--data is '{data}'; allowed is a copy of a replica's data directory");
+            throw ProblemException.Usage($"--data is '{data}'; allowed: a copy of a replica's data directory");
 
         var folder = Directory.CreateTempSubdirectory("hotstuff-rehearsal-");
         try

@@ -63,5 +63,5 @@ internal sealed class SignerCommand : HostCommand
 
     private static SignerAddress AddressOf(string text) => SignerAddress.TryParse(text, out var problem)
         ?? throw ProblemException.Usage(
-            $"--listen is '{text}'{(problem is null ? "" : $", {problem}")}; allowed is {SignerAddress.Allowed}");
+            $"--listen is '{text}'{(problem is null ? "" : $", {problem}")}; allowed: {SignerAddress.Allowed}");
 }

@@ -62,7 +62,7 @@ internal sealed record MemberChanges
             int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && members.Contains(new ReplicaId(number))
                 ? new ReplicaId(number)
                 : throw new ConfigurationProblemException(
-                    $"{option} has '{text}'; allowed are numbers of replicas: {string.Join(", ", members.Select(known => known.Index))}"))];
+                    $"{option} has '{text}'; allowed: numbers of replicas: {string.Join(", ", members.Select(known => known.Index))}"))];
     }
 
     private Func<int, ReplicaAddress> Addresses(EpochConfiguration current, int joining)

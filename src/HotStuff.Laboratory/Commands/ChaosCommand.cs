@@ -154,7 +154,7 @@ internal sealed class ChaosCommand : HostCommand
         if (arguments.GetValue(_directory) is not { } directory)
             return;
         if (Directory.Exists(directory) && Directory.EnumerateFileSystemEntries(directory).Any())
-            throw ProblemException.Usage($"--dir is '{directory}', which is not empty; allowed is a new or empty directory");
+            throw ProblemException.Usage($"--dir is '{directory}', which is not empty; allowed: a new or empty directory");
         CommonOptions.MakeDirectory("--dir", directory);
     }
 }

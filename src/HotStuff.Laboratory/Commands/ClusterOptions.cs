@@ -101,7 +101,7 @@ internal sealed class ClusterOptions(int? snapshotBlocks = null, bool restarts =
         TimeoutMs = arguments.GetValue(Timeout),
         Bandwidth = arguments.GetValue(Bandwidth),
         SpreadAbove = arguments.GetValue(SpreadAbove) is > 0 and < 1024 and var few
-            ? throw ProblemException.Usage($"--spread-above is '{few}'; allowed are 0, and 1 KiB or more")
+            ? throw ProblemException.Usage($"--spread-above is '{few}'; allowed: 0, and 1 KiB or more")
             : arguments.GetValue(SpreadAbove),
     };
 }

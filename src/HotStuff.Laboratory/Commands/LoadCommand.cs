@@ -23,14 +23,14 @@ internal sealed class LoadCommand : HostCommand
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         var spec = arguments.GetRequiredValue(_spec)!;
-        var load = LoadLine.TryRead<LoadSpec>(spec) ?? throw ProblemException.Usage($"--spec is '{spec}'; allowed is what bench writes");
+        var load = LoadLine.TryRead<LoadSpec>(spec) ?? throw ProblemException.Usage($"--spec is '{spec}'; allowed: what bench writes");
         await using var run = await LoadRun.ConnectAsync(
             Genesis.Load(arguments.GetRequiredValue(_genesis)!), load, history: null, cancellationToken);
         Send(new LoadLine(Ready: true));
 
         var told = await Console.In.ReadLineAsync(cancellationToken) ?? throw new ProblemException("the parent process has exited");
         if (LoadLine.TryRead<LoadWindow?>(told) is not { } window)
-            throw ProblemException.Usage($"standard input has '{told}'; allowed is what bench writes");
+            throw ProblemException.Usage($"standard input has '{told}'; allowed: what bench writes");
 
         // The parent sends nothing more. Stop when it closes standard input, since it then no longer needs the result.
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

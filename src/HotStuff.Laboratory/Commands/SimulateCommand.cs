@@ -102,7 +102,7 @@ internal sealed class SimulateCommand : HostCommand
     private void CheckScenario(ParseResult arguments, string scenario)
     {
         if (!Scenarios.Names.Contains(scenario, StringComparer.Ordinal))
-            throw ProblemException.Usage($"--scenario is '{scenario}'; allowed are {string.Join(", ", Scenarios.Names)}");
+            throw ProblemException.Usage($"--scenario is '{scenario}'; allowed: {string.Join(", ", Scenarios.Names)}");
         var unfit = ((Option[])[_leaders, _replicas, _seeds, _faults, _lanes, _seed, _twins, _json]).FirstOrDefault(arguments.IsGiven);
         if (unfit is not null)
             throw ProblemException.Usage($"{unfit.Name} applies only to seeded runs; it cannot be combined with --scenario");
@@ -116,7 +116,7 @@ internal sealed class SimulateCommand : HostCommand
             if (unfit is not null)
                 throw ProblemException.Usage($"{unfit.Name} applies only to seeded runs; it cannot be combined with --twins");
             if (arguments.GetValue(_replicas) is < SimulationRun.ExhaustiveReplicas or > 10)
-                throw ProblemException.Usage($"--replicas is '{arguments.GetValue(_replicas)}'; with --twins allowed are 4 to 10");
+                throw ProblemException.Usage($"--replicas is '{arguments.GetValue(_replicas)}'; allowed with --twins: 4 to 10");
         }
 
         if (arguments.GetValue(_seed) is null && DisplayOf(arguments).IsAsked)
@@ -137,7 +137,7 @@ internal sealed class SimulateCommand : HostCommand
             if (ends.Length == 2 && TryParse(ends[0], out var first) && TryParse(ends[1], out var last) && first <= last)
                 return (first, last);
             result.AddError(
-                $"--seeds is '{text}'; allowed is FROM..TO, whole numbers from 0 to {int.MaxValue}, the first not above the last");
+                $"--seeds is '{text}'; allowed: FROM..TO, whole numbers from 0 to {int.MaxValue}, the first not above the last");
             return default;
         },
     };

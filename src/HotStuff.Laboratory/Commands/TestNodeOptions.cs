@@ -43,7 +43,7 @@ internal sealed class TestNodeOptions : INodeExtension
             var text = result.Tokens[0].Value;
             if (CrashPoint.TryParse(text) is { } crash)
                 return crash;
-            result.AddError($"--die-at is '{text}'; allowed is POINT:N, N from 1 up, POINT one of {string.Join(", ", CrashPoint.Names)}");
+            result.AddError($"--die-at is '{text}'; allowed: POINT:N, N from 1 up, POINT one of {string.Join(", ", CrashPoint.Names)}");
             return null;
         },
     };

@@ -43,9 +43,9 @@ internal static class ExperimentFile
         }
 
         if (!IsFileName(document.Name))
-            throw ProblemException.Usage($"{path}: name is '{document.Name}'; allowed are letters, digits, '-' and '_'");
+            throw ProblemException.Usage($"{path}: name is '{document.Name}'; allowed: letters, digits, '-' and '_'");
         if (document.Repeats is < 1 or > MaxRepeats)
-            throw ProblemException.Usage($"{path}: repeats is {document.Repeats}; allowed are 1 to {MaxRepeats}");
+            throw ProblemException.Usage($"{path}: repeats is {document.Repeats}; allowed: 1 to {MaxRepeats}");
         var axes = document.Axes.Select(axis => new Axis(axis.Key, [.. axis.Value.Select(value => ValueOf(axis.Key, value, path))]))
             .ToArray();
         if (axes.FirstOrDefault(axis => axis.Values.Count == 0) is { } empty)
@@ -56,7 +56,7 @@ internal static class ExperimentFile
             document.Name, document.Description, OptionsOf(document.Options, path), axes, document.Repeats, document.Charts)
         {
             Figures = Array.ConvertAll(document.Figures, name => Metric.Find(name)
-                ?? throw ProblemException.Usage($"{path}: figures has '{name}'; allowed are {Metric.Names}")),
+                ?? throw ProblemException.Usage($"{path}: figures has '{name}'; allowed: {Metric.Names}")),
         };
         foreach (var chart in definition.Charts)
             Check(chart, definition, path);
@@ -83,7 +83,7 @@ internal static class ExperimentFile
             throw ProblemException.Usage($"{path}: chart {chart.File} of kind {chart.Kind} needs x and y");
 
         ProblemException Refused(string key, string given, string allowed) =>
-            ProblemException.Usage($"{path}: chart {chart.File}: {key} is '{given}'; allowed are {allowed}");
+            ProblemException.Usage($"{path}: chart {chart.File}: {key} is '{given}'; allowed: {allowed}");
     }
 
     private static AxisValue ValueOf(string axis, JsonElement value, string path)
@@ -113,7 +113,7 @@ internal static class ExperimentFile
         JsonValueKind.String => value.GetString()!,
         JsonValueKind.Number => value.GetRawText(),
         JsonValueKind.True => "yes",
-        _ => throw ProblemException.Usage($"{path}: {name} is {value.GetRawText()}; allowed is a number, a text, or true for a flag"),
+        _ => throw ProblemException.Usage($"{path}: {name} is {value.GetRawText()}; allowed: a number, a text, or true for a flag"),
     };
 
     private static bool IsFileName(string name) => name.Length > 0 && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');

@@ -72,7 +72,7 @@ internal sealed record ClusterSpec
             throw ProblemException.Usage($"--replicas is '{Replicas}'; a cluster that survives a killed replica has 4 or more{advice}");
         if (Durability == "memory")
             throw ProblemException.Usage(
-                $"--durability is 'memory'; allowed are fsync, os, because a replica that forgets its votes must not come back{advice}");
+                $"--durability is 'memory'; allowed: fsync, os, because a replica that forgets its votes must not come back{advice}");
     }
 
     /// <summary>The settings that all nodes share, as a node's configuration file.</summary>

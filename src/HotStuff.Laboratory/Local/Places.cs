@@ -17,7 +17,7 @@ internal static class Places
     public static int[][] Load(string path)
     {
         if (!File.Exists(path))
-            throw ProblemException.Usage($"--places is '{path}', which does not exist; allowed is a file with a line for each place");
+            throw ProblemException.Usage($"--places is '{path}', which does not exist; allowed: a file with a line for each place");
         var lines = File.ReadLines(path)
             .Select((text, index) => new Line($"{path}, line {index + 1}", WithoutComment(text)))
             .Where(line => line.Text.Trim(' ', '\t', ',', ';').Length > 0)
@@ -115,13 +115,13 @@ internal static class Places
         return delays.Length == count
             ? delays
             : throw ProblemException.Usage(
-                $"{row.Position}: the number of delays of '{row.Name}' is {delays.Length}; allowed is one for each place, {count}");
+                $"{row.Position}: the number of delays of '{row.Name}' is {delays.Length}; allowed: one for each place, {count}");
     }
 
     private static int ReadDelay(Row row, string cell) =>
         Units.TryParseDuration(cell, out var delay, out _) && delay.TotalMilliseconds is >= 0 and <= MaxMs
             ? (int)Math.Round(delay.TotalMilliseconds, MidpointRounding.AwayFromZero)
-            : throw ProblemException.Usage($"{row.Position}: '{row.Name}' has the delay '{cell}'; allowed are 0 to {MaxMs} ms");
+            : throw ProblemException.Usage($"{row.Position}: '{row.Name}' has the delay '{cell}'; allowed: 0 to {MaxMs} ms");
 
     private sealed record Line(string Position, string Text);
 

@@ -83,7 +83,7 @@ internal sealed class SimulationRun(
         return first >= 1 && last <= all.Length
             ? all[((int)first - 1)..(int)last]
             : throw ProblemException.Usage(
-                $"the exhaustive set has no scenario {(first < 1 ? first : last)}; allowed are 1 to {all.Length}");
+                $"the exhaustive set has no scenario {(first < 1 ? first : last)}; allowed: 1 to {all.Length}");
     }
 
     private async Task ReplaySeedAsync()

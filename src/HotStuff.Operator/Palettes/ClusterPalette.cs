@@ -109,7 +109,7 @@ public sealed class ClusterPalette : ICommandPalette
     private static OpsMember Find(OpsSystem ops, string address) => ops.Members.FirstOrDefault(member => member.IsAt(address))
         ?? throw CommandProblemException.Usage(
             $"{Target.Name} is '{address}', which is not a member; "
-            + $"allowed are {string.Join(", ", ops.Members.Select(member => member.Address))}");
+            + $"allowed: {string.Join(", ", ops.Members.Select(member => member.Address))}");
 
     private sealed record MemberRow(string Address, IReadOnlyList<string> Roles, string Status, string Reachability, string Version);
 }

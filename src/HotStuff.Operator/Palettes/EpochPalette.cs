@@ -41,7 +41,7 @@ internal sealed class EpochPalette : ICommandPalette
         return Path.GetDirectoryName(path) == folder
             ? path
             : throw CommandProblemException.Usage(
-                $"{FileOperand} is '{name}'; allowed are files in {folder}, beside {Path.GetFileName(node.KeyFile)}");
+                $"{FileOperand} is '{name}'; allowed: files in {folder}, beside {Path.GetFileName(node.KeyFile)}");
     }
 
     private static CommandHandler On(Func<IEpochNode, CommandArguments, CommandResult> handler) =>

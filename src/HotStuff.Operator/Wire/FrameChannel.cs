@@ -58,7 +58,7 @@ internal sealed class FrameChannel(Stream stream, int maxRead)
 
         return _frames.TryRead(out var json)
             ? Decode<T>(json.Span)
-            : throw new InvalidDataException($"a frame of {_frames.BadLength} bytes; allowed are 1 to {maxRead}");
+            : throw new InvalidDataException($"a frame of {_frames.BadLength} bytes; allowed: 1 to {maxRead}");
     }
 
     private async Task<bool> ReceiveAsync(CancellationToken cancellation)

@@ -83,9 +83,9 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         if (!EntryStore.IsKey(key))
-            throw new ArgumentException($"The key has {key.Length} bytes; allowed are 1 to {IStateStore.MaxKeyBytes}.", nameof(key));
+            throw new ArgumentException($"The key has {key.Length} bytes; allowed: 1 to {IStateStore.MaxKeyBytes}.", nameof(key));
         if (value.Length > IStateStore.MaxValueBytes)
-            throw new ArgumentException($"The value has {value.Length} bytes; allowed are {IStateStore.MaxValueBytes}.", nameof(value));
+            throw new ArgumentException($"The value has {value.Length} bytes; allowed: {IStateStore.MaxValueBytes}.", nameof(value));
         Changes.Put(key, value);
     }
 

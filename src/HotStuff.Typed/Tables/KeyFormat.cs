@@ -33,7 +33,7 @@ internal abstract class KeyFormat
         _ when type == typeof(DateTimeOffset) =>
             new Number(type, key => ((DateTimeOffset)key).UtcTicks, ticks => new DateTimeOffset(ticks, TimeSpan.Zero)),
         _ => (depth < MaxDepth ? Composite.TryCreate(type, depth) : null) ?? throw new InvalidOperationException(
-            $"{RecordTypes.NameOf(type)} cannot be a table's key; allowed are string, Guid, bool, integers up to long, enums, DateOnly, "
+            $"{RecordTypes.NameOf(type)} cannot be a table's key; allowed: string, Guid, bool, integers up to long, enums, DateOnly, "
             + "DateTimeOffset, and tuples and records of these"),
     };
 

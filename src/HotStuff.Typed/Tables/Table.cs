@@ -42,7 +42,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     {
         ArgumentNullException.ThrowIfNull(name);
         if (name.Length is 0 or > MaxNameLength || name.AsSpan().ContainsAnyExceptInRange('!', '~'))
-            throw new ArgumentException($"The name is '{name}'; allowed are 1 to {MaxNameLength} visible ASCII characters.", nameof(name));
+            throw new ArgumentException($"The name is '{name}'; allowed: 1 to {MaxNameLength} visible ASCII characters.", nameof(name));
         _name = name;
         _prefix = [.. Encoding.ASCII.GetBytes(name), 0];
         _countKey = [.. Encoding.ASCII.GetBytes(name), 1];

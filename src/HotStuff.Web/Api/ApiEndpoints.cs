@@ -69,7 +69,7 @@ internal static class ApiEndpoints
             : await next(call);
 
     private static ProblemHttpResult BadCount(string n) =>
-        Problems.Of(StatusCodes.Status400BadRequest, $"n is {n}; allowed are 1 to {IOperatedNode.MaxBlocks}");
+        Problems.Of(StatusCodes.Status400BadRequest, $"n is {n}; allowed: 1 to {IOperatedNode.MaxBlocks}");
 }
 
 /// <summary>Error responses in the format of RFC 9457.</summary>

@@ -103,7 +103,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
                 var proven = await client.ReadWithProofAsync(bytes, context.RequestAborted);
                 return TypedResults.Bytes(proven.Proof.ToJson(), Json);
             default:
-                return Problems.Of(StatusCodes.Status400BadRequest, $"read is '{read}'; allowed are linearizable, stale, proven");
+                return Problems.Of(StatusCodes.Status400BadRequest, $"read is '{read}'; allowed: linearizable, stale, proven");
         }
     });
 
@@ -137,7 +137,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
 
     private async Task<IResult> ProveAsync(HttpContext context, byte[] command, string wanted) => wanted == "true"
         ? TypedResults.Bytes((await client.SubmitWithReceiptAsync(command, context.RequestAborted)).Receipt.ToJson(), Json)
-        : Problems.Of(StatusCodes.Status400BadRequest, $"receipt is '{wanted}'; allowed is true");
+        : Problems.Of(StatusCodes.Status400BadRequest, $"receipt is '{wanted}'; allowed: true");
 
     private int MaxBytes => present().Limits.MaxCommandBytes;
 

@@ -19,17 +19,17 @@ public sealed class ExperimentFileTests
     [Theory]
     [InlineData("x", "a.json is not a definition of an experiment: 'x' is an invalid start of a value")]
     [InlineData("""{ "name": "a", "description": "", "axis": {} }""", "a.json is not a definition of an experiment: The JSON property 'axis' could not be mapped")]
-    [InlineData("""{ "name": "a/b", "description": "" }""", "a.json: name is 'a/b'; allowed are letters, digits, '-' and '_'")]
-    [InlineData("""{ "name": "a", "description": "", "repeats": 0 }""", "a.json: repeats is 0; allowed are 1 to 1000")]
+    [InlineData("""{ "name": "a/b", "description": "" }""", "a.json: name is 'a/b'; allowed: letters, digits, '-' and '_'")]
+    [InlineData("""{ "name": "a", "description": "", "repeats": 0 }""", "a.json: repeats is 0; allowed: 1 to 1000")]
     [InlineData("""{ "name": "a", "description": "", "axes": { "rate": [] } }""", "a.json: axis rate has no values")]
     [InlineData("""{ "name": "a", "description": "", "axes": { "rate": [1, "1"] } }""", "a.json: axis rate has two values of the same label")]
-    [InlineData("""{ "name": "a", "description": "", "options": { "rate": [1] } }""", "a.json: rate is [1]; allowed is a number, a text, or true for a flag")]
-    [InlineData("""{ "name": "a", "description": "", "charts": [{ "kind": "pie", "file": "p", "title": "" }] }""", "a.json: chart p: kind is 'pie'; allowed are throughput-latency, ")]
-    [InlineData("""{ "name": "a", "description": "", "charts": [{ "kind": "cpu", "file": "../p", "title": "" }] }""", "a.json: chart ../p: file is '../p'; allowed are letters")]
+    [InlineData("""{ "name": "a", "description": "", "options": { "rate": [1] } }""", "a.json: rate is [1]; allowed: a number, a text, or true for a flag")]
+    [InlineData("""{ "name": "a", "description": "", "charts": [{ "kind": "pie", "file": "p", "title": "" }] }""", "a.json: chart p: kind is 'pie'; allowed: throughput-latency, ")]
+    [InlineData("""{ "name": "a", "description": "", "charts": [{ "kind": "cpu", "file": "../p", "title": "" }] }""", "a.json: chart ../p: file is '../p'; allowed: letters")]
     [InlineData("""{ "name": "a", "description": "", "charts": [{ "kind": "bars", "file": "p", "title": "" }] }""", "a.json: chart p of kind bars needs x and y")]
-    [InlineData("""{ "name": "a", "description": "", "charts": [{ "kind": "cpu", "file": "p", "title": "", "series": ["rate"] }] }""", "a.json: chart p: series is 'rate'; allowed are nothing")]
-    [InlineData("""{ "name": "a", "description": "", "charts": [{ "kind": "lines", "file": "p", "title": "", "x": "p50_ms", "y": "joy" }] }""", "a.json: chart p: y is 'joy'; allowed are offered_rps, ")]
-    [InlineData("""{ "name": "a", "description": "", "figures": ["joy"] }""", "a.json: figures has 'joy'; allowed are offered_rps, ")]
+    [InlineData("""{ "name": "a", "description": "", "charts": [{ "kind": "cpu", "file": "p", "title": "", "series": ["rate"] }] }""", "a.json: chart p: series is 'rate'; allowed: nothing")]
+    [InlineData("""{ "name": "a", "description": "", "charts": [{ "kind": "lines", "file": "p", "title": "", "x": "p50_ms", "y": "joy" }] }""", "a.json: chart p: y is 'joy'; allowed: offered_rps, ")]
+    [InlineData("""{ "name": "a", "description": "", "figures": ["joy"] }""", "a.json: figures has 'joy'; allowed: offered_rps, ")]
     public void An_invalid_definition_is_rejected_in_one_line(string text, string line)
     {
         var refused = Assert.Throws<ProblemException>(() => ExperimentFile.Parse(text, "a.json"));
@@ -59,7 +59,7 @@ public sealed class ExperimentFileTests
         var result = await HotStuffProcess.RunAsync("experiment", directory.File("bad.json"), "--out", directory.File("out"));
 
         Assert.Equal(
-            $"hotstuff: {directory.File("bad.json")}: rate=fast: --rate is 'fast'; allowed is a number of commands per second from 0.01 to 100000000", result.FailedWith(2));
+            $"hotstuff: {directory.File("bad.json")}: rate=fast: --rate is 'fast'; allowed: a number of commands per second from 0.01 to 100000000", result.FailedWith(2));
         Assert.False(Directory.Exists(directory.File("out")));
     }
 }

@@ -30,7 +30,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
     public async Task A_failed_command_prints_one_line_and_sets_the_exit_code()
     {
         Assert.Equal("hotstuff: r1 is not paused", (await RunAsync(1, "hotstuff", "resume")).FailedWith(1));
-        Assert.Equal("hotstuff: -n is '0'; allowed is a whole number from 1 to 1000", (await RunAsync(1, "hotstuff", "blocks", "-n", "0")).FailedWith(2));
+        Assert.Equal("hotstuff: -n is '0'; allowed: a whole number from 1 to 1000", (await RunAsync(1, "hotstuff", "blocks", "-n", "0")).FailedWith(2));
         var script = await LinesAsync(1, "hotstuff resume", "log level");
         Assert.Equal("hotstuff: r1 is not paused", script.FailedWith(1));
         Assert.Equal("info\n", script.Output);

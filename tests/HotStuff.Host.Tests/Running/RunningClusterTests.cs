@@ -81,7 +81,7 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
     {
         var result = await cluster.TryAsync("kv", "put", "long", new string('x', 70_000));
 
-        Assert.Equal("hotstuff: a command has 70006 bytes; allowed are 65536, including key and value", result.FailedWith(2));
+        Assert.Equal("hotstuff: a command has 70006 bytes; allowed: 65536, including key and value", result.FailedWith(2));
         Assert.Equal("hotstuff: the key has no value", (await cluster.TryAsync("kv", "get", "long")).FailedWith(1));
     }
 

@@ -39,7 +39,7 @@ internal sealed class CertificateCommand : HostCommand
         {
             throw ProblemException.Usage(
                 $"NAME is '{name}'{(problem is null ? "" : $", {problem}")}; "
-                + $"allowed is {HostNames.Allowed}, or with {_operator.Name} any name");
+                + $"allowed: {HostNames.Allowed}, or with {_operator.Name} any name");
         }
 
         if (Path.GetFileName(name) != name)

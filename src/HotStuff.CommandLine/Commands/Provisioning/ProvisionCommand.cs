@@ -132,7 +132,7 @@ internal sealed class ProvisionCommand : HostCommand
         CheckHosts([.. Enumerable.Range(0, replicas).Select(i => addressOf(i).Host)], arguments.GetValue(_kubernetes));
         var protocol = arguments.GetRequiredValue(_protocol);
         if (GenesisRules.AllowedInsteadOf(protocol, replicas) is { } allowed)
-            throw ProblemException.Usage($"{_hosts.Name} names {replicas} hosts; allowed are {allowed}");
+            throw ProblemException.Usage($"{_hosts.Name} names {replicas} hosts; allowed: {allowed}");
 
         var limits = _limits.Read(arguments, new ProtocolLimits());
         if (authority is null && limits.Authorities is not null)
@@ -154,10 +154,10 @@ internal sealed class ProvisionCommand : HostCommand
             throw ProblemException.Usage(
                 $"{_hosts.Name} has '{Operator}', which is reserved for the operator's folder; choose another name");
         if (hosts.GroupBy(host => host, StringComparer.OrdinalIgnoreCase).FirstOrDefault(host => host.Count() > 1) is { } twice)
-            throw ProblemException.Usage($"{_hosts.Name} has '{twice.Key}' twice; allowed is one replica on each machine");
+            throw ProblemException.Usage($"{_hosts.Name} has '{twice.Key}' twice; allowed: one replica on each machine");
         var isLocal = hosts.All(ReplicaMachine.IsLoopback);
         if (hosts.FirstOrDefault(host => HostNames.IsAnyAddress(host) || (!isLocal && ReplicaMachine.IsLoopback(host))) is { } unreachable)
-            throw ProblemException.Usage($"{_hosts.Name} has '{unreachable}'; allowed are addresses that the other machines can reach");
+            throw ProblemException.Usage($"{_hosts.Name} has '{unreachable}'; allowed: addresses that the other machines can reach");
         if (areServices && hosts.FirstOrDefault(host => !KubernetesFiles.CanBeService(host)) is { } other)
         {
             throw ProblemException.Usage(

@@ -68,20 +68,20 @@ internal sealed class GrantCommand : HostCommand
     private static string Text(Option option, string text, int min, int max) =>
         Encoding.UTF8.GetByteCount(text) is var bytes && bytes >= min && bytes <= max
             ? text
-            : throw ProblemException.Usage($"{option.Name} has {bytes} bytes; allowed are {min} to {max}");
+            : throw ProblemException.Usage($"{option.Name} has {bytes} bytes; allowed: {min} to {max}");
 
     private static DateTimeOffset Expiry(string text)
     {
         if (!DateOnly.TryParseExact(text, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.None, out var day)
             || day == DateOnly.MaxValue)
         {
-            throw ProblemException.Usage($"--until is '{text}'; allowed is a day such as 2030-12-31");
+            throw ProblemException.Usage($"--until is '{text}'; allowed: a day such as 2030-12-31");
         }
 
         var today = DateOnly.FromDateTime(TimeProvider.System.GetUtcNow().UtcDateTime);
         return day >= today
             ? new DateTimeOffset(day.AddDays(1).ToDateTime(TimeOnly.MinValue), TimeSpan.Zero)
             : throw ProblemException.Usage(
-                $"--until is '{text}', which is in the past; allowed is today, {today:yyyy-MM-dd}, or a later day");
+                $"--until is '{text}', which is in the past; allowed: today, {today:yyyy-MM-dd}, or a later day");
     }
 }

@@ -8,7 +8,7 @@ internal static class PublicKeys
     public static byte[] Read(string option, string text) => Ed25519PublicKeys.IsKey(text)
         ? Convert.FromHexString(text)
         : throw ProblemException.Usage(
-            $"{option} is '{text}'; allowed is a public key as hotstuff client-key prints it, "
+            $"{option} is '{text}'; allowed: a public key as hotstuff client-key prints it, "
             + $"{2 * SegmentProof.KeySize} hexadecimal digits");
 
     /// <summary>Parses a comma-separated list.</summary>
@@ -18,7 +18,7 @@ internal static class PublicKeys
             return null;
         var keys = HostNames.Split(text);
         if (keys.Length is 0 or > ClientAuthorities.MaxKeys)
-            throw ProblemException.Usage($"{option} has {keys.Length} keys; allowed are 1 to {ClientAuthorities.MaxKeys}");
+            throw ProblemException.Usage($"{option} has {keys.Length} keys; allowed: 1 to {ClientAuthorities.MaxKeys}");
         return new ClientAuthorities(keys.Select(key => Convert.ToHexStringLower(Read(option, key))));
     }
 }
