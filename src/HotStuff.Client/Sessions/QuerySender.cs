@@ -35,7 +35,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
             {
                 var request = new QueryRequest { Id = NextId(), Query = bytes, LeastHeight = (ulong)atLeast.Number };
                 var collector = new QueryCollector(links.Current, atLeast);
-                result = await AskPatientlyAsync(collector, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
+                result = await AskOneRoundAsync(collector, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
                 return result is not null;
             },
             needed => $"the query timed out before {needed} replicas returned the same response",
@@ -57,7 +57,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
             {
                 var request = new QueryRequest { Id = NextId(), Query = bytes, Checkpoints = (uint)checkpoints };
                 var collector = new ProofCollector(links.Current, key, atLeast);
-                proof = await AskPatientlyAsync(collector, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
+                proof = await AskOneRoundAsync(collector, FrameType.QueryRequest, request.Id, request, timeout, cancellation);
                 // The latest checkpoints differ, so request the previous ones too.
                 if (proof is null && collector.IsProven())
                     checkpoints = KeyProofValues.MaxCheckpoints;
@@ -83,7 +83,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         {
             var (replicas, request) = (links.Current, new StatusRequest { Id = NextId() });
             var collector = new PerReplicaCollector<NodeStatus>(replicas, enough: replicas.Committee.Quorum);
-            await AskPatientlyAsync(collector, FrameType.StatusRequest, request.Id, request, timeout, CancellationToken.None);
+            await AskOneRoundAsync(collector, FrameType.StatusRequest, request.Id, request, timeout, CancellationToken.None);
             return take(replicas, collector.Answers());
         },
         needed => $"the request timed out before {needed} replicas reported the chain's height",
@@ -170,7 +170,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
     }
 
     /// <summary>One round of <see cref="RepeatAsync"/>. It waits longer than ResendAfter only while a quorum has not answered.</summary>
-    private async Task<TResult?> AskPatientlyAsync<TReply, TResult>(
+    private async Task<TResult?> AskOneRoundAsync<TReply, TResult>(
         ResponseCollector<TReply, TResult> collector,
         FrameType type,
         ulong id,
