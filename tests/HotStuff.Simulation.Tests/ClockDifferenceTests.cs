@@ -46,9 +46,12 @@ public sealed class ClockDifferenceTests
             replica.ClockSet = TimeSpan.FromHours(8);
         SubmitCommands(cluster, client, first: 1);
 
+        cluster.Replicas[2].ClockSet = TimeSpan.Zero;
+        SubmitCommands(cluster, client, first: 31);
+        Assert.NotNull(cluster.Replicas[2].Status.ClockDifference);
         foreach (var replica in cluster.Replicas)
             replica.ClockSet = TimeSpan.Zero;
-        SubmitCommands(cluster, client, first: 31);
+        SubmitCommands(cluster, client, first: 61);
 
         Assert.All(cluster.Replicas, replica => Assert.Null(replica.Status.ClockDifference));
     }

@@ -7,10 +7,16 @@ namespace HotStuff.Consensus;
 /// </summary>
 internal sealed class BlockClock(Committee committee, ReplicaOptions options, SafetyRules safety, BlockTree tree)
 {
+    // Consecutive blocks may have the same time by chance, but not for this long.
+    private static readonly TimeSpan Standstill = TimeSpan.FromSeconds(1);
+
     private readonly OtherClocks _otherClocks = new(committee.OneHonest, options.ClockTolerance);
 
     // Latest time of any voted block.
     private DateTimeOffset? _latestVoted = safety.Record.LastVote is { } last ? tree.Find(last.Statement.Block)?.Time : null;
+
+    // The time of the latest proposal, and the local time at which a proposal first had it.
+    private (DateTimeOffset Time, DateTimeOffset Since) _latestSeen;
 
     /// <summary>Local time of the current event.</summary>
     public DateTimeOffset Now { get; set; } = DateTimeOffset.UnixEpoch;
@@ -19,13 +25,19 @@ internal sealed class BlockClock(Committee committee, ReplicaOptions options, Sa
     public TimeSpan? Difference => _otherClocks.Difference;
 
     /// <summary>
-    /// Compares the local clock with a proposer's. A block that repeats its parent's time only shows that the proposer's clock is not ahead
-    /// of the chain, so it cannot show that the local clock is behind.
+    /// Compares the local clock with a proposer's. A block that repeats its parent's time does not show the proposer's clock. If the time
+    /// stands still for long, the chain is ahead of that clock too, so there is no reason to blame the local one.
     /// </summary>
     public void Compare(Block block)
     {
-        if (block.Time is { } time)
-            _otherClocks.Compare(block.Proposer, time > Now && time == tree.ParentOf(block)?.Time ? Now : time, Now);
+        if (block.Time is not { } time)
+            return;
+        if (time != _latestSeen.Time)
+            _latestSeen = (time, Now);
+        if (time <= Now || time != tree.ParentOf(block)?.Time)
+            _otherClocks.Compare(block.Proposer, time, Now);
+        else if ((Now - _latestSeen.Since).Duration() > Standstill)
+            _otherClocks.Compare(block.Proposer, Now, Now);
     }
 
     public void NoteVoted(Block block)
