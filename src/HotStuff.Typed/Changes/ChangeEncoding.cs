@@ -29,7 +29,8 @@ internal sealed class ChangeEncoding(Declarations declarations)
     private readonly ArrayBufferWriter<byte> _rows = new();
     private readonly ArrayBufferWriter<byte> _key = new();
 
-    public static long HeightOf(ReadOnlySpan<byte> change) => BinaryPrimitives.ReadInt64BigEndian(change[0] == Format2 ? change[1..] : change);
+    public static long HeightOf(ReadOnlySpan<byte> change) =>
+        BinaryPrimitives.ReadInt64BigEndian(change[0] == Format2 ? change[1..] : change);
 
     public static byte[] InFormat1(Height height, long time, ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer)
     {
@@ -68,7 +69,8 @@ internal sealed class ChangeEncoding(Declarations declarations)
 
     /// <summary>Encodes a change with the rows that <paramref name="state"/> is about to commit.</summary>
     public byte[] InFormat2(
-        in CommandContext context, in Clock clock, ChangeCause cause, ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer, CommandStore state)
+        in CommandContext context, in Clock clock, ChangeCause cause, ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer,
+        CommandStore state)
     {
         byte[] caller = cause == ChangeCause.Client && context.Grant is { } grant
             ? [.. grant.Authority.Span, .. Encoding.UTF8.GetBytes(grant.Name)]

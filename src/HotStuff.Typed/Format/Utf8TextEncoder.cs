@@ -7,8 +7,8 @@ using System.Text.Unicode;
 namespace HotStuff.Typed;
 
 /// <summary>
-/// Escapes only the characters that JSON forbids in a string: the quote, the backslash, and those below U+0020. The encoders of .NET consult
-/// Unicode tables, which change between runtimes, so replicas could store different bytes.
+/// Escapes only the characters that JSON forbids in a string: the quote, the backslash, and those below U+0020. The encoders of .NET
+/// consult Unicode tables, which change between runtimes, so replicas could store different bytes.
 /// </summary>
 internal sealed class Utf8TextEncoder : JavaScriptEncoder
 {

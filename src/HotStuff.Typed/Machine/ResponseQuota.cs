@@ -23,7 +23,7 @@ internal sealed class ResponseQuota(EntryStore store)
     private const int EntryBytes = 128;
 
     /// <summary>
-    /// A caller may use as much as it leaves free for the others. So a single caller gets half of a pool, and the next one half of the rest.
+    /// A caller may use as much as it leaves free for the others. So one caller gets half of a pool, and the next half of the rest.
     /// </summary>
     public bool HasRoom(ResponsePool pool, Requester requester, long maxBytes, in Clock clock)
     {
