@@ -36,7 +36,8 @@ function chainIdOf(genesis) {
     ...(genesis.commitments ?? []).map(commitment => field(hex(commitment))),
     ...genesis.checkpoints === undefined ? [] : [field(Buffer.from(genesis.checkpoints))],
     ...genesis.limits.maxResultBytes === undefined ? [] : [field(Buffer.from(`r${genesis.limits.maxResultBytes}`))],
-    ...genesis.blocks === undefined ? [] : [field(Buffer.from(`b${genesis.blocks}`))]);
+    ...genesis.blocks === undefined ? [] : [field(Buffer.from(`b${genesis.blocks}`))],
+    ...genesis.typedFormat === undefined ? [] : [field(Buffer.from(`t${genesis.typedFormat}`))]);
 }
 
 // f of 3f+1 validators may be Byzantine, or f of 5f-1 if blocks commit after one round of votes.
