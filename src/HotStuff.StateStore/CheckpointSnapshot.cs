@@ -56,6 +56,12 @@ internal sealed class CopiedEntries(IEntryDatabase copy, CheckpointPace? pace, C
             cursor.Seek(key, limit);
         }
 
+        public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
+        {
+            pace.Step();
+            cursor.SeekDown(key, lowest);
+        }
+
         public void Next()
         {
             if (++_entries % EntriesInStep == 0)

@@ -108,6 +108,13 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
 
     private sealed class WatchedCursor(IEntryCursor cursor, OverlayEntries owner) : IEntryCursor
     {
+        private enum Step
+        {
+            Seek,
+            SeekDown,
+            Next,
+        }
+
         public bool IsValid => cursor.IsValid;
 
         public ReadOnlySpan<byte> Key => cursor.Key;
@@ -116,19 +123,23 @@ internal sealed class OverlayEntries(IEntryDatabase database, MemoryEntries? cop
 
         public long Skipped => cursor.Skipped;
 
-        public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null) => Move(key, limit, isSeek: true);
+        public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null) => Move(Step.Seek, key, limit);
 
-        public void Next() => Move([], limit: null, isSeek: false);
+        public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest) => Move(Step.SeekDown, key, lowest);
+
+        public void Next() => Move(Step.Next, [], bound: null);
 
         public void Dispose() => cursor.Dispose();
 
-        private void Move(ReadOnlySpan<byte> key, byte[]? limit, bool isSeek)
+        private void Move(Step step, ReadOnlySpan<byte> key, byte[]? bound)
         {
-            owner.Reads += isSeek ? 1 : 0;
+            owner.Reads += step == Step.Next ? 0 : 1;
             try
             {
-                if (isSeek)
-                    cursor.Seek(key, limit);
+                if (step == Step.Seek)
+                    cursor.Seek(key, bound);
+                else if (step == Step.SeekDown)
+                    cursor.SeekDown(key, bound!);
                 else
                     cursor.Next();
             }

@@ -33,6 +33,16 @@ internal sealed class EmptyRanges
         return index < _ranges.Count ? _ranges[index] : null;
     }
 
+    /// <summary>The last range that starts below the key; null if there is none.</summary>
+    public KeyRange? FindBelow(ReadOnlySpan<byte> key)
+    {
+        var index = IndexOfEnd(key);
+        index = index >= 0 ? index : ~index;
+        if (index < _ranges.Count && key.SequenceCompareTo(_ranges[index].Start) > 0)
+            return _ranges[index];
+        return index > 0 ? _ranges[index - 1] : null;
+    }
+
     public void MarkUsed(KeyRange range) => range.LastUse = ++_uses;
 
     /// <summary>Adds a range, and merges it with those that it touches. An empty end means no upper bound.</summary>

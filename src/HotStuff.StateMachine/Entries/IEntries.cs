@@ -1,6 +1,6 @@
 namespace HotStuff.StateMachine;
 
-/// <summary>A cursor over entries in ascending key order. The first call must be a seek. Spans are valid until the cursor moves.</summary>
+/// <summary>A cursor over entries in key order. The first call must be a seek. Spans are valid until the cursor moves.</summary>
 internal interface IEntryCursor : IDisposable
 {
     /// <summary>False after the last entry.</summary>
@@ -22,6 +22,13 @@ internal interface IEntryCursor : IDisposable
     /// </summary>
     void Seek(ReadOnlySpan<byte> key, byte[]? limit = null);
 
+    /// <summary>
+    /// Moves to the last entry below the key. Until the next seek, the cursor moves down, ends after <paramref name="lowest"/>, and does
+    /// not step over the deleted keys beyond it. The caller must not modify that bound.
+    /// </summary>
+    void SeekDown(ReadOnlySpan<byte> key, byte[] lowest);
+
+    /// <summary>Moves in the direction of the last seek.</summary>
     void Next();
 }
 
@@ -57,6 +64,7 @@ internal sealed class MergedCursor(IEntryCursor overlay, IEntryCursor below) : I
 {
     private IEntryCursor _current = null!;
     private bool _hidesBelow;
+    private int _direction;
 
     public bool IsValid => _current.IsValid;
 
@@ -68,8 +76,17 @@ internal sealed class MergedCursor(IEntryCursor overlay, IEntryCursor below) : I
 
     public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
     {
+        _direction = 1;
         overlay.Seek(key, limit);
         below.Seek(key, limit);
+        Settle();
+    }
+
+    public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
+    {
+        _direction = -1;
+        overlay.SeekDown(key, lowest);
+        below.SeekDown(key, lowest);
         Settle();
     }
 
@@ -96,7 +113,7 @@ internal sealed class MergedCursor(IEntryCursor overlay, IEntryCursor below) : I
     {
         while (true)
         {
-            var order = !overlay.IsValid ? 1 : !below.IsValid ? -1 : overlay.Key.SequenceCompareTo(below.Key);
+            var order = !overlay.IsValid ? 1 : !below.IsValid ? -1 : _direction * overlay.Key.SequenceCompareTo(below.Key);
             (_current, _hidesBelow) = (order > 0 ? below : overlay, order == 0);
             if (order > 0 || !overlay.IsRemoval)
                 return;

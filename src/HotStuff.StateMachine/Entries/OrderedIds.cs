@@ -113,6 +113,9 @@ internal sealed class OrderedIds(EntryTable table)
         private int _index;
         private byte[]? _limit;
 
+        // Null unless the cursor moves down.
+        private byte[]? _lowest;
+
         public bool IsValid => _leaf < order._leaves.Count;
 
         public ReadOnlySpan<byte> Key => order._table[Id].Key;
@@ -126,17 +129,49 @@ internal sealed class OrderedIds(EntryTable table)
         public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
         {
             _limit = limit;
+            _lowest = null;
             _leaf = order.LeafOf(key);
-            if (!IsValid)
-                return;
-            var index = order.Find(order._leaves[_leaf], key);
-            MoveTo(index >= 0 ? index : ~index);
+            if (IsValid)
+                MoveTo(CountBelow(key));
         }
 
-        public void Next() => MoveTo(_index + 1);
+        public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
+        {
+            _lowest = lowest;
+            _leaf = order.LeafOf(key);
+            if (IsValid)
+                MoveDownTo(CountBelow(key) - 1);
+        }
+
+        public void Next()
+        {
+            if (_lowest is null)
+                MoveTo(_index + 1);
+            else
+                MoveDownTo(_index - 1);
+        }
 
         public void Dispose()
         {
+        }
+
+        private int CountBelow(ReadOnlySpan<byte> key)
+        {
+            var index = order.Find(order._leaves[_leaf], key);
+            return index >= 0 ? index : ~index;
+        }
+
+        private void MoveDownTo(int index)
+        {
+            _index = index;
+            if (index < 0 && _leaf > 0)
+            {
+                _leaf--;
+                _index = order._leaves[_leaf].Count - 1;
+            }
+
+            if (_index < 0 || Key.SequenceCompareTo(_lowest) < 0)
+                _leaf = int.MaxValue;
         }
 
         private void MoveTo(int index)

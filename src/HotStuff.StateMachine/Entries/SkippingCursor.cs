@@ -15,9 +15,12 @@ internal sealed class SkippingCursor(IEntryCursor below, EmptyRanges ranges, Ent
     // A seek costs about as much as this many steps.
     private const int SeekSteps = 32;
 
+    private bool _isDescending;
+
+    // The bound at which the scan ends.
     private byte[]? _limit;
 
-    // The next range before the limit. The cursor below stops at its start.
+    // The next range before the limit. The cursor below stops when it reaches this range.
     private EmptyRanges.KeyRange? _ahead;
 
     // A buffer for the lowest key above the current one.
@@ -31,8 +34,17 @@ internal sealed class SkippingCursor(IEntryCursor below, EmptyRanges ranges, Ent
 
     public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
     {
+        _isDescending = false;
         _limit = limit;
-        SeekBelow(key);
+        SkipUp(key);
+        Settle(key);
+    }
+
+    public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
+    {
+        _isDescending = true;
+        _limit = lowest;
+        SkipDown(key);
         Settle(key);
     }
 
@@ -44,12 +56,13 @@ internal sealed class SkippingCursor(IEntryCursor below, EmptyRanges ranges, Ent
         Key.CopyTo(_successor);
         _successor[length - 1] = 0;
         below.Next();
-        Settle(_successor.AsSpan(0, length));
+        // Ranges exclude their end, so the way down starts at the key itself.
+        Settle(_successor.AsSpan(0, _isDescending ? length - 1 : length));
     }
 
     public void Dispose() => below.Dispose();
 
-    private void SeekBelow(ReadOnlySpan<byte> key)
+    private void SkipUp(ReadOnlySpan<byte> key)
     {
         _ahead = ranges.FindFrom(key);
         if (_ahead is not null && key.SequenceCompareTo(_ahead.Start) >= 0)
@@ -62,6 +75,21 @@ internal sealed class SkippingCursor(IEntryCursor below, EmptyRanges ranges, Ent
         if (_ahead is not null && _limit is not null && _limit.AsSpan().SequenceCompareTo(_ahead.Start) <= 0)
             _ahead = null;
         below.Seek(key, _ahead?.Start ?? _limit);
+    }
+
+    private void SkipDown(ReadOnlySpan<byte> key)
+    {
+        _ahead = ranges.FindBelow(key);
+        if (_ahead is not null && key.SequenceCompareTo(_ahead.End) <= 0)
+        {
+            ranges.MarkUsed(_ahead);
+            key = _ahead.Start;
+            _ahead = ranges.FindBelow(key);
+        }
+
+        if (_ahead is not null && _limit.AsSpan().SequenceCompareTo(_ahead.End) >= 0)
+            _ahead = null;
+        below.SeekDown(key, _ahead?.End ?? _limit!);
     }
 
     /// <summary>Advances to a key that is not deleted, and records the way from <paramref name="start"/> if it was long.</summary>
@@ -78,7 +106,10 @@ internal sealed class SkippingCursor(IEntryCursor below, EmptyRanges ranges, Ent
             }
             else if (!below.IsValid && _ahead is not null)
             {
-                SeekBelow(_ahead.Start);
+                if (_isDescending)
+                    SkipDown(_ahead.End);
+                else
+                    SkipUp(_ahead.Start);
                 steps += SeekSteps;
             }
             else
@@ -87,7 +118,13 @@ internal sealed class SkippingCursor(IEntryCursor below, EmptyRanges ranges, Ent
             }
         }
 
-        if (steps >= MinSteps)
+        if (steps < MinSteps)
+            return;
+        if (!_isDescending)
             ranges.Add(start, below.IsValid ? below.Key : _limit);
+        else if (below.IsValid)
+            ranges.Add([.. below.Key, 0], start);
+        else
+            ranges.Add(_limit, start);
     }
 }

@@ -97,7 +97,11 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
     }
 
     public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(ReadOnlySpan<byte> first, ReadOnlySpan<byte> limit) =>
-        Enumerate(first.ToArray(), limit.IsEmpty ? null : limit.ToArray());
+        Enumerate(first.ToArray(), limit.IsEmpty ? null : limit.ToArray(), isDescending: false);
+
+    /// <summary>Enumerates the entries of <see cref="Scan"/> in descending order. The limit must not be empty.</summary>
+    public IEnumerable<KeyValuePair<byte[], byte[]>> ScanDown(ReadOnlySpan<byte> first, ReadOnlySpan<byte> limit) =>
+        Enumerate(first.ToArray(), limit.ToArray(), isDescending: true);
 
     public void Undo()
     {
@@ -105,7 +109,7 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
         _changes = null;
     }
 
-    private IEnumerable<KeyValuePair<byte[], byte[]>> Enumerate(byte[] first, byte[]? limit)
+    private IEnumerable<KeyValuePair<byte[], byte[]>> Enumerate(byte[] first, byte[]? limit, bool isDescending)
     {
         byte[]? last = null;
         while (true)
@@ -115,6 +119,8 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
                 : _changes.OpenCursorOver(Entries.OpenCursor(), new EmptyRanges());
             if (last is not null && last == _position)
                 cursor.Next();
+            else if (isDescending)
+                cursor.SeekDown(last ?? limit, first);
             else
                 cursor.Seek(last is null ? first : [.. last, 0], limit);
             _position = null;

@@ -97,6 +97,9 @@ internal sealed class MemoryDisk : IStateDisk
         private Entry? _entry;
         private byte[]? _limit;
 
+        // Null unless the cursor moves down.
+        private byte[]? _lowest;
+
         public bool IsValid => _entry is not null;
 
         public ReadOnlySpan<byte> Key => _entry!.Key;
@@ -106,22 +109,37 @@ internal sealed class MemoryDisk : IStateDisk
         public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
         {
             _limit = limit;
-            var index = entries.IndexOf(new Entry(key.ToArray(), []));
-            MoveTo(index >= 0 ? index : ~index);
+            _lowest = null;
+            MoveTo(CountBelow(key));
         }
 
-        public void Next() => MoveTo(_index + 1);
+        public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
+        {
+            _limit = null;
+            _lowest = lowest;
+            MoveTo(CountBelow(key) - 1);
+        }
+
+        public void Next() => MoveTo(_lowest is null ? _index + 1 : _index - 1);
 
         public void Dispose()
         {
+        }
+
+        private int CountBelow(ReadOnlySpan<byte> key)
+        {
+            var index = entries.IndexOf(new Entry(key.ToArray(), []));
+            return index >= 0 ? index : ~index;
         }
 
         private void MoveTo(int index)
         {
             cancellation.ThrowIfCancellationRequested();
             _index = index;
-            _entry = index < entries.Count ? entries[index] : null;
+            _entry = index >= 0 && index < entries.Count ? entries[index] : null;
             if (_limit is not null && IsValid && Key.SequenceCompareTo(_limit) >= 0)
+                _entry = null;
+            if (_lowest is not null && IsValid && Key.SequenceCompareTo(_lowest) < 0)
                 _entry = null;
         }
     }

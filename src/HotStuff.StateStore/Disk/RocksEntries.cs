@@ -151,10 +151,11 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
     {
         private IntPtr _iterator;
 
-        // The iterator points to its options, and the options point to the upper bound, which is in native memory.
+        // The iterator points to its options, and the options point to the bound, which is in native memory.
         private IntPtr _options;
-        private byte* _upperBound;
+        private byte* _bound;
         private byte[]? _limit;
+        private bool _isDescending;
         private bool _isDisposed;
         private byte* _key;
         private byte* _value;
@@ -169,17 +170,14 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
 
         public long Skipped { get; private set; }
 
-        public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
+        public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null) => Seek(key, limit, isDescending: false);
+
+        public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
         {
-            ObjectDisposedException.ThrowIf(_isDisposed, this);
-            if (_iterator == IntPtr.Zero || limit != _limit)
-                OpenIterator(limit);
-            var prefixed = Prefixed(key, stackalloc byte[Math.Min(1 + key.Length, KeyBytes)]);
-            var before = TombstoneCounter.OfThread;
-            fixed (byte* first = prefixed)
-                Native.Instance.rocksdb_iter_seek(_iterator, first, (nuint)prefixed.Length);
-            Skipped = TombstoneCounter.OfThread - before;
-            Load();
+            Seek(key, lowest, isDescending: true);
+            // RocksDB stops at the key itself if it exists.
+            if (IsValid && Key.SequenceEqual(key))
+                Next();
         }
 
         public void Next()
@@ -187,7 +185,10 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
             if (!IsValid)
                 return;
             var before = TombstoneCounter.OfThread;
-            Native.Instance.rocksdb_iter_next(_iterator);
+            if (_isDescending)
+                Native.Instance.rocksdb_iter_prev(_iterator);
+            else
+                Native.Instance.rocksdb_iter_next(_iterator);
             Skipped = TombstoneCounter.OfThread - before;
             Load();
         }
@@ -198,8 +199,27 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
             _isDisposed = true;
         }
 
+        private void Seek(ReadOnlySpan<byte> key, byte[]? limit, bool isDescending)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            if (_iterator == IntPtr.Zero || limit != _limit || isDescending != _isDescending)
+                OpenIterator(limit, isDescending);
+            var prefixed = Prefixed(key, stackalloc byte[Math.Min(1 + key.Length, KeyBytes)]);
+            var before = TombstoneCounter.OfThread;
+            fixed (byte* first = prefixed)
+            {
+                if (isDescending)
+                    Native.Instance.rocksdb_iter_seek_for_prev(_iterator, first, (nuint)prefixed.Length);
+                else
+                    Native.Instance.rocksdb_iter_seek(_iterator, first, (nuint)prefixed.Length);
+            }
+
+            Skipped = TombstoneCounter.OfThread - before;
+            Load();
+        }
+
         // The new iterator may see later write batches. Their overlays are still in front of this cursor, and hide the difference.
-        private void OpenIterator(byte[]? limit)
+        private void OpenIterator(byte[]? limit, bool isDescending)
         {
             CloseIterator();
             var database = owner.Handle;
@@ -207,12 +227,17 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
             Native.Instance.rocksdb_readoptions_set_fill_cache(_options, fillsCache ? (byte)1 : (byte)0);
             if (limit is not null)
             {
-                _upperBound = (byte*)NativeMemory.Alloc(KeyBytes);
-                var length = Prefixed(limit, new Span<byte>(_upperBound, KeyBytes)).Length;
-                Native.Instance.rocksdb_readoptions_set_iterate_upper_bound(_options, _upperBound, (nuint)length);
+                _bound = (byte*)NativeMemory.Alloc(KeyBytes);
+                var length = Prefixed(limit, new Span<byte>(_bound, KeyBytes)).Length;
+                // Even an empty lower bound gets the prefix of entries, so it excludes the progress record.
+                if (isDescending)
+                    Native.Instance.rocksdb_readoptions_set_iterate_lower_bound(_options, _bound, (nuint)length);
+                else
+                    Native.Instance.rocksdb_readoptions_set_iterate_upper_bound(_options, _bound, (nuint)length);
             }
 
             _limit = limit;
+            _isDescending = isDescending;
             _iterator = Native.Instance.rocksdb_create_iterator(database, _options);
         }
 
@@ -222,9 +247,9 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
                 return;
             Native.Instance.rocksdb_iter_destroy(_iterator);
             Native.Instance.rocksdb_readoptions_destroy(_options);
-            NativeMemory.Free(_upperBound);
+            NativeMemory.Free(_bound);
             _iterator = IntPtr.Zero;
-            _upperBound = null;
+            _bound = null;
             IsValid = false;
             _keyLength = 0;
             _valueLength = 0;

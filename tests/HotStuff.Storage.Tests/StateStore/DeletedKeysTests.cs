@@ -53,6 +53,23 @@ public sealed class DeletedKeysTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("overlay")]
+    [InlineData("frozen overlay")]
+    [InlineData("database")]
+    public void The_last_key_of_a_stack_is_found_in_few_steps(string tombstones)
+    {
+        FillAndDelete(tombstones, first: Rows - Deleted);
+        Assert.InRange(StepsOf(() => Run(() => Pop())), Deleted, Deleted + FewSteps);
+
+        for (var top = Rows - Deleted - 2; top > Rows - Deleted - 300; top--)
+        {
+            Assert.InRange(StepsOf(() => Run(() => Assert.Equal(top, Pop()))), 1, FewSteps);
+            if (top % 50 == 0 && tombstones == "database")
+                WriteBatch();
+        }
+    }
+
     [Fact]
     public void A_write_batch_does_not_make_a_queue_pass_its_old_tombstones_again()
     {
@@ -80,6 +97,7 @@ public sealed class DeletedKeysTests : IDisposable
 
         Assert.InRange(StepsOf(() => Run(() => Assert.Empty(_state.Scan(Key(0), Key(10))))), 1, FewSteps);
         Assert.InRange(StepsOf(() => ScanFirst(Key(20), Key(30))), 1, FewSteps);
+        Assert.InRange(StepsOf(() => Run(() => Assert.Empty(_state.ScanDown(Key(9_000), Key(9_010))))), 1, FewSteps);
     }
 
     [Fact]
@@ -139,7 +157,10 @@ public sealed class DeletedKeysTests : IDisposable
                 overlay.WriteTo(_database, "progress"u8);
             if (random.Next(3) == 0)
                 _entries.DropWritten();
-            Run(() => Assert.Equal(expected, _state.Scan([], []).Select(entry => NumberOf(entry.Key))));
+            if (random.Next(2) == 0)
+                Run(() => Assert.Equal(expected, _state.Scan([], []).Select(entry => NumberOf(entry.Key))));
+            else
+                Run(() => Assert.Equal(expected.Reverse(), _state.ScanDown([], [0xff]).Select(entry => NumberOf(entry.Key))));
         }
 
         void Change(int first, int count, bool deletes)
@@ -159,9 +180,35 @@ public sealed class DeletedKeysTests : IDisposable
             }
         }
 
-        void Compare(int first, int limit, int count) => Assert.Equal(
-            expected.Where(number => number >= first && number < limit).Take(count),
-            _state.Scan(Key(first), Key(limit)).Take(count).Select(entry => NumberOf(entry.Key)));
+        void Compare(int first, int limit, int count)
+        {
+            var isDescending = random.Next(2) == 0;
+            var numbers = expected.Where(number => number >= first && number < limit);
+            var entries = isDescending ? _state.ScanDown(Key(first), Key(limit)) : _state.Scan(Key(first), Key(limit));
+            Assert.Equal((isDescending ? numbers.Reverse() : numbers).Take(count), entries.Take(count).Select(entry => NumberOf(entry.Key)));
+        }
+    }
+
+    [Fact]
+    public void A_database_in_memory_scans_down_between_its_bounds()
+    {
+        using var database = new MemoryDisk().Open("live");
+        var overlay = new Overlay();
+        for (var number = 0; number < 6; number++)
+            overlay.Changes.Put(Key(number), []);
+        overlay.WriteTo(database, "progress"u8);
+        using var cursor = database.OpenCursor();
+
+        Assert.Equal([3, 2], Down(Key(4), Key(2)));
+        Assert.Equal([5, 4, 3, 2, 1, 0], Down([0xff], []));
+
+        List<int> Down(byte[] key, byte[] lowest)
+        {
+            var numbers = new List<int>();
+            for (cursor.SeekDown(key, lowest); cursor.IsValid; cursor.Next())
+                numbers.Add(NumberOf(cursor.Key.ToArray()));
+            return numbers;
+        }
     }
 
     // The key of an odd number is the lowest key above that of the number before it, so range bounds fall exactly on keys.
@@ -174,12 +221,12 @@ public sealed class DeletedKeysTests : IDisposable
 
     private static int NumberOf(byte[] key) => (2 * BinaryPrimitives.ReadInt32BigEndian(key)) + key.Length - sizeof(int);
 
-    private void FillAndDelete(string tombstones)
+    private void FillAndDelete(string tombstones, int first = 0)
     {
         for (var number = 0; number < Rows; number++)
             _entries.Put(Key(number), "row"u8);
         WriteBatch();
-        for (var number = 0; number < Deleted; number++)
+        for (var number = first; number < first + Deleted; number++)
             _entries.Delete(Key(number));
         if (tombstones == "frozen overlay")
             _entries.Freeze();
@@ -208,6 +255,13 @@ public sealed class DeletedKeysTests : IDisposable
         var first = First();
         _state.Delete(Key(first));
         return first;
+    }
+
+    private int Pop()
+    {
+        var last = _state.ScanDown(Key(0), Key(Rows)).First().Key;
+        _state.Delete(last);
+        return NumberOf(last);
     }
 
     private void ScanFirst(byte[] start, byte[] end) => _machine.Query(KeyValueCommand.Scan(start, end, 1), new ArrayBufferWriter<byte>());

@@ -92,6 +92,12 @@ internal sealed class WatchedDisk(IStateDisk disk) : IStateDisk
             cursor.Seek(key, limit);
         }
 
+        public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
+        {
+            read();
+            cursor.SeekDown(key, lowest);
+        }
+
         public void Next()
         {
             read();
