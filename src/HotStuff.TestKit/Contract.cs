@@ -7,8 +7,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace HotStuff.TestKit;
 
 /// <summary>
-/// Records the commands, queries, tables and records of each version of the rules in a text file next to the tests. The lines of a version
-/// that has run on a chain must never change, so the file reveals a forgotten <see cref="SinceAttribute"/>.
+/// Records the commands, queries, tables, indexes and records of each version of the rules in a text file next to the tests. The lines of a
+/// version that has run on a chain must never change, so the file reveals a forgotten <see cref="SinceAttribute"/>.
 /// </summary>
 public static class Contract
 {
@@ -77,9 +77,19 @@ public static class Contract
         }
 
         var tables = declared.Tables.Where(one => one.Since <= version).Select(one => one.Table).ToList();
+        var keys = tables.ConvertAll(table => table.KeyFormat);
         foreach (var table in tables)
+        {
             yield return $"table {table.Name}: {table.KeyFormat.Name} -> {RecordTypes.NameOf(table.GetType().GenericTypeArguments[1])}";
-        var roots = declared.RootsIn(version).Concat(tables.SelectMany(table => table.KeyFormat.Enums));
+            foreach (var index in table.Indexes.Where(index => index.Declaration.Since <= version))
+            {
+                var unique = index.Declaration.IsUnique ? " unique" : "";
+                yield return $"index {index.Declaration.Name} of {table.Name}: {index.KeyFormat.Name}{unique}";
+                keys.Add(index.KeyFormat);
+            }
+        }
+
+        var roots = declared.RootsIn(version).Concat(keys.SelectMany(key => key.Enums));
         foreach (var type in RecordTypes.Within(roots, version).Where(type => Nullable.GetUnderlyingType(type) is null))
         {
             if (type.IsEnum)

@@ -127,7 +127,7 @@ internal sealed class ChangeEncoding(Declarations declarations)
         using var written = state.OpenChanges();
         if (written is null)
             return true;
-        // Timers sort before all tables.
+        // Timers and index entries sort before all tables.
         for (written.Seek([1]); written.IsValid; written.Next())
         {
             var nameLength = written.Key.IndexOf((byte)0);

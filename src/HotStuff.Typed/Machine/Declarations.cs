@@ -25,6 +25,8 @@ internal sealed class Declarations
                 AddField(field, machine);
             if (Array.Find(type.GetMethods(Declared), method => !method.IsPublic && IsHandler(method)) is { } hidden)
                 throw Mistake($"{hidden.Name}({hidden.GetParameters()[0].ParameterType.Name}) must be public, or have another name");
+            if (Array.Find(type.GetMembers(Declared | BindingFlags.Static), IsIndexWithSince) is { } index)
+                throw Mistake($"[Since] has no effect on the index {index.Name}: pass the argument since to its constructor");
         }
 
         foreach (var method in machine.GetType().GetMethods(BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public))
@@ -70,6 +72,11 @@ internal sealed class Declarations
     private static bool IsHandler(MethodInfo method) => method.Name is "Apply" or "Query" && method.GetParameters() is [var request]
         && AnswersOf(request.ParameterType, method.Name == "Query").Length > 0;
 
+    private static bool IsIndexWithSince(MemberInfo member) =>
+        ((member as FieldInfo)?.FieldType ?? (member as PropertyInfo)?.PropertyType) is { IsGenericType: true } type
+        && (type.GetGenericTypeDefinition() == typeof(TableIndex<,>) || type.GetGenericTypeDefinition() == typeof(TableIndex<>))
+        && TypedJson.SinceOf(member) > 1;
+
     private static Type[] AnswersOf(Type request, bool isQuery) =>
     [
         .. request.GetInterfaces()
@@ -99,6 +106,8 @@ internal sealed class Declarations
             throw Mistake($"{name} must be initialized where it is declared, not in a constructor");
         if (Tables.Exists(other => other.Table.Name == table.Name))
             throw Mistake($"two tables are called {table.Name}");
+        if (table.Indexes.Select(index => index.Declaration).FirstOrDefault(index => index.Since > machine.LatestVersion) is { } late)
+            throw Mistake($"the index {late.Name} needs version {late.Since}: override LatestVersion, which is {machine.LatestVersion}");
         var since = Math.Max(TypedJson.SinceOf(field), TypedJson.SinceOf(field.DeclaringType!.GetProperty(name, Declared)));
         table.Attach(machine, since);
         Tables.Add((table, since));

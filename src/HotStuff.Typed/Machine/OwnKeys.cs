@@ -7,6 +7,7 @@ internal enum OwnEntry : byte
 {
     Clock = (byte)'c',
     Expiry = (byte)'e',
+    Index = (byte)'i',
     Change = (byte)'j',
     Format1Response = (byte)'r',
     Response = (byte)'s',

@@ -61,7 +61,7 @@ public abstract partial class TypedStateMachine
     /// <summary>
     /// Whether the exception depends on the machine. It may not occur on other replicas, so this replica stops before its state diverges.
     /// </summary>
-    private static bool IsOfMachine(Exception? exception) => exception is not null
+    internal static bool IsOfMachine(Exception? exception) => exception is not null
         && (exception is OutOfMemoryException or InsufficientExecutionStackException or TypeLoadException or MissingMemberException
             or (IOException and not EndOfStreamException) or BadImageFormatException or ThreadInterruptedException
             || IsOfMachine(exception.InnerException));
@@ -99,7 +99,10 @@ public abstract partial class TypedStateMachine
             State.Begin(isCommand: true);
             try
             {
-                Begin(++_clock.Version);
+                _clock.Version++;
+                foreach (var (table, _) in Declarations.Tables)
+                    table.FillNewIndexes();
+                Begin(_clock.Version);
                 if (IsFormat2 && (_clock.Version > 1 || State.HasChanges))
                 {
                     var json = Encoding.ASCII.GetBytes(FormattableString.Invariant($"{{\"version\":{_clock.Version}}}"));
@@ -251,13 +254,15 @@ public abstract partial class TypedStateMachine
         }
         catch (Refusal refusal)
         {
-            // Clients of format 1 would take the detail for a part of the code.
-            var text = IsFormat2 && refusal.Detail is { } detail ? $"{refusal.Message}\n{detail}" : refusal.Message;
-            return Envelope.Answer(AnswerKind.Refused, text);
+            return Refused(refusal.Message, refusal.Detail);
         }
-        catch (KeyTooLongException tooLong)
+        catch (DuplicateKeyException duplicate)
         {
-            return Envelope.Answer(AnswerKind.NotUnderstood, tooLong.Message);
+            return Refused(DuplicateKeyException.Code, duplicate.Message);
+        }
+        catch (CallerMistakeException mistake)
+        {
+            return Envelope.Answer(AnswerKind.NotUnderstood, mistake.Message);
         }
         catch (Exception exception) when (!IsOfMachine(exception))
         {
@@ -268,6 +273,10 @@ public abstract partial class TypedStateMachine
             return [(byte)AnswerKind.Failed];
         }
     }
+
+    // Clients of format 1 would take the detail for a part of the code.
+    private byte[] Refused(string code, string? detail) =>
+        Envelope.Answer(AnswerKind.Refused, IsFormat2 && detail is not null ? $"{code}\n{detail}" : code);
 
     private (Handler Handler, object Request)? TryRead(ReadOnlySpan<byte> call, bool isQuery)
     {

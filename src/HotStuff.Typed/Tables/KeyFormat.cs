@@ -51,6 +51,22 @@ internal abstract class KeyFormat
     public virtual void WriteFirst(object first, IBufferWriter<byte> bytes) =>
         throw new InvalidOperationException("Only a key that is a tuple or a record has a first part.");
 
+    public virtual bool HasNullPart(object key) => false;
+
+    public byte[] BytesOf(ReadOnlySpan<byte> prefix, object key)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        Write(key, bytes);
+        return [.. prefix, .. bytes.WrittenSpan];
+    }
+
+    public byte[] BytesOfFirst(ReadOnlySpan<byte> prefix, object first)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        WriteFirst(first, bytes);
+        return [.. prefix, .. bytes.WrittenSpan];
+    }
+
     /// <summary>8 bytes, big-endian, with the sign bit inverted.</summary>
     private sealed class Number(Type type, Func<object, long> toNumber, Func<long, object> toKey) : KeyFormat
     {
@@ -173,6 +189,9 @@ internal abstract class KeyFormat
             foreach (var part in parts)
                 part.Format.Write(part.Get(key) ?? throw new ArgumentException("A part of the key is null.", nameof(key)), bytes);
         }
+
+        public override bool HasNullPart(object key) =>
+            Array.Exists(parts, part => part.Get(key) is not { } value || part.Format.HasNullPart(value));
 
         public override void WriteFirst(object first, IBufferWriter<byte> bytes)
         {

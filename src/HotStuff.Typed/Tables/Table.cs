@@ -24,13 +24,12 @@ namespace HotStuff.Typed;
 public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     where TKey : notnull
 {
-    private const int MaxNameLength = 64;
-
     private readonly KeyFormat _keys = KeyFormat.Of(typeof(TKey));
     private readonly ArrayBufferWriter<byte> _key = new();
     private readonly string _name;
     private readonly byte[] _prefix;
     private readonly byte[] _countKey;
+    private readonly StoredIndex[] _indexes;
     private TypedStateMachine? _owner;
     private JsonTypeInfo<TRow>? _json;
     private int _jsonVersion;
@@ -39,10 +38,19 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     /// <summary>Declares a table. The name identifies its stored rows, and must never change.</summary>
     /// <exception cref="ArgumentException">The name does not have 1 to 64 visible ASCII characters.</exception>
     public Table(string name)
+        : this(name, [])
     {
-        ArgumentNullException.ThrowIfNull(name);
-        if (name.Length is 0 or > MaxNameLength || name.AsSpan().ContainsAnyExceptInRange('!', '~'))
-            throw new ArgumentException($"The name is '{name}'; allowed: 1 to {MaxNameLength} visible ASCII characters.", nameof(name));
+    }
+
+    /// <summary>Declares a table with indexes. The name identifies its stored rows, and must never change.</summary>
+    /// <exception cref="ArgumentException">The name does not have 1 to 64 visible ASCII characters, or two indexes share one.</exception>
+    public Table(string name, params TableIndex<TRow>[] indexes)
+    {
+        StoredName.Check(name);
+        ArgumentNullException.ThrowIfNull(indexes);
+        if (indexes.CountBy(index => index.Declaration.Name, StringComparer.Ordinal).Any(uses => uses.Value > 1))
+            throw new ArgumentException($"Two indexes of the table {name} have the same name.", nameof(indexes));
+        _indexes = Array.ConvertAll(indexes, index => new StoredIndex(name, index.Declaration));
         _name = name;
         _prefix = [.. Encoding.ASCII.GetBytes(name), 0];
         _countKey = [.. Encoding.ASCII.GetBytes(name), 1];
@@ -61,12 +69,12 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
 
     KeyFormat ITable.KeyFormat => _keys;
 
+    IReadOnlyList<StoredIndex> ITable.Indexes => _indexes;
+
     private TypedStateMachine Owner =>
         _owner ?? throw new InvalidOperationException($"The table {_name} is no field of a {nameof(TypedStateMachine)}.");
 
-    private IStateStore State => Store;
-
-    private CommandStore Store => Owner.RulesVersion >= _since
+    private CommandStore State => Owner.RulesVersion >= _since
         ? Owner.State
         : throw new InvalidOperationException($"The table {_name} has [Since({_since})]: use it only if Version >= {_since}.");
 
@@ -90,16 +98,22 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
             var row = TypedJson.Write(value, Json, Owner.IsFormat2);
             var bytes = BytesOf(key);
             if (bytes.Length > IStateStore.MaxKeyBytes && Owner.IsFormat2)
-                throw new KeyTooLongException(_name);
-            var isNew = !Store.Contains(bytes);
+            {
+                throw new CallerMistakeException(
+                    $"a key of the table {_name} is too long: table name and key may have 1,000 bytes together");
+            }
+
+            var isNew = !State.Contains(bytes);
+            var updates = PlanIndexes(bytes, row);
             State.Put(bytes, row);
+            UpdateIndexes(updates);
             if (isNew)
                 AddToCount(1);
         }
     }
 
     /// <inheritdoc/>
-    public bool ContainsKey(TKey key) => Store.Contains(BytesOf(key));
+    public bool ContainsKey(TKey key) => State.Contains(BytesOf(key));
 
     /// <inheritdoc/>
     public bool TryGetValue(TKey key, [MaybeNullWhen(false)] out TRow value)
@@ -113,47 +127,70 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     public bool Remove(TKey key)
     {
         var bytes = BytesOf(key);
-        if (!Store.Contains(bytes))
+        if (!State.Contains(bytes))
             return false;
+        var updates = PlanIndexes(bytes, json: null);
         State.Delete(bytes);
+        UpdateIndexes(updates);
         AddToCount(-1);
         return true;
     }
 
     /// <summary>The rows starting at a key, inclusive.</summary>
-    public IEnumerable<KeyValuePair<TKey, TRow>> From(TKey first) => RowsOf(State.Scan(BytesOf(first), _countKey));
+    public IEnumerable<KeyValuePair<TKey, TRow>> From(TKey first) => ByKey().From(first);
 
     /// <summary>The rows from one key (inclusive) to another (exclusive).</summary>
-    public IEnumerable<KeyValuePair<TKey, TRow>> Between(TKey first, TKey limit) =>
-        RowsOf(State.Scan(BytesOf(first).ToArray(), BytesOf(limit)));
+    public IEnumerable<KeyValuePair<TKey, TRow>> Between(TKey first, TKey limit) => ByKey().Between(first, limit);
 
     /// <summary>The rows whose key has the given first part. The key must be a tuple or a record.</summary>
     public IEnumerable<KeyValuePair<TKey, TRow>> Within<TFirst>(TFirst first)
-        where TFirst : notnull
+        where TFirst : notnull => ByKey().Within(first);
+
+    /// <summary>All rows in key order, as a range that can be narrowed, reversed and read in pages.</summary>
+    public TableRange<TKey, TKey, TRow> ByKey() =>
+        new(State, _keys, EntryRange.Of(_prefix), entry => KeyValuePair.Create(KeyOf(entry.Key), RowOf(entry.Value)));
+
+    /// <summary>The rows in one of the table's indexes, as a range that can be narrowed, reversed and read in pages.</summary>
+    /// <exception cref="ArgumentException">The index was not passed to the table's constructor.</exception>
+    /// <exception cref="InvalidOperationException">The version of the index is not active yet.</exception>
+    public TableRange<TIndexKey, TKey, TRow> By<TIndexKey>(TableIndex<TIndexKey, TRow> index)
     {
-        BeginKey();
-        _keys.WriteFirst(first, _key);
-        return RowsOf(State.ScanPrefix(_key.WrittenSpan));
+        ArgumentNullException.ThrowIfNull(index);
+        var declared = index.Declaration;
+        var stored = Array.Find(_indexes, one => ReferenceEquals(one.Declaration, declared))
+            ?? throw new ArgumentException($"The index {declared.Name} was not passed to the table {_name}.", nameof(index));
+        if (!IsActive(stored))
+            throw new InvalidOperationException($"Use the index {declared.Name} of the table {_name} only if Version >= {declared.Since}.");
+        return new(State, stored.KeyFormat, EntryRange.Of(stored.Prefix), entry => RowAt(stored, entry.Key));
     }
 
     /// <inheritdoc/>
-    public IEnumerator<KeyValuePair<TKey, TRow>> GetEnumerator() => RowsOf(State.Scan(_prefix, _countKey)).GetEnumerator();
+    public IEnumerator<KeyValuePair<TKey, TRow>> GetEnumerator() => ByKey().GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
     void ITable.Attach(TypedStateMachine owner, int since) => (_owner, _since) = (owner, since);
 
-    private void BeginKey()
+    void ITable.FillNewIndexes()
     {
-        _key.ResetWrittenCount();
-        _key.Write(_prefix);
+        var added = Array.FindAll(_indexes, index => index.Declaration.Since == Owner.RulesVersion);
+        // A table has no rows before its own version.
+        if (added.Length == 0 || Owner.RulesVersion <= _since)
+            return;
+        foreach (var (key, json) in State.Scan(_prefix, _countKey))
+        {
+            var row = RowOf(json);
+            foreach (var index in added)
+                index.AddStored(State, key.AsSpan(_prefix.Length), row);
+        }
     }
 
     /// <summary>Encodes a key. The span is valid until the next call.</summary>
     private ReadOnlySpan<byte> BytesOf(TKey key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        BeginKey();
+        _key.ResetWrittenCount();
+        _key.Write(_prefix);
         _keys.Write(key, _key);
         return _key.WrittenSpan;
     }
@@ -166,8 +203,36 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
 
     private TRow RowOf(byte[] json) => JsonSerializer.Deserialize(json, Json)!;
 
-    private IEnumerable<KeyValuePair<TKey, TRow>> RowsOf(IEnumerable<KeyValuePair<byte[], byte[]>> entries) =>
-        entries.Select(entry => KeyValuePair.Create(KeyOf(entry.Key), RowOf(entry.Value)));
+    private KeyValuePair<TKey, TRow> RowAt(StoredIndex index, byte[] entry)
+    {
+        byte[] key = [.. _prefix, .. index.RowKeyOf(entry)];
+        var json = State.Find(key) ?? throw new InvalidOperationException(
+            $"The index {index.Declaration.Name} lists a row that the table {_name} lacks. Has the function of its key changed?");
+        return KeyValuePair.Create(KeyOf(key), RowOf(json));
+    }
+
+    private bool IsActive(StoredIndex index) => index.Declaration.Since <= Owner.RulesVersion;
+
+    /// <summary>Checks a write against all indexes before anything changes. The JSON is null for a removal.</summary>
+    private IndexUpdate[] PlanIndexes(ReadOnlySpan<byte> key, byte[]? json)
+    {
+        var active = _indexes.Length == 0 ? _indexes : Array.FindAll(_indexes, IsActive);
+        if (active.Length == 0)
+            return [];
+        var before = State.Find(key) is { } stored ? (object?)RowOf(stored) : null;
+        // The caller's object may differ from the row that a later write reads back, for example in a member of a later version.
+        var after = json is null ? null : (object?)RowOf(json);
+        var updates = new IndexUpdate[active.Length];
+        for (var i = 0; i < active.Length; i++)
+            updates[i] = active[i].Plan(State, key[_prefix.Length..], before, after);
+        return updates;
+    }
+
+    private void UpdateIndexes(IndexUpdate[] updates)
+    {
+        foreach (var update in updates)
+            update.WriteTo(State);
+    }
 
     private void AddToCount(int rows)
     {
@@ -175,19 +240,4 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         BinaryPrimitives.WriteInt64BigEndian(count, BinaryPrimitives.ReadInt64BigEndian(count) + rows);
         State.Put(_countKey, count);
     }
-}
-
-/// <summary>A key usually comes from the request, so this is the caller's mistake. The message is part of the response.</summary>
-[SuppressMessage("Design", "CA1064:Exceptions should be public", Justification = "Callers see it as an ArgumentException.")]
-internal sealed class KeyTooLongException(string table)
-    : ArgumentException($"a key of the table {table} is too long: table name and key may have 1,000 bytes together");
-
-/// <summary>A table of any type.</summary>
-internal interface ITable
-{
-    string Name { get; }
-
-    KeyFormat KeyFormat { get; }
-
-    void Attach(TypedStateMachine owner, int since);
 }

@@ -1,0 +1,16 @@
+namespace HotStuff.Typed;
+
+/// <summary>A table of any type.</summary>
+internal interface ITable
+{
+    string Name { get; }
+
+    KeyFormat KeyFormat { get; }
+
+    IReadOnlyList<StoredIndex> Indexes { get; }
+
+    void Attach(TypedStateMachine owner, int since);
+
+    /// <summary>Adds the existing rows to the indexes that the active version introduces.</summary>
+    void FillNewIndexes();
+}

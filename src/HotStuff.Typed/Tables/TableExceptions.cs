@@ -1,0 +1,21 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace HotStuff.Typed;
+
+/// <summary>
+/// An invalid key, cursor or page size. These usually come from the request, so the caller gets
+/// <see cref="RefusalKind.NotUnderstood"/>. The message is part of the response.
+/// </summary>
+[SuppressMessage("Design", "CA1064:Exceptions should be public", Justification = "Callers see it as an ArgumentException.")]
+internal sealed class CallerMistakeException(string message) : ArgumentException(message);
+
+/// <summary>
+/// A unique index already has the key. That depends on the state, so the caller gets a refusal, which is stored for retries. The message is
+/// part of the response.
+/// </summary>
+[SuppressMessage("Design", "CA1064:Exceptions should be public", Justification = "Callers see it as an InvalidOperationException.")]
+internal sealed class DuplicateKeyException(string table, string index)
+    : InvalidOperationException($"another row of the table {table} has the same key in the unique index {index}")
+{
+    public const string Code = "DuplicateKey";
+}

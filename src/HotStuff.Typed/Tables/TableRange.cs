@@ -1,0 +1,83 @@
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
+
+namespace HotStuff.Typed;
+
+/// <summary>
+/// Rows of a table, in the order of their keys or of an index. Rows with the same index key are in the order of their own keys. The methods
+/// return a new range, and rows are read only when a range is enumerated.
+/// </summary>
+/// <remarks>Bounds refer to the ascending order, also in a descending range.</remarks>
+/// <typeparam name="TOrder">The type of the key that orders the rows: the table's key, or the index key.</typeparam>
+/// <typeparam name="TKey">The type of the table's key.</typeparam>
+/// <typeparam name="TRow">The type of the table's rows.</typeparam>
+[SuppressMessage("Naming", "CA1710:Identifiers should have correct suffix", Justification = "Range is the usual term.")]
+public sealed class TableRange<TOrder, TKey, TRow> : IEnumerable<KeyValuePair<TKey, TRow>>
+{
+    private const int MaxPageSize = 1000;
+
+    private readonly CommandStore _store;
+    private readonly KeyFormat _order;
+    private readonly EntryRange _entries;
+    private readonly Func<KeyValuePair<byte[], byte[]>, KeyValuePair<TKey, TRow>> _read;
+
+    internal TableRange(
+        CommandStore store, KeyFormat order, EntryRange entries, Func<KeyValuePair<byte[], byte[]>, KeyValuePair<TKey, TRow>> read)
+    {
+        _store = store;
+        _order = order;
+        _entries = entries;
+        _read = read;
+    }
+
+    /// <summary>The rows with exactly this key.</summary>
+    public TableRange<TOrder, TKey, TRow> EqualTo(TOrder key) => With(_entries.StartingWith(BytesOf(key)));
+
+    /// <summary>The rows at or above a key.</summary>
+    public TableRange<TOrder, TKey, TRow> From(TOrder first) => With(_entries.From(BytesOf(first)));
+
+    /// <summary>The rows below a key.</summary>
+    public TableRange<TOrder, TKey, TRow> Before(TOrder limit) => With(_entries.Before(BytesOf(limit)));
+
+    /// <summary>The rows from one key (inclusive) to another (exclusive).</summary>
+    public TableRange<TOrder, TKey, TRow> Between(TOrder first, TOrder limit) => From(first).Before(limit);
+
+    /// <summary>The rows whose key has the given first part. The key must be a tuple or a record.</summary>
+    public TableRange<TOrder, TKey, TRow> Within<TFirst>(TFirst first)
+        where TFirst : notnull => With(_entries.StartingWith(_order.BytesOfFirst(_entries.Prefix, first)));
+
+    /// <summary>The same rows, starting with the highest key.</summary>
+    public TableRange<TOrder, TKey, TRow> Descending() => With(_entries with { IsDescending = true });
+
+    /// <summary>Reads one page of rows. An invalid size or cursor ends the request with <see cref="RefusalKind.NotUnderstood"/>.</summary>
+    /// <param name="size">The maximum number of rows, from 1 to 1,000.</param>
+    /// <param name="cursor">The <see cref="TablePage{TItem}.Next"/> of the previous page; null or empty for the first page.</param>
+    public TablePage<TRow> ToPage(int size, string? cursor) => ToPage(size, cursor, (_, row) => row);
+
+    /// <summary>Reads one page like <see cref="ToPage(int, string)"/>, and computes an item from each key and row.</summary>
+    public TablePage<TItem> ToPage<TItem>(int size, string? cursor, Func<TKey, TRow, TItem> selector)
+    {
+        ArgumentNullException.ThrowIfNull(selector);
+        if (size is < 1 or > MaxPageSize)
+            throw new CallerMistakeException(FormattableString.Invariant($"the page size is {size}; allowed: 1 to {MaxPageSize}"));
+        var rest = string.IsNullOrEmpty(cursor) ? _entries : _entries.After(cursor);
+        // One more entry tells whether there is a next page.
+        var entries = rest.Scan(_store).Take(size + 1).ToList();
+        var rows = entries.Take(size).Select(_read).ToList();
+        var next = entries.Count > size ? _entries.CursorAt(entries[size - 1].Key) : null;
+        return new TablePage<TItem>([.. rows.Select(row => selector(row.Key, row.Value))], next);
+    }
+
+    /// <inheritdoc/>
+    public IEnumerator<KeyValuePair<TKey, TRow>> GetEnumerator() => _entries.Scan(_store).Select(_read).GetEnumerator();
+
+    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    private TableRange<TOrder, TKey, TRow> With(EntryRange entries) => new(_store, _order, entries, _read);
+
+    private byte[] BytesOf(TOrder key)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        return _order.BytesOf(_entries.Prefix, key);
+    }
+}
