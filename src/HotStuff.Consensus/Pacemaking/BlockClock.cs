@@ -15,8 +15,8 @@ internal sealed class BlockClock(Committee committee, ReplicaOptions options, Sa
     // Latest time of any voted block.
     private DateTimeOffset? _latestVoted = safety.Record.LastVote is { } last ? tree.Find(last.Statement.Block)?.Time : null;
 
-    // The time of the latest proposal, and the local time at which a proposal first had it.
-    private (DateTimeOffset Time, DateTimeOffset Since) _latestSeen;
+    // The local time of the last proposal that did not repeat its parent's time.
+    private DateTimeOffset _advancedAt;
 
     /// <summary>Local time of the current event.</summary>
     public DateTimeOffset Now { get; set; } = DateTimeOffset.UnixEpoch;
@@ -25,19 +25,17 @@ internal sealed class BlockClock(Committee committee, ReplicaOptions options, Sa
     public TimeSpan? Difference => _otherClocks.Difference;
 
     /// <summary>
-    /// Compares the local clock with a proposer's. A block that repeats its parent's time does not show the proposer's clock. If the time
-    /// stands still for long, the chain is ahead of that clock too, so there is no reason to blame the local one.
+    /// Compares the local clock with a proposer's. While the chain's time stands still, it is ahead of the proposers' clocks too, so it is
+    /// no reason to blame the local one.
     /// </summary>
     public void Compare(Block block)
     {
         if (block.Time is not { } time)
             return;
-        if (time != _latestSeen.Time)
-            _latestSeen = (time, Now);
-        if (time <= Now || time != tree.ParentOf(block)?.Time)
-            _otherClocks.Compare(block.Proposer, time, Now);
-        else if ((Now - _latestSeen.Since).Duration() > Standstill)
-            _otherClocks.Compare(block.Proposer, Now, Now);
+        if (time != tree.ParentOf(block)?.Time)
+            _advancedAt = Now;
+        var standsStill = time > Now && (Now - _advancedAt).Duration() > Standstill;
+        _otherClocks.Compare(block.Proposer, standsStill ? Now : time, Now);
     }
 
     public void NoteVoted(Block block)
