@@ -101,7 +101,7 @@ public sealed partial class Replica
         _safety.Record.LastVote is { Statement: var vote } && vote.View == view && vote.Block != _safety.Record.LastProposal?.Block;
 
     /// <summary>
-    /// Whether the view has so many votes for one block (n-2f) that the missing ones may still arrive in complaints. Byzantine replicas can
+    /// Whether the view has at least n-2f votes for one block, so the missing ones may still arrive in complaints. Byzantine replicas can
     /// omit their votes from their complaints, so a TC can form before the QC. Waiting for the remaining complaints saves the block, and
     /// keeps its proposer from being excluded.
     /// </summary>
