@@ -38,6 +38,8 @@ public sealed class OperatedNodeTests
         await using var nodes = new TestNodes(1);
         await nodes.StartAsync(0);
         var system = ((IOperatedNode)nodes.Nodes[0]).ConsensusSystem;
+        // An actor creates its children when it starts, which is before it answers.
+        await system.ActorSelection("/user/sync").ResolveOne(Bound);
 
         var actor = (ActorRefWithCell)await system.ActorSelection($"/user/{path}").ResolveOne(Bound);
 
