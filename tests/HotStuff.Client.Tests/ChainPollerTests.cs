@@ -27,11 +27,11 @@ public sealed class ChainPollerTests
         var steps = StepAsync(poller, steps: 100);
         Assert.True(steps.IsCompletedSuccessfully);
         timedOut.SetResult(true);
-        for (var step = 0; step < 1_000 && poller.UpTo < Tip; step++)
+        await Eventually.Holds(async () =>
         {
-            await Task.Delay(10);
             await StepAsync(poller, steps: 1);
-        }
+            return poller.UpTo.Number >= Tip.Number;
+        });
 
         Assert.Equal(Tip, poller.UpTo);
     }

@@ -70,8 +70,11 @@ public sealed class ReconnectingClientTests
 
         await impatient.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first.Soon());
-        for (var all = Task.WhenAll(others); !all.IsCompleted; await Task.Delay(10))
+        await Eventually.Holds(() =>
+        {
             time.Advance(options.ConnectTimeout);
+            return others.TrueForAll(call => call.IsCompleted);
+        });
 
         var failure = Assert.Single(others.Select(call => call.Exception!.InnerException).Distinct());
         Assert.Equal(ClientFailure.NoQuorumReachable, Assert.IsType<HotStuffClientException>(failure).Reason);
