@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using HotStuff.Hosting;
 
@@ -149,6 +150,71 @@ public sealed class ChangeStreamTests
         streams.ForEach(stream => stream.Dispose());
     }
 
+    [Fact]
+    public async Task The_queries_of_one_address_do_not_delay_those_of_another()
+    {
+        var slots = new QuerySlots();
+        var answer = new TaskCompletionSource<int>();
+        var crowd = Enumerable.Range(0, 100).Select(_ => slots.RunAsync(new IPAddress(1), () => answer.Task, default)).ToList();
+
+        var other = slots.RunAsync(new IPAddress(2), () => Task.FromResult(2), default);
+
+        Assert.True(other.IsCompletedSuccessfully);
+        answer.SetResult(1);
+        Assert.Equal(100, (await Task.WhenAll(crowd).Soon()).Sum());
+    }
+
+    [Fact]
+    public async Task Streams_that_open_while_a_command_finds_the_end_of_the_feed_share_the_next_command()
+    {
+        var committed = new TaskCompletionSource();
+        var client = new Switchable(_chain) { Commit = committed.Task };
+        var feed = SharedFeed.Join(client);
+        await Eventually.Holds(() => client.Commands == 1);
+
+        var opening = Enumerable.Range(0, 100).Select(_ => feed.OpenAtEndAsync(default)).ToList();
+        committed.SetResult();
+
+        Assert.Equal(100, (await Task.WhenAll(opening).Soon()).Distinct().Count());
+        Assert.Equal(2, client.Commands);
+        feed.Leave();
+    }
+
+    [Fact]
+    public async Task A_subscriber_that_reconnects_within_the_shared_pages_needs_no_query()
+    {
+        var client = new Switchable(_chain);
+        await using var host = await WebHost.StartAsync(client);
+        using var first = await Events.OpenAsync(host);
+        await StockAsync(2);
+        await first.NumbersAsync(2);
+        var position = (await new TypedClient(_chain).ChangesAsync(after: 0).FirstAsync().Soon()).Position;
+        var pages = client.Pages;
+
+        using var again = await Events.OpenAsync(host, position.ToString());
+        using var foreign = await Events.OpenAsync(host, new ChangePosition(1, position.History + 1).ToString());
+
+        Assert.Equal([2], await again.NumbersAsync(1));
+        Assert.Equal(pages, client.Pages);
+        Assert.Equal(HttpStatusCode.Gone, foreign.Response.StatusCode);
+    }
+
+    [Fact]
+    public async Task The_kernel_buffers_little_for_a_subscriber_that_does_not_read()
+    {
+        await using var host = await WebHost.StartAsync(_chain);
+
+        using var events = await Events.OpenAsync(host);
+
+        if (OperatingSystem.IsLinux())
+        {
+            const int NotSentLowWater = 25;
+            var bytes = new byte[4];
+            host.LastSocket!.GetRawSocketOption((int)ProtocolType.Tcp, NotSentLowWater, bytes);
+            Assert.Equal(64 * 1024, BitConverter.ToInt32(bytes));
+        }
+    }
+
     private async Task StockAsync(int times)
     {
         for (var i = 0; i < times; i++)
@@ -158,8 +224,11 @@ public sealed class ChangeStreamTests
     /// <summary>The server sets its timer at a moment that the test cannot see.</summary>
     private async Task<T> PassTimeAsync<T>(Task<T> task)
     {
-        while (await Task.WhenAny(task, Task.Delay(10)) != task)
+        await Eventually.Holds(() =>
+        {
             _time.Advance(TimeSpan.FromSeconds(15));
+            return task.IsCompleted;
+        });
         return await task;
     }
 

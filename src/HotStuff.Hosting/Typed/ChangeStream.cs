@@ -1,8 +1,11 @@
+using System.Net;
 using System.Text;
 using System.Text.Json;
 using HotStuff.Client;
+using HotStuff.Transport;
 using HotStuff.Typed;
 using HotStuff.Web;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
@@ -12,7 +15,7 @@ namespace HotStuff.Hosting;
 
 /// <summary>One subscriber's stream of server-sent events.</summary>
 /// <remarks>A browser never reconnects after a status other than 200. So only permanent errors get one.</remarks>
-internal sealed class ChangeStream(HttpContext http, StreamLimits limits, CancellationTokenSource end)
+internal sealed class ChangeStream(HttpContext http, IPAddress address, StreamLimits limits, CancellationTokenSource end)
 {
     // The server copies what is written, so a stalled subscriber holds only this much beyond the server's own buffer.
     private const int SliceBytes = 16 * 1024;
@@ -42,8 +45,8 @@ internal sealed class ChangeStream(HttpContext http, StreamLimits limits, Cancel
         // An open stream would delay the host's shutdown.
         var stopping = http.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
-        var stream = new ChangeStream(http, limits, end);
         var address = StreamLimits.NetworkOf(http.Connection.RemoteIpAddress);
+        var stream = new ChangeStream(http, address, limits, end);
         try
         {
             await (limits.TryAdd(address, end) ? stream.RunAsync(given is null ? null : after) : stream.TurnAwayAsync());
@@ -64,10 +67,17 @@ internal sealed class ChangeStream(HttpContext http, StreamLimits limits, Cancel
 
     private async Task RunAsync(ChangePosition? after)
     {
+        // The kernel would buffer megabytes for each subscriber that does not read. Once its memory for TCP is used up, it slows down
+        // every connection of the machine, including those between replicas.
+        if (http.Features.Get<IConnectionSocketFeature>() is { } connection)
+            TcpPort.KeepLittleUnsent(connection.Socket);
+
         var feed = SharedFeed.Join(_client);
         try
         {
-            var opening = limits.OpenAsync(() => SharedFeed.OpenAsync(_client, after, _ended), _ended);
+            var opening = after is { } position
+                ? limits.Opening.RunAsync(address, () => feed.OpenAfterAsync(position, _ended), _ended)
+                : feed.OpenAtEndAsync(_ended);
             await KeepAliveAsync(opening, MaxCheck);
             await FollowAsync(feed, await opening);
         }
@@ -123,7 +133,7 @@ internal sealed class ChangeStream(HttpContext http, StreamLimits limits, Cancel
             return read;
         }
 
-        var reading = mayWait ? ReadAsync() : limits.CatchUpAsync(ReadAsync, _ended);
+        var reading = mayWait ? ReadAsync() : limits.CatchingUp.RunAsync(address, ReadAsync, _ended);
         await KeepAliveAsync(reading, Heartbeat);
         var page = await reading;
         await WriteAsync(page.Text);

@@ -25,7 +25,8 @@ internal sealed class SharedFeed
     private readonly Lock _lock = new();
     private readonly List<EventPage> _pages = [];
     private readonly CancellationTokenSource _unused = new();
-    private Task _following = Task.CompletedTask;
+    private readonly IHotStuffClient _client;
+    private readonly SharedCall<ChangeReader> _findEnd;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isOpen;
 
@@ -33,6 +34,12 @@ internal sealed class SharedFeed
     private ChangePosition? _start;
     private long _bytes;
     private int _streams;
+
+    private SharedFeed(IHotStuffClient client)
+    {
+        _client = client;
+        _findEnd = new SharedCall<ChangeReader>(() => OpenAsync(after: null, _unused.Token));
+    }
 
     /// <summary>Whether all changes before the kept pages exist already, so that reading them never waits for a block.</summary>
     public bool KnowsItsStart
@@ -49,10 +56,10 @@ internal sealed class SharedFeed
     {
         lock (Joining)
         {
-            if (!ByClient.TryGetValue(client, out var feed) || feed._streams == 0 || feed._following.IsCompleted)
+            if (!ByClient.TryGetValue(client, out var feed) || feed._streams == 0 || feed._changed.Task.IsFaulted)
             {
-                var started = feed = new SharedFeed();
-                feed._following = Task.Run(() => started.FollowAsync(client));
+                feed = new SharedFeed(client);
+                _ = feed.FollowAsync();
                 ByClient.AddOrUpdate(client, feed);
             }
 
@@ -61,20 +68,20 @@ internal sealed class SharedFeed
         }
     }
 
-    /// <summary>Opens a reader like <see cref="ChangeReader.OpenAsync"/>, and waits for the end of an outage.</summary>
-    public static async Task<ChangeReader> OpenAsync(IHotStuffClient client, ChangePosition? after, CancellationToken cancellation)
+    /// <summary>Returns a reader that starts with the next change. Finding that change takes a command, which callers share.</summary>
+    public async Task<ChangeReader> OpenAtEndAsync(CancellationToken cancellation) =>
+        (await _findEnd.RunAsync().WaitAsync(cancellation)).Copy();
+
+    /// <summary>Returns a reader that starts after the position. The replicas check the position unless the kept pages confirm it.</summary>
+    public Task<ChangeReader> OpenAfterAsync(ChangePosition position, CancellationToken cancellation)
     {
-        while (true)
+        lock (_lock)
         {
-            try
-            {
-                return await ChangeReader.OpenAsync(client, after, cancellation);
-            }
-            catch (HotStuffClientException failure) when (Submitter.IsTransient(failure))
-            {
-                await Task.Delay(RetryPause, cancellation);
-            }
+            if (KeptPosition(position.Number) is { } kept && Agree(position, kept))
+                return Task.FromResult(ChangeReader.After(_client, position));
         }
+
+        return OpenAsync(position, cancellation);
     }
 
     public void Leave()
@@ -100,24 +107,46 @@ internal sealed class SharedFeed
             var index = _pages.FindLastIndex(page => page.After <= position.Number);
             if (index < 0 || position.Number >= _pages[index].Last.Number)
                 return (null, _changed.Task);
-            var known = position.Number > _pages[index].After ? _pages[index].PositionOf(position.Number)
-                : index > 0 ? _pages[index - 1].Last
-                : _start!.Value;
-            return position.History == 0 || known.History == 0 || position == known
+            return Agree(position, KeptPosition(position.Number)!.Value)
                 ? (_pages[index], null)
                 : throw ChangesGoneException.OtherHistory($"the chain has a different change {position.Number}");
         }
     }
 
-    private async Task FollowAsync(IHotStuffClient client)
+    // A position without a history is only a number.
+    private static bool Agree(ChangePosition given, ChangePosition kept) => given.History == 0 || kept.History == 0 || given == kept;
+
+    /// <summary>Returns the position of a change that is in the kept pages or directly before them.</summary>
+    private ChangePosition? KeptPosition(long number) =>
+        _pages.FindLast(page => page.After < number) is { } found && number <= found.Last.Number ? found.PositionOf(number)
+        : number == _start?.Number ? _start
+        : null;
+
+    /// <summary>Opens a reader like <see cref="ChangeReader.OpenAsync"/>, and waits for the end of an outage.</summary>
+    private async Task<ChangeReader> OpenAsync(ChangePosition? after, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                return await ChangeReader.OpenAsync(_client, after, cancellation);
+            }
+            catch (HotStuffClientException failure) when (Submitter.IsTransient(failure))
+            {
+                await Task.Delay(RetryPause, cancellation);
+            }
+        }
+    }
+
+    private async Task FollowAsync()
     {
         try
         {
-            var reader = await OpenAsync(client, after: null, _unused.Token);
+            var reader = await OpenAtEndAsync(_unused.Token);
             Publish(reader.Position, page: null);
             while (true)
             {
-                var page = new EventPage(await reader.NextAsync(_unused.Token), client);
+                var page = new EventPage(await reader.NextAsync(_unused.Token), _client);
                 Publish(new ChangePosition(page.After, history: 0), page);
                 if (!reader.HasMore)
                     await Task.Delay(PausePerStream * Volatile.Read(ref _streams), _unused.Token);

@@ -4,24 +4,25 @@ using System.Net.Sockets;
 namespace HotStuff.Hosting;
 
 /// <summary>Bounds the streams of one endpoint: their number, their own queries, and the memory of their own pages. Thread-safe.</summary>
-#pragma warning disable CA1001 // The semaphores have no wait handles, so they hold no resources.
 internal sealed class StreamLimits(int maxStreams)
-#pragma warning restore CA1001
 {
     public const int DefaultMaxStreams = 4096;
 
-    private const int MaxQueries = 16;
     private const long MaxHeldBytes = 64 * 1024 * 1024;
 
     private readonly Lock _lock = new();
-    private readonly SemaphoreSlim _opening = new(MaxQueries);
-    private readonly SemaphoreSlim _catchingUp = new(MaxQueries);
     private readonly Dictionary<IPAddress, HashSet<CancellationTokenSource>> _byAddress = [];
     private readonly OrderedDictionary<CancellationTokenSource, int> _held = [];
     private int _streams;
     private long _heldBytes;
 
     public int MaxStreams => maxStreams;
+
+    /// <summary>For the queries that check a subscriber's position.</summary>
+    public QuerySlots Opening { get; } = new();
+
+    /// <summary>For the queries that read a page for one stream.</summary>
+    public QuerySlots CatchingUp { get; } = new();
 
     /// <summary>The address that a stream counts for. One IPv6 subscriber has all addresses of a /64 network.</summary>
     public static IPAddress NetworkOf(IPAddress? address) =>
@@ -65,12 +66,6 @@ internal sealed class StreamLimits(int maxStreams)
         }
     }
 
-    /// <summary>Runs the queries that open a stream when it is their turn, so that a crowd cannot delay the host's commands.</summary>
-    public Task<T> OpenAsync<T>(Func<Task<T>> query, CancellationToken cancellation) => QueryAsync(_opening, query, cancellation);
-
-    /// <summary>Runs the query for a stream's own page when it is its turn.</summary>
-    public Task<T> CatchUpAsync<T>(Func<Task<T>> query, CancellationToken cancellation) => QueryAsync(_catchingUp, query, cancellation);
-
     /// <summary>Counts a page that only this stream writes. Above the limit, the streams that have held theirs longest are ended.</summary>
     public void Hold(CancellationTokenSource stream, int bytes)
     {
@@ -94,19 +89,6 @@ internal sealed class StreamLimits(int maxStreams)
         {
             if (_held.Remove(stream, out var bytes))
                 _heldBytes -= bytes;
-        }
-    }
-
-    private static async Task<T> QueryAsync<T>(SemaphoreSlim slots, Func<Task<T>> query, CancellationToken cancellation)
-    {
-        await slots.WaitAsync(cancellation);
-        try
-        {
-            return await query();
-        }
-        finally
-        {
-            slots.Release();
         }
     }
 }

@@ -41,6 +41,9 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
             : After(client, PageOf(last, request).Changes is [var change] ? change.Position : default);
     }
 
+    /// <summary>Returns an independent reader with the same next change.</summary>
+    public ChangeReader Copy() => new(client, _next);
+
     /// <summary>Returns the next changes. It waits for them, also during outages.</summary>
     /// <exception cref="ChangesGoneException">The replicas do not have the next change, or have another history.</exception>
     public async Task<List<Change>> NextAsync(CancellationToken cancellation)

@@ -4,6 +4,7 @@ namespace HotStuff.Typed.Tests;
 internal sealed class Switchable(IHotStuffClient chain) : IHotStuffClient
 {
     private int _pages;
+    private int _commands;
     private Consensus.Height _executed;
 
     public IHotStuffClient? Chain { get; set; } = chain;
@@ -14,6 +15,11 @@ internal sealed class Switchable(IHotStuffClient chain) : IHotStuffClient
     /// <summary>Reports the lowest height that a real client would accept.</summary>
     public bool HasLiar { get; init; }
 
+    /// <summary>Commands wait for this task.</summary>
+    public Task Commit { get; init; } = Task.CompletedTask;
+
+    public int Commands => Volatile.Read(ref _commands);
+
     /// <summary>The queries that returned changes.</summary>
     public int Pages => Volatile.Read(ref _pages);
 
@@ -23,6 +29,8 @@ internal sealed class Switchable(IHotStuffClient chain) : IHotStuffClient
 
     public async ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
     {
+        Interlocked.Increment(ref _commands);
+        await Commit;
         var result = await Reachable.SubmitAsync(command, cancellationToken);
         // A chain in memory has one command per block.
         _executed = new Consensus.Height(result.Sequence);

@@ -1,5 +1,7 @@
+using System.Net.Sockets;
 using HotStuff.Hosting;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
@@ -12,7 +14,10 @@ public sealed record Booking(Old.Size Size, DateTimeOffset At, long Cents, strin
 /// <summary>A web API on a loopback port, in front of a chain in memory.</summary>
 internal sealed class WebHost(WebApplication app) : IAsyncDisposable
 {
-    public HttpClient Http { get; } = new() { BaseAddress = new Uri(app.Urls.Single()) };
+    public HttpClient Http { get; } = new();
+
+    /// <summary>The server's socket of the latest request.</summary>
+    public Socket? LastSocket { get; private set; }
 
     public static async Task<WebHost> StartAsync(IHotStuffClient chain, TimeProvider? time = null, int? maxStreams = null)
     {
@@ -24,13 +29,20 @@ internal sealed class WebHost(WebApplication app) : IAsyncDisposable
         builder.Services.AddOpenApi().AddControllers().AddApplicationPart(typeof(WebHost).Assembly);
         builder.Services.AddTransient<Microsoft.AspNetCore.Mvc.ApiExplorer.IApiDescriptionProvider, TypedApiDescriptions>();
         var app = builder.Build();
+        var host = new WebHost(app);
+        app.Use((http, next) =>
+        {
+            host.LastSocket = http.Features.Get<IConnectionSocketFeature>()?.Socket;
+            return next(http);
+        });
         app.UseRefusals<Problem>(_ => 409);
         app.MapPost("/minimal", (Booking booking, RequestId id) => $"{booking.Size} {id.Value}");
         app.MapControllers();
         app.MapOpenApi();
         app.MapChanges("/changes");
         await app.StartAsync();
-        return new WebHost(app);
+        host.Http.BaseAddress = new Uri(app.Urls.Single());
+        return host;
     }
 
     public async ValueTask DisposeAsync()
