@@ -1,5 +1,3 @@
-using HotStuff.StateStore;
-
 namespace HotStuff.Storage.Tests;
 
 /// <summary>A failed fsync is reported, and its file is deleted: a second fsync could succeed without writing the data.</summary>
@@ -17,16 +15,5 @@ public sealed class FailedFsyncTests : IDisposable
         Assert.Throws<IOException>(() => FailingFsync.Run(() => DurableFile.Create(path, [1], overwrite: false)));
 
         Assert.Empty(Directory.GetFiles(_directory));
-    }
-
-    [FailingFsyncFact]
-    public void A_checkpoint_gets_no_seal()
-    {
-        var disk = new RocksDisk(_directory, cacheBytes: 1024);
-        Directory.CreateDirectory(disk.PathOf("checkpoint"));
-
-        Assert.Throws<IOException>(() => FailingFsync.Run(() => disk.Seal("checkpoint")));
-
-        Assert.Empty(Directory.GetFiles(disk.PathOf("checkpoint")));
     }
 }

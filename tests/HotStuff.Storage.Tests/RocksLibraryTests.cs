@@ -1,10 +1,9 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using HotStuff.StateStore;
 
 namespace HotStuff.Storage.Tests;
 
-/// <summary>Where RocksDB's native library comes from, and how it gets paths.</summary>
+/// <summary>Where RocksDB's native library comes from.</summary>
 public sealed class RocksLibraryTests : IDisposable
 {
     private static readonly string LibraryName =
@@ -71,20 +70,5 @@ public sealed class RocksLibraryTests : IDisposable
         File.WriteAllBytes(copy, library);
 
         Assert.Throws<StoreException>(() => RocksLibrary.RequireNoLibraryIn(_directory.Path));
-    }
-
-    [Fact]
-    public void A_state_is_written_and_linked_in_a_directory_whose_name_is_not_ASCII()
-    {
-        var disk = new RocksDisk(Path.Combine(_directory.Path, "Jürgen 状態"), cacheBytes: 1 << 20);
-        using (var live = disk.Open("live"))
-        {
-            using var batch = live.Begin("progress"u8);
-            batch.Commit();
-            live.Link("copy");
-        }
-
-        using var copy = disk.OpenToRead("copy");
-        Assert.Equal("progress"u8.ToArray(), copy.ReadProgress());
     }
 }

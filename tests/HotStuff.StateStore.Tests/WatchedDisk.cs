@@ -1,7 +1,6 @@
 using HotStuff.StateMachine;
-using HotStuff.StateStore;
 
-namespace HotStuff.Storage.Tests;
+namespace HotStuff.StateStore.Tests;
 
 /// <summary>A disk that reports each change before it happens, and each read, so a test can count them or make them fail.</summary>
 internal sealed class WatchedDisk(IStateDisk disk) : IStateDisk

@@ -2,21 +2,23 @@ using System.Buffers;
 using System.Buffers.Binary;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
+using HotStuff.Crypto.Tests;
+using HotStuff.StateMachine;
 using HotStuff.StateStore;
 using HotStuff.Storage;
-using HotStuff.Sync;
 
-namespace HotStuff.Cluster.Tests;
+namespace HotStuff.Sync.Tests;
 
 /// <summary>Replica 0 catches up in virtual time. Its peers 1, 2 and 3 run the real server, on stores and links that a test sets up.</summary>
 internal sealed class CatchUpRun : IFetchStore
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(500);
     public static readonly TimeSpan RoundTrip = TimeSpan.FromMilliseconds(10);
+    public static readonly ProtocolLimits Limits = new() { MaxBlockCommands = 100, MaxBlockBytes = 1024, MaxCommandBytes = 768, SnapshotBlocks = 16 };
 
     private const int ChunkBytes = 1024;
 
-    private static readonly TestValidators Validators = TestValidators.Checkpointing;
+    private static readonly TestChain Validators = TestChain.Of(4);
     private static readonly ChainId ChainId = Validators.Genesis.ChainId;
     private static readonly MessageVerifier Verifier = new(Validators.Genesis);
 
@@ -34,7 +36,7 @@ internal sealed class CatchUpRun : IFetchStore
             Self = new ReplicaId(0),
             Store = this,
             VerifierOf = _ => Verifier,
-            LimitsIn = _ => Validators.Genesis.Limits,
+            LimitsIn = _ => Limits,
             MaxResponseBytes = ChunkBytes,
             RequestTimeout = Timeout,
             MaxBlocks = 1_000_000,
@@ -67,7 +69,7 @@ internal sealed class CatchUpRun : IFetchStore
 
     /// <summary>A block without ancestors in <see cref="Chain"/>.</summary>
     public static Block BlockAt(long height) =>
-        Block.Create(ChainId, Epoch.Genesis, new View(height), new Height(height), new ReplicaId(1), Validators.Certify(Chain[^1]), []);
+        Block.Create(ChainId, Epoch.Genesis, new View(height), new Height(height), new ReplicaId(1), Validators.Qc(Chain[^1]), []);
 
     public static Snapshot SnapshotOf(Block block, int chunks)
     {
@@ -117,7 +119,11 @@ internal sealed class CatchUpRun : IFetchStore
     public IPartialSnapshot BeginChunks(SnapshotManifest manifest, CheckpointCertificate certificate) =>
         _store.Snapshots.Fetch(manifest, certificate);
 
-    public Block? LastBlockOf(SnapshotManifest manifest, ProtocolLimits limits) => _store.Snapshots.LastBlockOf(manifest.Digest, limits, ChainId);
+    public Block? LastBlockOf(SnapshotManifest manifest, ProtocolLimits limits)
+    {
+        using var contents = _store.Snapshots.Open(manifest.Digest)!;
+        return ReplicatedState.LastBlockOf(contents, limits, ChainId);
+    }
 
     public PageFetch? BeginPages(SnapshotManifest manifest) =>
         IsPaged ? new PageFetch(Entries.Pages, new MemoryDisk().Open("target"), [], ChunkBytes, () => { }) { Closed = () => { } } : null;
@@ -127,7 +133,7 @@ internal sealed class CatchUpRun : IFetchStore
         var chain = new List<Block>();
         for (var height = 1; height <= count; height++)
         {
-            var justify = height == 1 ? Block.GenesisCertificate(ChainId) : Validators.Certify(chain[^1]);
+            var justify = height == 1 ? Block.GenesisCertificate(ChainId) : Validators.Qc(chain[^1]);
             chain.Add(Block.Create(ChainId, Epoch.Genesis, new View(height), new Height(height), new ReplicaId(height % 4), justify, []));
         }
 
@@ -152,7 +158,7 @@ internal sealed class CatchUpRun : IFetchStore
     {
         Requests.Add((from.Index, request));
         var peer = Peers[from.Index];
-        var server = new SyncServer(peer, _ => Validators.Genesis.Limits, _ => peer.MaxResponseBytes, served: null);
+        var server = new SyncServer(peer, _ => Limits, _ => peer.MaxResponseBytes, served: null);
         var response = peer.Change(request, server.Answer(new ReplicaId(0), request));
         After(peer.Delay(), () =>
         {

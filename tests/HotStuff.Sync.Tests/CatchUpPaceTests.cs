@@ -1,8 +1,7 @@
 using HotStuff.Consensus;
-using HotStuff.Sync;
-using static HotStuff.Cluster.Tests.CatchUpRun;
+using static HotStuff.Sync.Tests.CatchUpRun;
 
-namespace HotStuff.Cluster.Tests;
+namespace HotStuff.Sync.Tests;
 
 /// <summary>Peer 1 is faulty, and is asked first. It must not set the pace of a catch-up, or keep it from ending.</summary>
 public sealed class CatchUpPaceTests
@@ -233,7 +232,7 @@ public sealed class CatchUpPaceTests
     [Fact]
     public void A_request_for_a_piece_of_a_manifest_costs_no_copy_of_the_manifest()
     {
-        var server = new SyncServer(new Peer { Snapshots = [Newest] }, _ => Samples.Limits, _ => 1, served: null);
+        var server = new SyncServer(new Peer { Snapshots = [Newest] }, _ => Limits, _ => 1, served: null);
         var request = new SyncRequest.Manifest(Newest.Stored.Manifest.Digest, Piece: 1);
         server.Answer(new ReplicaId(1), request);
 

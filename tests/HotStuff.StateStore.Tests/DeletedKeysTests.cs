@@ -1,9 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using HotStuff.StateMachine;
-using HotStuff.StateStore;
 
-namespace HotStuff.Storage.Tests;
+namespace HotStuff.StateStore.Tests;
 
 /// <summary>The cost of a scan on disk must not grow with the number of deleted keys, wherever their tombstones are.</summary>
 public sealed class DeletedKeysTests : IDisposable

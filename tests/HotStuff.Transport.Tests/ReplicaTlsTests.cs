@@ -6,9 +6,8 @@ using System.Security.Cryptography.X509Certificates;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Crypto.Tests;
-using HotStuff.Transport;
 
-namespace HotStuff.Network.Tests;
+namespace HotStuff.Transport.Tests;
 
 /// <summary>Complete handshakes between a caller and a replica.</summary>
 public sealed class ReplicaTlsTests

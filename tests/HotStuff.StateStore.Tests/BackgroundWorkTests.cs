@@ -1,6 +1,4 @@
-using HotStuff.StateStore;
-
-namespace HotStuff.Storage.Tests;
+namespace HotStuff.StateStore.Tests;
 
 public sealed class BackgroundWorkTests
 {

@@ -1,9 +1,8 @@
 using System.Buffers;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
-using HotStuff.StateStore;
 
-namespace HotStuff.Storage.Tests;
+namespace HotStuff.StateStore.Tests;
 
 public sealed class StoredStateTests : IDisposable
 {

@@ -1,11 +1,12 @@
 using System.Buffers.Binary;
 using CsCheck;
-using HotStuff.Transport;
 
-namespace HotStuff.Network.Tests;
+namespace HotStuff.Transport.Tests;
 
 public sealed class FrameReaderTests
 {
+    private const int HeaderSize = sizeof(int);
+
     // More than the reader preallocates.
     private const int MaxFrame = 3 * FrameReader.Ahead;
 
@@ -20,7 +21,7 @@ public sealed class FrameReaderTests
                 var frames = sizes.Select((length, i) => Bytes(length, i)).ToList();
                 using var stream = new MemoryStream();
                 frames.ForEach(frame => stream.Write(Framed(frame.Length, frame)));
-                var read = Read(new FrameReader(SocketConnection.PrefixUpTo(MaxFrame)), stream.ToArray(), piece).Frames;
+                var read = Read(new FrameReader(PrefixUpTo(MaxFrame)), stream.ToArray(), piece).Frames;
                 Assert.Equal(frames.Count, read.Count);
                 Assert.All(frames.Zip(read), pair => Assert.True(pair.First.AsSpan().SequenceEqual(pair.Second)));
             },
@@ -30,7 +31,7 @@ public sealed class FrameReaderTests
     [Fact]
     public void A_frame_is_not_overwritten_by_later_frames()
     {
-        var reader = new FrameReader(SocketConnection.PrefixUpTo(MaxFrame));
+        var reader = new FrameReader(PrefixUpTo(MaxFrame));
         var first = Bytes(100_000, 1);
         var read = Feed(reader, Framed(first.Length, first), 50_000);
         for (var i = 0; i < 50; i++)
@@ -46,7 +47,7 @@ public sealed class FrameReaderTests
     [InlineData(MaxFrame + 1)]
     public void A_length_that_is_not_allowed_breaks_the_stream_and_allocates_nothing(int length)
     {
-        var reader = new FrameReader(SocketConnection.PrefixUpTo(MaxFrame));
+        var reader = new FrameReader(PrefixUpTo(MaxFrame));
         var before = reader.Capacity;
         var (frames, isBroken) = Read(reader, [.. Framed(3, [1, 2, 3]), .. Framed(length, new byte[100])], 50);
         Assert.Equal([[1, 2, 3]], frames);
@@ -58,7 +59,7 @@ public sealed class FrameReaderTests
     public void Garbage_gives_no_frame_above_the_largest_and_no_exception()
     {
         Gen.Byte.Array[0, 2_000].Sample(
-            bytes => Assert.All(Read(new FrameReader(SocketConnection.PrefixUpTo(64)), bytes, 7).Frames, frame =>
+            bytes => Assert.All(Read(new FrameReader(PrefixUpTo(64)), bytes, 7).Frames, frame =>
                 Assert.InRange(frame.Length, 1, 64)), iter: 2_000);
     }
 
@@ -66,7 +67,7 @@ public sealed class FrameReaderTests
     public void Frames_of_another_epoch_are_dropped_as_they_arrive_and_the_others_come()
     {
         var longest = 1_000;
-        var reader = new FrameReader(SocketConnection.PrefixUpTo(MaxFrame), () => longest);
+        var reader = new FrameReader(PrefixUpTo(MaxFrame), () => longest);
         var before = reader.Capacity;
         byte[] tooLong = [.. Framed(MaxFrame, new byte[MaxFrame]), .. Framed(1_001, new byte[1_001])];
         byte[] stream = [.. Framed(3, [1, 2, 3]), .. tooLong, .. Framed(1, [4])];
@@ -83,24 +84,26 @@ public sealed class FrameReaderTests
     public void Memory_use_follows_the_received_bytes_and_not_the_claimed_length()
     {
         const int Claimed = 64 * 1024 * 1024;
-        var reader = new FrameReader(SocketConnection.PrefixUpTo(Claimed));
+        var reader = new FrameReader(PrefixUpTo(Claimed));
         Put(reader, Framed(Claimed, []));
         Assert.InRange(reader.Free.Length, 1, FrameReader.Ahead);
         for (var arrived = 0; arrived < Claimed / 4; arrived += 100_000)
         {
             Put(reader, new byte[100_000]);
-            Assert.InRange(reader.Capacity, arrived, Math.Max(FrameReader.Ahead, 2 * (arrived + 100_000 + SocketConnection.HeaderSize)));
+            Assert.InRange(reader.Capacity, arrived, Math.Max(FrameReader.Ahead, 2 * (arrived + 100_000 + HeaderSize)));
         }
     }
 
     [Fact]
     public void A_long_frame_leaves_no_large_buffer_behind()
     {
-        var reader = new FrameReader(SocketConnection.PrefixUpTo(MaxFrame));
+        var reader = new FrameReader(PrefixUpTo(MaxFrame));
         Feed(reader, Framed(MaxFrame, new byte[MaxFrame]), MaxFrame);
         Assert.InRange(reader.Free.Length, 1, FrameReader.Ahead);
         Assert.InRange(reader.Capacity, 1, FrameReader.Ahead);
     }
+
+    private static LengthPrefix PrefixUpTo(int maxFrameBytes) => new(HeaderSize, 1, maxFrameBytes, IsLittleEndian: true);
 
     private static byte[] Bytes(int length, int seed)
     {
@@ -112,9 +115,9 @@ public sealed class FrameReaderTests
 
     private static byte[] Framed(int length, byte[] bytes)
     {
-        var framed = new byte[SocketConnection.HeaderSize + bytes.Length];
+        var framed = new byte[HeaderSize + bytes.Length];
         BinaryPrimitives.WriteInt32LittleEndian(framed, length);
-        bytes.CopyTo(framed, SocketConnection.HeaderSize);
+        bytes.CopyTo(framed, HeaderSize);
         return framed;
     }
 

@@ -1,8 +1,7 @@
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
-using HotStuff.StateStore;
 
-namespace HotStuff.Storage.Tests;
+namespace HotStuff.StateStore.Tests;
 
 public sealed class PageFetchTests : IDisposable
 {

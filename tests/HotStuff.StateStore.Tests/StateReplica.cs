@@ -1,9 +1,8 @@
 using System.Buffers;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
-using HotStuff.StateStore;
 
-namespace HotStuff.Storage.Tests;
+namespace HotStuff.StateStore.Tests;
 
 /// <summary>The state of one replica without actors and threads. Its blocks, snapshots and disk outlive a stop.</summary>
 internal sealed class StateReplica(IStateDisk disk, ProtocolLimits limits) : IDisposable

@@ -1,7 +1,6 @@
 using HotStuff.Consensus;
-using HotStuff.Sync;
 
-namespace HotStuff.Cluster.Tests;
+namespace HotStuff.Sync.Tests;
 
 public sealed class ServedCheckpointsTests
 {

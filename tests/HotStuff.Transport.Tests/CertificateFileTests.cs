@@ -2,9 +2,8 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using HotStuff.Crypto;
 using HotStuff.Crypto.Tests;
-using HotStuff.Transport;
 
-namespace HotStuff.Network.Tests;
+namespace HotStuff.Transport.Tests;
 
 /// <summary>Certificate files from public authorities, as renewal tools write them.</summary>
 public sealed class CertificateFileTests : IDisposable

@@ -1,6 +1,4 @@
-using HotStuff.Transport;
-
-namespace HotStuff.Network.Tests;
+namespace HotStuff.Transport.Tests;
 
 public sealed class ConnectionLimitTests
 {
