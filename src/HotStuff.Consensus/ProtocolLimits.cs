@@ -65,7 +65,7 @@ public sealed record ProtocolLimits
     public int TypedFormat { get; init; } = 1;
 
     /// <summary>Overhead bytes per client batch.</summary>
-    public int SegmentOverhead => CommandSegment.HeaderSize + (SignedCommands ? SegmentProof.Size : 0);
+    public int SegmentOverhead => CommandSegment.HeaderSize + (Format.HasSignedCommands ? SegmentProof.Size : 0);
 
     /// <summary>Snapshot chunk size: the block payload limit, at most 256 KiB.</summary>
     public int SnapshotChunkBytes => Math.Min(MaxBlockBytes, 256 * 1024);

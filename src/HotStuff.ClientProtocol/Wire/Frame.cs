@@ -78,7 +78,7 @@ internal static class Frame
     public const int MaxProposalBytes = NextEpoch.MaxFileBytes + Overhead;
 
     /// <summary>Both sides derive the version from the genesis file.</summary>
-    public static uint VersionOf(ProtocolLimits limits) => limits.SignedCommands ? SignedProtocolVersion : ProtocolVersion;
+    public static uint VersionOf(ProtocolLimits limits) => limits.Format.AuthenticatesConnections ? SignedProtocolVersion : ProtocolVersion;
 
     /// <summary>
     /// Consumes one frame without allocating. An oversized frame is rejected from its header. Only <paramref name="longType"/> may exceed

@@ -55,7 +55,7 @@ internal sealed class NodeEpochs
             // A secret is configured only when all members support it, and then they all support TLS too.
             MayKnowNoTls = genesis.Limits.Format.AllowsPlaintextFallback && secret is null,
         };
-        ClientKeys = genesis.Limits.SignedCommands ? new ClientKeys() : null;
+        ClientKeys = genesis.Limits.Format.HasSignedCommands ? new ClientKeys() : null;
         Known = new KnownEpochs(genesis, store.Handovers);
         if (next is not null && next.Epoch > Known.Chain.Latest.Epoch)
             Known.Invite(next);

@@ -89,7 +89,7 @@ public sealed class ClientListener : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(handler);
-        if (options.Limits.SignedCommands != (options.Signatures is not null))
+        if (options.Limits.Format.HasSignedCommands != (options.Signatures is not null))
             throw new ArgumentException("Signatures must be set if, and only if, the chain has signed commands", nameof(options));
         try
         {

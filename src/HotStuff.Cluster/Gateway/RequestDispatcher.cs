@@ -123,7 +123,7 @@ internal sealed class RequestDispatcher(
             segment = CommandSegment.TryRead(ref rest, int.MaxValue);
         }
 
-        if (segment is null || !rest.IsEmpty || segment.IsSigned != options.Limits.SignedCommands
+        if (segment is null || !rest.IsEmpty || segment.IsSigned != options.Limits.Format.HasSignedCommands
             || !_hasSession || segment.Client != Client)
         {
             const string Text = "not a segment of this client's commands";

@@ -198,7 +198,7 @@ public sealed class CommandSegment
     /// </summary>
     public static IReadOnlyList<CommandSegment>? TryReadAll(ReadOnlyMemory<byte> payload, ProtocolLimits limits) =>
         TryReadAll(payload, limits.MaxBlockCommands, limits.MaxCommandBytes) is { } segments
-        && segments.All(segment => segment.IsSigned == (limits.SignedCommands && !EpochChange.IsChange(segment)))
+        && segments.All(segment => segment.IsSigned == (limits.Format.HasSignedCommands && !EpochChange.IsChange(segment)))
             ? segments
             : null;
 

@@ -57,7 +57,7 @@ public sealed partial class MessageVerifier
             genesis.CreateScheme(shares),
             new IdentityKeys(genesis),
             shares,
-            genesis.Limits.SignedCommands ? new ClientKeys() : null)
+            genesis.Limits.Format.HasSignedCommands ? new ClientKeys() : null)
     {
     }
 

@@ -20,13 +20,13 @@ internal sealed class ByzantineClient(long key)
     public long NextSequence() => ++Given;
 
     public CommandSegment Sign(ByzantineContext self, long first, Height validUntil, IReadOnlyList<ReadOnlyMemory<byte>> commands) =>
-        self.Options.Limits.SignedCommands
+        self.Options.Limits.Format.HasSignedCommands
             ? CommandSegment.Create(self.Committee.Chain, SignerOf(self), first, validUntil, commands)
             : CommandSegment.Create(new ClientId((UInt128)key), first, commands);
 
     /// <summary>Impersonates the batch's client, signing with this session's key.</summary>
     public CommandSegment InNameOf(ByzantineContext self, CommandSegment segment, ReadOnlyMemory<byte> command) =>
-        self.Options.Limits.SignedCommands
+        self.Options.Limits.Format.HasSignedCommands
             ? CommandSegment.Create(
                 self.Committee.Chain, new Impostor(SignerOf(self), segment.Client), segment.FirstSequence, segment.ValidUntil,
                 Repeat(command, segment.Count))

@@ -365,7 +365,7 @@ public sealed class ClientTable
         _kept.Remove(node);
     }
 
-    private byte Version => Access is not null ? Granted : _limits.SignedCommands ? Signed : Unsigned;
+    private byte Version => Access is not null ? Granted : _limits.Format.ExpiresSessions ? Signed : Unsigned;
 
     /// <summary>Writes clients in order of activity, then results in order of execution. Equal tables write equal bytes.</summary>
     public void Snapshot(IBufferWriter<byte> destination)
