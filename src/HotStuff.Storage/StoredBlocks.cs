@@ -296,7 +296,7 @@ internal sealed class BlockCache(long maxBytes)
         }
     }
 
-    // A removed block's bytes count against the cache's limit until its turn for eviction comes.
+    // A removed block's bytes count against the cache's limit until its entry is evicted.
     public void Remove(BlockId id)
     {
         lock (_gate)

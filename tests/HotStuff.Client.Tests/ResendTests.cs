@@ -241,7 +241,7 @@ public abstract class ResendTests(bool isSigned)
     }
 
     [Fact]
-    public async Task A_backlog_of_many_timeouts_is_not_retried_while_its_batches_are_answered_in_turn()
+    public async Task A_backlog_of_many_timeouts_is_not_retried_while_its_batches_are_answered_in_order()
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync();
@@ -370,12 +370,12 @@ public abstract class ResendTests(bool isSigned)
         // Responses in flight still name the previous proposer.
         async Task AllGoToAsync(FakeReplica proposer)
         {
-            for (var (answered, inTurn) = (0, 0); inTurn < 8; answered++)
+            for (var (answered, consecutive) = (0, 0); consecutive < 8; answered++)
             {
                 Assert.InRange(answered, 0, 100);
                 var had = proposer.Received.Count;
                 await client.SubmitAsync(Command).Soon();
-                inTurn = proposer.Received.Count > had ? inTurn + 1 : 0;
+                consecutive = proposer.Received.Count > had ? consecutive + 1 : 0;
             }
         }
     }

@@ -55,7 +55,7 @@ public class MempoolSharesTests
         _mempool.Add(large, Greedy);
         small.ForEach(segment => _mempool.Add(segment, forwardedBy: null));
 
-        var withLarge = Enumerable.Range(0, 16).Where(turn => Pick(4, turn: turn).Contains(large)).ToList();
+        var withLarge = Enumerable.Range(0, 16).Where(proposals => Pick(4, proposals: proposals).Contains(large)).ToList();
 
         Assert.Equal([7, 15], withLarge);
     }
@@ -66,8 +66,8 @@ public class MempoolSharesTests
         _mempool.Add(Commands(client: 100, first: 1, count: 4), Greedy);
         _mempool.Add(Commands(client: 1, first: 1, count: 4), forwardedBy: null);
 
-        for (var turn = 0; turn < 16; turn++)
-            Assert.Equal(Pick(4, turn: turn), Pick(4, turn: turn));
+        for (var proposals = 0; proposals < 16; proposals++)
+            Assert.Equal(Pick(4, proposals: proposals), Pick(4, proposals: proposals));
     }
 
     [Fact]
@@ -103,8 +103,8 @@ public class MempoolSharesTests
         MempoolBounds Of(int replicas) => MempoolBounds.Of(options, new Committee(default, Epoch.Genesis, replicas));
     }
 
-    private IEnumerable<CommandSegment> Pick(int maxCommands, int maxBytes = 10_000, long turn = 0) =>
-        _mempool.Pick(Nothing, maxCommands, maxBytes, turn);
+    private IEnumerable<CommandSegment> Pick(int maxCommands, int maxBytes = 10_000, long proposals = 0) =>
+        _mempool.Pick(Nothing, maxCommands, maxBytes, proposals);
 
     private static Block BlockOf(IReadOnlyList<CommandSegment> segments)
     {

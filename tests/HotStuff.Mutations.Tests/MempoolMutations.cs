@@ -38,7 +38,7 @@ public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(o
             Selection,
             "if (_contenders[i].Share < smallest.Share)",
             "if (false)",
-            ["turns in a block"],
+            ["shares of a block"],
             ["FairShare"]),
         new(
             "a command is queued only for its first origin",
@@ -50,8 +50,8 @@ public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(o
         new(
             "nobody has precedence",
             Mempool,
-            "turn % TurnsToPrecedence == TurnsToPrecedence - 1",
-            "turn < 0",
+            "proposals % ProposalsToPrecedence == ProposalsToPrecedence - 1",
+            "proposals < 0",
             ["command as large as a block"],
             ["FairShare"]),
         new(

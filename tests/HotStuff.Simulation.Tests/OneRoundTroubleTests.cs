@@ -14,10 +14,10 @@ public sealed class OneRoundTroubleTests
         var cluster = new SimulatedCluster(4, new ReplicaOptions { Pacemaker = pacemaker }, latency: Ms(50), protocol: "fast");
         var live = cluster.Replicas.Skip(1).ToList();
         live.ForEach(replica => replica.Start());
-        for (var turn = 0; turn < 6; turn++)
+        for (var crash = 0; crash < 6; crash++)
         {
-            cluster.Schedule(TimeSpan.FromSeconds(5 + (7 * turn)), live[turn % 3].Crash);
-            cluster.Schedule(TimeSpan.FromSeconds(7.5 + (7 * turn)), live[turn % 3].Start);
+            cluster.Schedule(TimeSpan.FromSeconds(5 + (7 * crash)), live[crash % 3].Crash);
+            cluster.Schedule(TimeSpan.FromSeconds(7.5 + (7 * crash)), live[crash % 3].Start);
         }
 
         var executed = 0L;

@@ -160,7 +160,7 @@ public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(Durability.
 
     [Fact]
     [Trait("Run", "long")]
-    public void Small_and_large_blocks_in_turn_are_all_there_after_a_loss_of_power()
+    public void Alternating_small_and_large_blocks_are_all_there_after_a_loss_of_power()
     {
         var parent = Genesis;
         var blocks = new List<Block>();

@@ -4,7 +4,7 @@ namespace HotStuff.Consensus;
 
 /// <summary>Forwards pending commands to leaders, and overdue ones to all peers.</summary>
 /// <remarks>
-/// A <c>turn</c> parameter is the number of blocks that this replica has proposed. The mempool rotates its queues by that number.
+/// A <c>proposals</c> parameter is the number of blocks that this replica has proposed. The mempool rotates its queues by that number.
 /// </remarks>
 internal sealed class Forwarding(
     Committee committee, ReplicaId self, ReplicaOptions options, Mempool mempool, BlockTree tree, Pacemaker pacemaker, Outbox outbox)
@@ -59,12 +59,12 @@ internal sealed class Forwarding(
     /// and has no local commands, its leader may be censoring them, so this replica forwards 1/n of a block. If the next leader could go
     /// idle after this block, it always gets pending commands.
     /// </remarks>
-    public void ForwardMissed(ReplicaId next, Block block, long turn)
+    public void ForwardMissed(ReplicaId next, Block block, long proposals)
     {
         if (mempool.IsEmpty || next == self)
             return;
         if (tree.IsSettled(block))
-            ForwardWaiting(next, block, turn);
+            ForwardWaiting(next, block, proposals);
         else if (PickOwnThatFitted(block) is { IsEmpty: false } missed)
             Forward(next, missed);
     }
@@ -73,12 +73,12 @@ internal sealed class Forwarding(
     /// Sends pending commands to a leader that may be idle. Commands that came from peers are sent only if no local ones wait, because the
     /// leader counts them against this replica's share of its mempool.
     /// </summary>
-    public void ForwardWaiting(ReplicaId leader, Block tip, long turn)
+    public void ForwardWaiting(ReplicaId leader, Block tip, long proposals)
     {
         var taken = tree.SegmentsUpTo(tip);
         var waiting = mempool.PickOwn(taken, options.OwnBlockCommands, options.OwnBlockBytes);
         if (waiting.IsEmpty)
-            waiting = mempool.Pick(taken, options.OwnBlockCommands, options.OwnBlockBytes, turn: turn);
+            waiting = mempool.Pick(taken, options.OwnBlockCommands, options.OwnBlockBytes, proposals);
         if (!waiting.IsEmpty)
             Forward(leader, waiting);
     }
@@ -103,7 +103,7 @@ internal sealed class Forwarding(
     /// leader. If only commands from peers wait, sends them to the next proposer: a Byzantine peer may have sent them to this replica only,
     /// to make it complain alone.
     /// </summary>
-    public void ForwardOverdue(ReplicaId nextProposer, BlockId certified, long turn)
+    public void ForwardOverdue(ReplicaId nextProposer, BlockId certified, long proposals)
     {
         if (TrySkipBroadcast())
         {
@@ -124,7 +124,7 @@ internal sealed class Forwarding(
             if (_idle.Ticks > 2 * TicksInTimeout)
                 mempool.Clear();
             else if (nextProposer != self && !pacemaker.Complaining)
-                ForwardWaiting(nextProposer, tip, turn);
+                ForwardWaiting(nextProposer, tip, proposals);
         }
 
         if (!mempool.IsEmpty)

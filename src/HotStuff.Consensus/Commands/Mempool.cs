@@ -15,7 +15,7 @@ public sealed class Mempool
 
     // In one of every four blocks that a replica proposes, one origin picks first, whatever the size of its batch. Doing so more often
     // would favour origins whose batches fill a block.
-    private const int TurnsToPrecedence = 4;
+    private const int ProposalsToPrecedence = 4;
 
     private static readonly Comparer<WaitingSegment> ByExpiry = Comparer<WaitingSegment>.Create((one, other) =>
         (one.Segment.ValidUntil.Number, one.Serial).CompareTo((other.Segment.ValidUntil.Number, other.Serial)));
@@ -31,7 +31,7 @@ public sealed class Mempool
     private OriginQueue? _unnamed;
     private long _copies;
     private long _selections;
-    private long _turn;
+    private long _proposals;
     private int _first;
     private int _began;
 
@@ -89,26 +89,26 @@ public sealed class Mempool
     /// </summary>
     /// <remarks>
     /// <paramref name="taken"/> holds the batches to leave out, because they are in uncommitted ancestors of the block.
-    /// <paramref name="turn"/> is the number of blocks that this replica has proposed. In every fourth block the origins take turns to pick
-    /// first, so that an origin with large batches does not starve.
+    /// <paramref name="turn"/> is the number of blocks that this replica has proposed. In every fourth block one origin picks first. The
+    /// origins rotate in that role, so that an origin with large batches does not starve.
     /// </remarks>
     public ImmutableArray<CommandSegment> Pick(IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes, long turn) =>
         Pick(taken, maxCommands, maxBytes, turn, admit: null);
 
     internal ImmutableArray<CommandSegment> Pick(
-        IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes, long turn, Func<WaitingSegment, CommandSegment?>? admit)
+        IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes, long proposals, Func<WaitingSegment, CommandSegment?>? admit)
     {
-        if (turn != _turn)
+        if (proposals != _proposals)
         {
-            if (HasPrecedence(_turn))
+            if (HasPrecedence(_proposals))
                 _first = (_began + 1) % _queues.Count;
-            _turn = turn;
+            _proposals = proposals;
         }
 
         var selection = new BlockSelection(++_selections, taken, maxCommands, maxBytes) { Admit = admit };
         for (var i = 0; i < _queues.Count; i++)
             selection.Add(_queues[(_first + i) % _queues.Count]);
-        var selected = selection.Select(HasPrecedence(turn));
+        var selected = selection.Select(HasPrecedence(proposals));
         if (selection.Began is { } began)
             _began = _queues.IndexOf(began);
         return selected;
@@ -116,7 +116,7 @@ public sealed class Mempool
 
     /// <summary>Selects batches without advancing the rotation of the queues.</summary>
     public ImmutableArray<CommandSegment> Pick(IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes) =>
-        Pick(taken, maxCommands, maxBytes, _turn);
+        Pick(taken, maxCommands, maxBytes, _proposals);
 
     /// <summary>Selects each local client's oldest batches that fit, except <paramref name="taken"/>.</summary>
     public ImmutableArray<CommandSegment> PickOwn(IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes)
@@ -211,7 +211,7 @@ public sealed class Mempool
         return overdue.ToImmutable();
     }
 
-    private static bool HasPrecedence(long turn) => turn % TurnsToPrecedence == TurnsToPrecedence - 1;
+    private static bool HasPrecedence(long proposals) => proposals % ProposalsToPrecedence == ProposalsToPrecedence - 1;
 
     private bool Add(CommandSegment segment, OriginQueue queue)
     {

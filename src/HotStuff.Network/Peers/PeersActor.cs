@@ -222,9 +222,9 @@ public sealed class PeersActor : UntypedActor, IWithTimers
             WireEncoder.Encode(new Hello(Me, peer, link.OwnInstance, nonce, Hello.CurrentVersion, signature)), ActorRefs.NoSender);
     }
 
-    private void Publish(ReplicaId? inTurn = null)
+    private void Publish(ReplicaId? nextResend = null)
     {
-        var changed = new PeersChanged(Snapshot()) { NextResend = inTurn };
+        var changed = new PeersChanged(Snapshot()) { NextResend = nextResend };
         foreach (var subscriber in _subscribers)
             subscriber.Tell(changed);
     }

@@ -70,19 +70,19 @@ public sealed class ExecutorQueryTests : ActorTests
     [Fact]
     public void Blocks_do_not_wait_for_more_than_one_query_and_one_clients_queries_not_for_all_of_anothers()
     {
-        var turns = 0;
+        var runs = 0;
         var queries = new QueryScheduler(new ReplicatedState(new Fragile(), Samples.Limits), Sys.Log, _counters, new ResultBacklog(), () =>
-            turns++);
+            runs++);
         for (var id = 1; id <= 100; id++)
             queries.Ask(new ExecutorActor.Ask("many", id, KeyValueCommand.Get("n"u8)), TestActor);
         queries.Ask(new ExecutorActor.Ask("one", 1, KeyValueCommand.Get("n"u8)), TestActor);
 
         // Queries are answered only in executor runs that the scheduler has requested, one query per run.
         ExpectNoMsg(TimeSpan.Zero);
-        Assert.Equal(1, turns);
+        Assert.Equal(1, runs);
         queries.AnswerNext();
         queries.AnswerNext();
-        Assert.Equal(3, turns);
+        Assert.Equal(3, runs);
         Assert.Equal("many", ExpectMsg<ExecutorActor.Answered>().Asker);
         Assert.Equal("one", ExpectMsg<ExecutorActor.Answered>().Asker);
         ExpectNoMsg(TimeSpan.Zero);
@@ -92,15 +92,15 @@ public sealed class ExecutorQueryTests : ActorTests
     public void Queries_wait_while_the_gateway_has_many_answers_to_send()
     {
         const long Many = 16 * 1024 * 1024;
-        var (turns, backlog) = (0, new ResultBacklog());
-        var queries = new QueryScheduler(new ReplicatedState(new Fragile(), Samples.Limits), Sys.Log, _counters, backlog, () => turns++);
+        var (runs, backlog) = (0, new ResultBacklog());
+        var queries = new QueryScheduler(new ReplicatedState(new Fragile(), Samples.Limits), Sys.Log, _counters, backlog, () => runs++);
         backlog.Add(ActorRefs.Nobody, Many);
         queries.Ask(new ExecutorActor.Ask(this, 1, KeyValueCommand.Get("n"u8)), TestActor);
-        Assert.Equal(0, turns);
+        Assert.Equal(0, runs);
 
         backlog.Acknowledge(Many);
         queries.ScheduleNext();
-        Assert.Equal(1, turns);
+        Assert.Equal(1, runs);
     }
 
     [Fact]

@@ -86,7 +86,7 @@ public sealed class AddressShareTests
     }
 
     [Fact]
-    public void A_flood_of_tiny_batches_behind_a_proxy_takes_turns_with_another_session()
+    public void A_flood_of_tiny_batches_behind_a_proxy_alternates_with_another_session()
     {
         var flood = Enumerable.Range(1, 3_000).Select(sequence => Submit(Honest, TestValidators.Segment(9_999, sequence, new byte[1]))).ToList();
         var honest = Submit(Honest);

@@ -15,10 +15,10 @@ public sealed class ExecutionSchedulerTests
     [Fact]
     public void Expensive_commands_are_ordered_no_faster_than_they_are_executed()
     {
-        var turns = Submit(Client(cost: 100), id: 1, segments: 10);
+        var tickets = Submit(Client(cost: 100), id: 1, segments: 10);
         Assert.Equal(3, _ordered.Count);
 
-        _scheduler.End(turns[0]);
+        _scheduler.End(tickets[0]);
         _scheduler.SubmitWaiting();
         Assert.Equal([1L, 2L, 3L, 4L], _ordered.Select(segment => segment.FirstSequence));
     }
@@ -31,7 +31,7 @@ public sealed class ExecutionSchedulerTests
     }
 
     [Fact]
-    public void A_client_with_cheap_commands_waits_for_no_turn_of_those_with_expensive_ones()
+    public void A_client_with_cheap_commands_does_not_wait_for_those_with_expensive_ones()
     {
         for (var id = 1; id <= 5; id++)
             Submit(Client(cost: 200), id, segments: 10);
@@ -46,7 +46,7 @@ public sealed class ExecutionSchedulerTests
         var all = expensive.Concat(cheap).ToList();
         while (_ordered.Count < 20)
         {
-            _scheduler.End(all.First(turn => turn is { HasBegun: true, IsOver: false }));
+            _scheduler.End(all.First(ticket => ticket is { HasBegun: true, IsOver: false }));
             _scheduler.SubmitWaiting();
         }
 
@@ -56,11 +56,11 @@ public sealed class ExecutionSchedulerTests
     [Fact]
     public void Repeated_commands_are_ordered_again_only_if_they_were_already_admitted()
     {
-        var turns = Submit(Client(cost: 300), id: 1, segments: 2);
+        var tickets = Submit(Client(cost: 300), id: 1, segments: 2);
         Assert.Single(_ordered);
-        _scheduler.Order(turns[1], turns[1].Segment!);
+        _scheduler.Order(tickets[1], tickets[1].Segment!);
         Assert.Single(_ordered);
-        _scheduler.Order(turns[0], turns[0].Segment!);
+        _scheduler.Order(tickets[0], tickets[0].Segment!);
         Assert.Equal([1L, 1L], _ordered.Select(segment => segment.FirstSequence));
     }
 
@@ -113,14 +113,14 @@ public sealed class ExecutionSchedulerTests
 
     private List<ExecutionScheduler.Ticket> Submit(ExecutionScheduler.Client client, int id, int segments)
     {
-        var turns = new List<ExecutionScheduler.Ticket>();
+        var tickets = new List<ExecutionScheduler.Ticket>();
         for (var sequence = 1; sequence <= segments; sequence++)
         {
-            turns.Add(new ExecutionScheduler.Ticket(client));
-            _scheduler.Order(turns[^1], TestValidators.Segment((ulong)id, sequence, new byte[1]));
+            tickets.Add(new ExecutionScheduler.Ticket(client));
+            _scheduler.Order(tickets[^1], TestValidators.Segment((ulong)id, sequence, new byte[1]));
             _scheduler.SubmitWaiting();
         }
 
-        return turns;
+        return tickets;
     }
 }

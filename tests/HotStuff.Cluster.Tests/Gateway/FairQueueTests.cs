@@ -25,7 +25,7 @@ public sealed class FairQueueTests
     {
         for (var item = 0; item < 10; item++)
             _queue.Add("busy", item);
-        for (var turn = 0; turn < 5; turn++)
+        for (var round = 0; round < 5; round++)
             Serve(_ => 1);
         _queue.Add("new", 0);
         _queue.Add("new", 1);
@@ -40,7 +40,7 @@ public sealed class FairQueueTests
             _queue.Add("cheap", item);
         _queue.Add("expensive", 0);
         var served = 0;
-        for (var turn = 0; turn < 50; turn++)
+        for (var round = 0; round < 50; round++)
         {
             if (Serve(client => client == "cheap" ? 1 : 9) != "expensive")
                 continue;
@@ -57,9 +57,9 @@ public sealed class FairQueueTests
         for (var item = 0; item < 100; item++)
             _queue.Add("old", item);
         var served = 0;
-        for (var turn = 0; turn < 100; turn++)
+        for (var round = 0; round < 100; round++)
         {
-            _queue.Add($"new {turn}", 0);
+            _queue.Add($"new {round}", 0);
             served += Serve(_ => 1) == "old" ? 1 : 0;
         }
 

@@ -68,7 +68,7 @@ internal sealed class Authenticity
 
         foreach (var block in effects.OfType<Effect.Commit>().SelectMany(commit => commit.Blocks))
         {
-            if (_cluster.Leaders is RoundRobin turns && turns.LeaderOf(block.View) != block.Proposer)
+            if (_cluster.Leaders is RoundRobin rotation && rotation.LeaderOf(block.View) != block.Proposer)
                 throw new InvariantBrokenException("LedByLeader", $"{replica.Id} commits {block} of {block.Proposer}");
         }
     }

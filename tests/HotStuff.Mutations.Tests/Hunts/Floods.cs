@@ -15,7 +15,7 @@ internal static class Floods
     public static IReadOnlyDictionary<string, Action> Hunts { get; } = new Dictionary<string, Action>(StringComparer.Ordinal)
     {
         ["room for everybody"] = Room,
-        ["turns in a block"] = Turns,
+        ["shares of a block"] = SharesOfBlock,
         ["captured command"] = Capture,
         ["command as large as a block"] = LargeCommand,
         ["command for one alone"] = OneAlone,
@@ -28,16 +28,16 @@ internal static class Floods
         Require(mempool.Add(Commands(2, 1), new ReplicaId(1)), "another peer has no room");
     }
 
-    private static void Turns()
+    private static void SharesOfBlock()
     {
         var mempool = Flooded();
         var (own, forwarded) = (Commands(1, 1), Commands(2, 1));
         mempool.Add(own, forwardedBy: null);
         mempool.Add(forwarded, new ReplicaId(1));
-        for (var turn = 0; turn < 20; turn++)
+        for (var proposals = 0; proposals < 20; proposals++)
         {
-            var block = mempool.Pick(Nothing, 4, 10_000, turn);
-            Require(block.Contains(own) && block.Contains(forwarded), $"block {turn} orders {string.Join(' ', block)}");
+            var block = mempool.Pick(Nothing, 4, 10_000, proposals);
+            Require(block.Contains(own) && block.Contains(forwarded), $"block {proposals} orders {string.Join(' ', block)}");
         }
     }
 
@@ -56,7 +56,7 @@ internal static class Floods
         var mempool = Flooded();
         var large = Commands(1, 4);
         mempool.Add(large, new ReplicaId(1));
-        var isPicked = Enumerable.Range(0, 20).Any(turn => mempool.Pick(Nothing, 4, 10_000, turn).Contains(large));
+        var isPicked = Enumerable.Range(0, 20).Any(proposals => mempool.Pick(Nothing, 4, 10_000, proposals).Contains(large));
         Require(isPicked, "20 blocks had no room for the large segment");
     }
 

@@ -5,7 +5,7 @@ using HotStuff.Simulation;
 namespace HotStuff.Mutations.Tests;
 
 /// <summary>
-/// Sends every forgery in turn to an idle replica. Replica 1 is the forger: it has its own keys, and the others' signatures from another
+/// Sends each forgery to an idle replica. Replica 1 is the forger: it has its own keys, and the others' signatures from another
 /// chain and another epoch that use the same keys.
 /// </summary>
 internal sealed class Forgeries

@@ -13,7 +13,7 @@ public sealed class InlineRunsTests
     [Fact]
     public void A_reader_thread_executes_the_actor_runs_that_its_read_causes()
     {
-        InlineRuns.Read(() => InlineRuns.RunOnReader(Turn(2)));
+        InlineRuns.Read(() => InlineRuns.RunOnReader(ActorRun(2)));
 
         Assert.Equal([Environment.CurrentManagedThreadId, Environment.CurrentManagedThreadId], _threads);
     }
@@ -21,12 +21,12 @@ public sealed class InlineRunsTests
     [Fact]
     public void After_some_actor_runs_the_reader_continues_and_the_pool_takes_the_rest()
     {
-        const int Turns = 40;
-        using var all = new CountdownEvent(Turns);
+        const int Runs = 40;
+        using var all = new CountdownEvent(Runs);
 
         InlineRuns.Read(() =>
         {
-            for (var i = 0; i < Turns; i++)
+            for (var i = 0; i < Runs; i++)
             {
                 InlineRuns.RunOnReader(new ActionRunnable(() =>
                 {
@@ -38,7 +38,7 @@ public sealed class InlineRunsTests
         var own = _threads.Count(thread => thread == Environment.CurrentManagedThreadId);
         Assert.True(all.Wait(Bound));
 
-        Assert.InRange(own, 1, Turns / 2);
+        Assert.InRange(own, 1, Runs / 2);
     }
 
     [Fact]
@@ -83,11 +83,11 @@ public sealed class InlineRunsTests
     }
 
     /// <summary>An actor run that schedules further runs.</summary>
-    private ActionRunnable Turn(int turns) => new(() =>
+    private ActionRunnable ActorRun(int runs) => new(() =>
     {
         _threads.Enqueue(Environment.CurrentManagedThreadId);
-        if (turns > 1)
-            InlineRuns.RunOnReader(Turn(turns - 1));
+        if (runs > 1)
+            InlineRuns.RunOnReader(ActorRun(runs - 1));
     });
 
     private sealed class Scheduling(Action schedule) : MinimalActorRef

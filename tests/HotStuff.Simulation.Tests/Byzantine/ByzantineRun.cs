@@ -66,8 +66,8 @@ internal sealed class ByzantineRun
 
         Cluster.Deliver = _ => true;
         Cluster.Latency = _ => TimeSpan.FromMilliseconds(1 + _random.Next(3));
-        for (var turn = 0; turn < 60 && !Cluster.RunUntil(HonestHaveExecutedAll, TimeSpan.FromSeconds(2)); turn++)
-            Remind(turn);
+        for (var attempt = 0; attempt < 60 && !Cluster.RunUntil(HonestHaveExecutedAll, TimeSpan.FromSeconds(2)); attempt++)
+            Remind(attempt);
         Assert.True(
             HonestHaveExecutedAll(),
             $"executed: {string.Join(' ', _honest.Select(Executed))} of {Segments}");
@@ -77,11 +77,11 @@ internal sealed class ByzantineRun
     }
 
     /// <summary>Like nodes, replicas remind one peer at a time of their view, in case all messages of the last block were lost.</summary>
-    private void Remind(int turn)
+    private void Remind(int attempt)
     {
         foreach (var replica in Cluster.Replicas)
             replica.Advance(new ReplicaEvent.PeerProven(
-                Cluster.Replicas[(replica.Node + 1 + (turn % (Cluster.Replicas.Count - 1))) % Cluster.Replicas.Count].Id));
+                Cluster.Replicas[(replica.Node + 1 + (attempt % (Cluster.Replicas.Count - 1))) % Cluster.Replicas.Count].Id));
     }
 
     private int Executed(SimulatedReplica replica) =>

@@ -47,7 +47,7 @@ internal sealed class DefaultCluster
         Every(period, action);
     });
 
-    /// <summary>Submits 30 commands 50 ms apart to r0, r1 and r2 in turn, without retries. Returns the highest latency at r0.</summary>
+    /// <summary>Submits 30 commands 50 ms apart to r0, r1 and r2 in rotation, without retries. Returns the highest latency at r0.</summary>
     public TimeSpan WorstHonestLatency()
     {
         _latencies.Clear();
