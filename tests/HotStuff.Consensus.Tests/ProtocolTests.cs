@@ -18,12 +18,17 @@ public class ProtocolTests
     }
 
     [Theory]
-    [InlineData("chained", null)]
-    [InlineData("chained", "ed25519")]
-    [InlineData("chained", "bls")]
+    [Trait("Run", "long")]
     [InlineData("hotstuff2", "bls")]
     [InlineData("basic", "bls")]
     [InlineData("chained", "bls-multi")]
+    public void Other_variants_and_schemes_commit_many_views(string protocol, string signatures) =>
+        A_leader_with_replicas_commits_many_views(protocol, signatures);
+
+    [Theory]
+    [InlineData("chained", null)]
+    [InlineData("chained", "ed25519")]
+    [InlineData("chained", "bls")]
     public void A_leader_with_replicas_commits_many_views(string protocol, string? signatures)
     {
         var cluster = new SimulatedCluster(4, keys: signatures is null ? null : SimulatedKeys.Real(4, signatures), protocol: protocol);

@@ -96,9 +96,14 @@ public class ReputationTests
     }
 
     [Theory]
-    [InlineData("chained")]
+    [Trait("Run", "long")]
     [InlineData("hotstuff2")]
     [InlineData("basic")]
+    public void A_dead_replica_costs_ever_fewer_timeouts_in_the_other_variants_too(string protocol) =>
+        A_dead_replica_costs_ever_fewer_timeouts_and_one_that_returns_leads_again(protocol);
+
+    [Theory]
+    [InlineData("chained")]
     public void A_dead_replica_costs_ever_fewer_timeouts_and_one_that_returns_leads_again(string protocol)
     {
         var cluster = Cluster(4, protocol, "reputation");

@@ -143,6 +143,7 @@ public sealed class SalvageTests
     /// Two of nine replicas lose their disks, and a third one, which is down, has executed a block that no other has committed.
     /// </summary>
     [Fact]
+    [Trait("Run", "long")]
     public void A_block_that_an_absent_replica_executed_in_one_round_is_kept_when_enough_others_voted_for_it()
     {
         var ahead = 0;

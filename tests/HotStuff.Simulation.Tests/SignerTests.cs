@@ -21,12 +21,12 @@ public class SignerTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public void With_signers_a_cluster_is_safe_and_live_whatever_goes_wrong(string protocol) => AssertHolds(protocol, 1, 20);
+    public void With_signers_a_cluster_is_safe_and_live_whatever_goes_wrong(string protocol) => AssertHolds(protocol, 1, 5);
 
     [Theory]
     [Trait("Run", "long")]
     [MemberData(nameof(Protocols))]
-    public void With_signers_a_cluster_is_safe_and_live_in_more_simulation_runs(string protocol) => AssertHolds(protocol, 21, 100);
+    public void With_signers_a_cluster_is_safe_and_live_in_more_simulation_runs(string protocol) => AssertHolds(protocol, 6, 100);
 
     private static void AssertHolds(string protocol, int first, int last) =>
         Assert.Empty(new SeedRange(new WorldSpec { Protocol = protocol, Signers = true }, first, last).Run().Violations);

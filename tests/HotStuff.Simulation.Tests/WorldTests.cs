@@ -28,7 +28,12 @@ public class WorldTests(ITestOutputHelper output)
     public void Whatever_goes_wrong_the_cluster_is_safe_and_live_once_the_network_is_calm(string protocol, int replicas, int seeds) =>
         AssertHolds(protocol, replicas, seeds);
 
+    [Fact]
+    public void Every_kind_of_fault_occurs_with_the_default_variant() =>
+        Every_kind_of_fault_occurs_in_a_range_of_seeds_and_breaks_nothing("chained");
+
     [Theory]
+    [Trait("Run", "long")]
     [MemberData(nameof(Protocols))]
     public void Every_kind_of_fault_occurs_in_a_range_of_seeds_and_breaks_nothing(string protocol)
     {

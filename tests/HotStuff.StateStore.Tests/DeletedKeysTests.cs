@@ -130,17 +130,55 @@ public sealed class DeletedKeysTests : IDisposable
         Assert.Equal(Key(2), ranges.FindFrom(Key(0))!.End);
     }
 
+    [Fact]
+    public void Scans_return_exactly_the_keys_that_exist_whatever_was_deleted_and_inserted_before() => AssertScansMatch(seed: 4, commands: 100);
+
     [Theory]
+    [Trait("Run", "long")]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Scans_return_exactly_the_keys_that_exist_whatever_was_deleted_and_inserted_before(int seed)
+    public void Scans_return_exactly_the_keys_that_exist_after_longer_histories(int seed) => AssertScansMatch(seed, commands: 600);
+
+    [Fact]
+    public void A_database_in_memory_scans_down_between_its_bounds()
+    {
+        using var database = new MemoryDisk().Open("live");
+        var overlay = new Overlay();
+        for (var number = 0; number < 6; number++)
+            overlay.Changes.Put(Key(number), []);
+        overlay.WriteTo(database, "progress"u8);
+        using var cursor = database.OpenCursor();
+
+        Assert.Equal([3, 2], Down(Key(4), Key(2)));
+        Assert.Equal([5, 4, 3, 2, 1, 0], Down([0xff], []));
+
+        List<int> Down(byte[] key, byte[] lowest)
+        {
+            var numbers = new List<int>();
+            for (cursor.SeekDown(key, lowest); cursor.IsValid; cursor.Next())
+                numbers.Add(NumberOf(cursor.Key.ToArray()));
+            return numbers;
+        }
+    }
+
+    // The key of an odd number is the lowest key above that of the number before it, so range bounds fall exactly on keys.
+    private static byte[] Key(int number)
+    {
+        var key = new byte[sizeof(int) + (number % 2)];
+        BinaryPrimitives.WriteInt32BigEndian(key, number / 2);
+        return key;
+    }
+
+    private static int NumberOf(byte[] key) => (2 * BinaryPrimitives.ReadInt32BigEndian(key)) + key.Length - sizeof(int);
+
+    private void AssertScansMatch(int seed, int commands)
     {
         const int Keys = 2_000;
         var random = new Random(seed);
         var expected = new SortedSet<int>();
         var unwritten = new Queue<Overlay>();
-        for (var command = 0; command < 600; command++)
+        for (var command = 0; command < commands; command++)
         {
             Run(() =>
             {
@@ -187,38 +225,6 @@ public sealed class DeletedKeysTests : IDisposable
             Assert.Equal((isDescending ? numbers.Reverse() : numbers).Take(count), entries.Take(count).Select(entry => NumberOf(entry.Key)));
         }
     }
-
-    [Fact]
-    public void A_database_in_memory_scans_down_between_its_bounds()
-    {
-        using var database = new MemoryDisk().Open("live");
-        var overlay = new Overlay();
-        for (var number = 0; number < 6; number++)
-            overlay.Changes.Put(Key(number), []);
-        overlay.WriteTo(database, "progress"u8);
-        using var cursor = database.OpenCursor();
-
-        Assert.Equal([3, 2], Down(Key(4), Key(2)));
-        Assert.Equal([5, 4, 3, 2, 1, 0], Down([0xff], []));
-
-        List<int> Down(byte[] key, byte[] lowest)
-        {
-            var numbers = new List<int>();
-            for (cursor.SeekDown(key, lowest); cursor.IsValid; cursor.Next())
-                numbers.Add(NumberOf(cursor.Key.ToArray()));
-            return numbers;
-        }
-    }
-
-    // The key of an odd number is the lowest key above that of the number before it, so range bounds fall exactly on keys.
-    private static byte[] Key(int number)
-    {
-        var key = new byte[sizeof(int) + (number % 2)];
-        BinaryPrimitives.WriteInt32BigEndian(key, number / 2);
-        return key;
-    }
-
-    private static int NumberOf(byte[] key) => (2 * BinaryPrimitives.ReadInt32BigEndian(key)) + key.Length - sizeof(int);
 
     private void FillAndDelete(string tombstones, int first = 0)
     {

@@ -15,7 +15,17 @@ public sealed class StoredStateTests : IDisposable
     [InlineData(false)]
     public void A_replica_that_dies_at_any_write_loses_power_or_changes_its_store_keeps_results_and_checkpoints(bool isPaged)
     {
-        for (var seed = 0; seed < 25; seed++)
+        for (var seed = 0; seed < 4; seed++)
+            Simulate(seed, new MemoryDisk(), isPaged, blocks: 150);
+    }
+
+    [Theory]
+    [Trait("Run", "long")]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_failing_replica_keeps_results_and_checkpoints_with_more_seeds(bool isPaged)
+    {
+        for (var seed = 4; seed < 25; seed++)
             Simulate(seed, new MemoryDisk(), isPaged, blocks: 150);
     }
 

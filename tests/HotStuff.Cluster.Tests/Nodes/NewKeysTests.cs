@@ -42,9 +42,14 @@ public sealed class NewKeysTests
     }
 
     [Theory]
-    [InlineData(TlsMode.Required, false)]
+    [Trait("Run", "long")]
     [InlineData(TlsMode.Off, false)]
     [InlineData(TlsMode.Required, true)]
+    public Task A_replica_that_missed_its_new_keys_also_comes_back_without_TLS_or_with_a_signer(TlsMode tls, bool hasSigner) =>
+        A_replica_that_missed_its_new_keys_and_a_further_epoch_comes_back_by_itself(tls, hasSigner);
+
+    [Theory]
+    [InlineData(TlsMode.Required, false)]
     public async Task A_replica_that_missed_its_new_keys_and_a_further_epoch_comes_back_by_itself(TlsMode tls, bool hasSigner)
     {
         await using var nodes = new TestNodes(4) { Tls = tls };

@@ -9,12 +9,15 @@ public sealed partial class CommandsOnTerminalsTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
+    [TerminalFact]
+    public Task Simulations_run_on_a_terminal() => Simulations_run_on_a_terminal_of_any_size(80, 24);
+
     [TerminalTheory]
-    [InlineData(80, 24)]
     [InlineData(0, 0)]
     [InlineData(1, 1)]
     [InlineData(20, 4)]
     [InlineData(300, 100)]
+    [Trait("Run", "long")]
     public async Task Simulations_run_on_a_terminal_of_any_size(int columns, int rows)
     {
         var result = await TerminalProcess.RunAsync(columns, rows, "simulate", "--seeds", "1..5");
