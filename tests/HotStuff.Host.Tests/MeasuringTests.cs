@@ -88,6 +88,19 @@ public sealed class MeasuringTests
     }
 
     [Fact]
+    public void Views_and_timeouts_are_not_subtracted_from_those_of_a_later_epoch()
+    {
+        var before = Status(0, uptime: 10) with { View = new View(900), Executed = new Height(800), Timeouts = 7 };
+        var after = Status(0, uptime: 20) with { Epoch = new Epoch(1), View = new View(50), Executed = new Height(1000), Timeouts = 2 };
+        var statuses = new RunStatuses([before], [before], [after], [after]);
+
+        var report = BenchReport.Of(Chain, statuses, submitted: 0, committed: 0, hasOthers: false);
+
+        Assert.Equal((200, 2), (report.Views, report.Timeouts));
+        Assert.Equal(20, ReplicaStatistics.Of(statuses)[0].ViewsPerS);
+    }
+
+    [Fact]
     public void A_replica_that_did_not_respond_at_the_window_bounds_is_measured_over_the_whole_run()
     {
         var (before, after) = (Used(10, 0, 0, 0, 0, 0, 0), Used(20, 1000, 1, 1, 500, 0, 0));

@@ -53,7 +53,7 @@ internal record BenchReport
 
     public LatencySummary LatencyMs { get; init; } = LatencySummary.None;
 
-    /// <summary>Views that passed in the whole run.</summary>
+    /// <summary>Views that passed in the whole run. If the epoch changed, only those that committed a block.</summary>
     public required long Views { get; init; }
 
     /// <summary>The highest view timeout count of any replica.</summary>
@@ -167,7 +167,7 @@ internal record BenchReport
             Committed = committed,
             Lost = Math.Max(0, committed - executed),
             Duplicated = hasOthers ? 0 : Math.Max(0, executed - submitted),
-            Views = statuses.Growth(status => status.View.Number),
+            Views = statuses.Views,
             Timeouts = statuses.Timeouts,
             Blocks = blocks,
             MeanBatch = blocks == 0 ? 0 : Math.Round((double)committed / blocks, 1),
@@ -248,7 +248,7 @@ internal sealed record NodeReport(int Id, double? CpuS, double? RssMb, long? Hei
     /// <summary>Fsyncs per second of the measured time.</summary>
     public double? FlushesPerS { get; init; }
 
-    /// <summary>Views per second of the measured time.</summary>
+    /// <summary>Views per second of the measured time. If the epoch changed, only those that committed a block.</summary>
     public double? ViewsPerS { get; init; }
 }
 

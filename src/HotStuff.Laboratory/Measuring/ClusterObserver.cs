@@ -40,7 +40,7 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? byzantine = nu
         // Ask several times, because an overloaded machine may stall for longer than one response timeout.
         for (var asked = 1; asked <= MaxAsked; asked++)
         {
-            if ((await AskReachableAsync(cancellationToken)).MaxBy(status => status.View) is { } latest)
+            if ((await AskReachableAsync(cancellationToken)).MaxBy(status => (status.Epoch, status.View)) is { } latest)
                 return (latest.Leader, latest.View);
         }
 

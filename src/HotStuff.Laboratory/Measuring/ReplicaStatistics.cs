@@ -15,15 +15,27 @@ internal sealed record RunStatuses(
     /// <summary>Duration of the whole load, which lies between <see cref="Before"/> and <see cref="After"/>.</summary>
     public TimeSpan Loaded { get; init; }
 
-    /// <summary>The highest count of view timeouts of any replica.</summary>
-    public long Timeouts =>
-        After.OfType<NodeStatus>().Select(after => after.Timeouts - (BaselineOf(after)?.Timeouts ?? 0)).DefaultIfEmpty().Max();
+    /// <summary>The highest count of view timeouts of any replica. A replica counts only those of its current epoch.</summary>
+    public long Timeouts => After.OfType<NodeStatus>()
+        .Select(after => after.Timeouts - (BaselineOf(after) is { } before && before.Epoch == after.Epoch ? before.Timeouts : 0))
+        .DefaultIfEmpty()
+        .Max();
+
+    /// <summary>The views that passed in the whole run.</summary>
+    public long Views => Growth(ViewCounter(Before.Concat(After).OfType<NodeStatus>()));
 
     /// <summary>
     /// Commands executed. Counters reset at a restart, so only replicas that ran throughout qualify; null if none did. The maximum is used
     /// because a replica that installs a snapshot skips commands.
     /// </summary>
     public long? Executed => After.OfType<NodeStatus>().Max(after => after.CommandsExecuted - BaselineOf(after)?.CommandsExecuted);
+
+    /// <summary>
+    /// The counter whose growth between these statuses is the number of views. View numbers restart in each epoch, so across epochs it is
+    /// the height, which leaves out the views that committed no block.
+    /// </summary>
+    public static Func<NodeStatus, long> ViewCounter(IEnumerable<NodeStatus> statuses) =>
+        statuses.DistinctBy(status => status.Epoch).Count() > 1 ? status => status.Executed.Number : status => status.View.Number;
 
     /// <summary>The growth of a metric's highest value among all replicas.</summary>
     public long Growth(Func<NodeStatus, long> figure) => After.OfType<NodeStatus>().Select(figure).DefaultIfEmpty().Max()
@@ -84,6 +96,7 @@ internal static class ReplicaStatistics
         var (earlier, later) = (from.Resources, to.Resources);
         var seconds = (to.Uptime - from.Uptime).TotalSeconds;
         var user = later.CpuUserSeconds - earlier.CpuUserSeconds;
+        var views = RunStatuses.ViewCounter([from, to]);
         return report with
         {
             CpuUserS = sharesProcess ? null : Math.Round(user, 2),
@@ -91,7 +104,7 @@ internal static class ReplicaStatistics
             GcPauseMs = Math.Round((later.GcPause - earlier.GcPause).TotalMilliseconds, 2),
             GcCount = later.GcCount - earlier.GcCount,
             FlushesPerS = Math.Round((later.Flushes - earlier.Flushes) / seconds, 1),
-            ViewsPerS = Math.Round((to.View.Number - from.View.Number) / seconds, 1),
+            ViewsPerS = Math.Round((views(to) - views(from)) / seconds, 1),
         };
     }
 

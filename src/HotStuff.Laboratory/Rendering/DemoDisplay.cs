@@ -55,7 +55,7 @@ internal sealed class DemoDisplay(Genesis genesis, DemoWorkload workload)
     private string Summary(IReadOnlyList<NodeStatus?> answers)
     {
         var reachable = answers.OfType<NodeStatus>().ToArray();
-        var latest = reachable.MaxBy(status => status.View);
+        var latest = reachable.MaxBy(status => (status.Epoch, status.View));
         var latency = workload.RecentLatencies();
         return $"view {latest?.View.Number}, leader {latest?.Leader}, {reachable.Length} of {answers.Count} up, "
             + $"{workload.Committed,6:N0} done, "
