@@ -60,7 +60,7 @@ public sealed record ProtocolLimits
 
     /// <summary>
     /// The format in which a typed state machine stores responses and changes, 1 or 2 (<c>typedFormat</c> in the genesis file). An epoch
-    /// may raise it. Other state machines ignore it.
+    /// may raise it. With any state machine, format 2 also keeps a leader from backdating commands.
     /// </summary>
     public int TypedFormat { get; init; } = 1;
 
@@ -71,6 +71,12 @@ public sealed record ProtocolLimits
     public int SnapshotChunkBytes => Math.Min(MaxBlockBytes, 256 * 1024);
 
     internal ChainFormat Format => new(SignedCommands, BatchDigests);
+
+    /// <summary>
+    /// Whether voters enforce <see cref="ReplicaOptions.MaxBlockAge"/>. The bound needs all honest replicas, and no binary without the rule
+    /// can run this format.
+    /// </summary>
+    internal bool BoundsBlockAge => TypedFormat >= 2;
 
     /// <summary>Widest limits of any epoch, for data already verified or of an unknown epoch.</summary>
     internal ProtocolLimits Largest => this with

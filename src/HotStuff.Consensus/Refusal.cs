@@ -80,4 +80,7 @@ public enum Refusal
 
     /// <summary>An epoch change is out of sequence or unapproved.</summary>
     UnapprovedChange,
+
+    /// <summary>The block has commands, and its time is far behind the local clock.</summary>
+    FromThePast,
 }

@@ -20,6 +20,7 @@ public sealed partial class Replica
         IsRemembering = _recovery.IsRunning,
         Floor = _safety.IsBelowFloor ? _safety.Record.Floor : null,
         ClockDifference = _clock.Difference,
+        HasAbandonedCommands = _options.Limits.BoundsBlockAge && _tree.HasAbandonedCommands(_safety.HighQc.Block, _pacemaker.View),
         OldestPending = _mempool.Oldest,
     };
 

@@ -116,8 +116,8 @@ public sealed partial class Replica
             return choice;
         if (_oneRound.JustifyByStatuses(tolerances: 2) is not { } late)
             return null;
-        // The chosen block's time is more than one clock tolerance ahead, and perhaps only Byzantine replicas named it. So wait Delta for
-        // more statuses before extending it.
+        // The chosen block is too old, or more than one clock tolerance ahead, and perhaps only Byzantine replicas named it. So wait Delta
+        // for more statuses before extending it.
         if (_deltaExpiredView == view)
             return late;
         WaitDelta();

@@ -19,6 +19,7 @@ public sealed partial class Replica
         var before = _safety.Record;
         Vote? vote = null;
         var reason = _clock.IsFromTheFuture(block) ? Refusal.FromTheFuture
+            : _clock.IsFromThePast(block) ? Refusal.FromThePast
             : _recovery.IsRunning ? Refusal.Remembering : SignVote(block, out vote);
         if (reason is { } refusal)
         {

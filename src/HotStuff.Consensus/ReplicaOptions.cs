@@ -30,6 +30,12 @@ public sealed record ReplicaOptions
     /// <summary>Uncommitted block count above which abandoned branches are pruned.</summary>
     public int UncommittedBlocks { get; init; } = 1_024;
 
+    /// <summary>
+    /// Blocks with commands that are older get no vote. Liveness already requires that a view fits into the longest timeout, so an honest
+    /// proposal arrives well within this age.
+    /// </summary>
+    internal TimeSpan MaxBlockAge => ClockTolerance + (2 * Pacemaker.MaxTimeout);
+
     internal int OwnBlockCommands => Math.Min(BatchCommands, Limits.MaxBlockCommands);
 
     internal int OwnBlockBytes => Math.Min(BatchBytes, Limits.MaxBlockBytes);
@@ -125,6 +131,12 @@ public sealed record ProtocolStatus(
 
     /// <summary>View that a QC must exceed before voting resumes; otherwise null.</summary>
     public View? Floor { get; init; }
+
+    /// <summary>
+    /// Whether a block with commands has lost its view, and the replica no longer waits for it. A Byzantine leader may hold its QC, and
+    /// could have it committed with its old time until a later block is committed. Always false in typed format 1.
+    /// </summary>
+    public bool HasAbandonedCommands { get; init; }
 
     /// <summary>The oldest pending batch; null if there is none.</summary>
     internal SegmentKey? OldestPending { get; init; }

@@ -37,7 +37,8 @@ public readonly record struct CommandContext
     /// <summary>When the block was proposed; null on chains with unsigned commands.</summary>
     /// <remarks>
     /// The time never decreases, and is never more than <see cref="ReplicaOptions.ClockTolerance"/> ahead of all honest clocks. A proposer
-    /// that lies or has a slow clock may repeat an earlier time.
+    /// that lies can make it lag: by 30 seconds with the default settings and <see cref="ProtocolLimits.TypedFormat"/> 2. The manual's
+    /// section "Block time" has the exact bounds.
     /// </remarks>
     public DateTimeOffset? Time { get; init; }
 

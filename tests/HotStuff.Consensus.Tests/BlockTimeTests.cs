@@ -34,6 +34,29 @@ public class BlockTimeTests
         Assert.Single(effects.OfType<Effect.Keep>());
     }
 
+    [Theory]
+    [InlineData(2, 10, 30_000, true)]
+    [InlineData(2, 10, 30_001, false)]
+    [InlineData(2, 60, 130_000, true)]
+    [InlineData(2, 60, 130_001, false)]
+    [InlineData(1, 10, 86_400_000, true)]
+    public void In_typed_format_2_commands_get_no_vote_if_their_block_is_older_than_the_tolerance_and_two_longest_views(
+        int format, int maxTimeoutSeconds, int ageMs, bool getsVote)
+    {
+        var options = new ReplicaOptions
+        {
+            Limits = Options.Limits with { TypedFormat = format },
+            Pacemaker = new PacemakerSettings { MaxTimeout = TimeSpan.FromSeconds(maxTimeoutSeconds) },
+        };
+        var time = Noon.AddMilliseconds(-ageMs);
+
+        var effects = Receive(options, Timed(_inputs.Genesis, 1, time, Commands(client: 1, first: 1)));
+
+        Assert.Equal(getsVote, effects.Votes().Any());
+        Assert.Equal(!getsVote, effects.Refusals().Contains(Refusal.FromThePast));
+        Assert.Single(Receive(options, Timed(_inputs.Genesis, 1, time)).Votes());
+    }
+
     [Fact]
     public void When_all_clocks_are_set_back_the_chain_continues_at_its_latest_block_time()
     {
@@ -83,7 +106,7 @@ public class BlockTimeTests
         Assert.Null(Block.TryDecode(_inputs.Committee.Chain, Options.Limits, bytes));
     }
 
-    private Block Timed(Block parent, long view, DateTimeOffset time) => Block.Create(
+    private Block Timed(Block parent, long view, DateTimeOffset time, params CommandSegment[] segments) => Block.Create(
         _inputs.Committee.Chain,
         _inputs.Committee.Epoch,
         new View(view),
@@ -91,13 +114,15 @@ public class BlockTimeTests
         time,
         _inputs.Leaders.LeaderOf(new View(view)),
         _inputs.Certify(parent),
-        [],
+        [.. segments],
         []);
 
     /// <summary>The effects of the last of some proposals that replica 0 receives at noon.</summary>
-    private System.Collections.Immutable.ImmutableArray<Effect> Receive(params Block[] blocks)
+    private System.Collections.Immutable.ImmutableArray<Effect> Receive(params Block[] blocks) => Receive(Options, blocks);
+
+    private System.Collections.Immutable.ImmutableArray<Effect> Receive(ReplicaOptions options, params Block[] blocks)
     {
-        var replica = _inputs.Started(0, Options);
+        var replica = _inputs.Started(0, options);
         System.Collections.Immutable.ImmutableArray<Effect> effects = [];
         foreach (var block in blocks)
             effects = replica.Advance(_inputs.Received(_inputs.Propose(block)), Noon);

@@ -2,8 +2,8 @@ namespace HotStuff.Consensus;
 
 /// <summary>
 /// Block time is the proposer's clock, but never before the parent's time. Voters keep it at most
-/// <see cref="ReplicaOptions.ClockTolerance"/> ahead of an honest clock. Unlike in Tendermint's proposer-based timestamps, it may lag: the
-/// next proposer corrects that.
+/// <see cref="ReplicaOptions.ClockTolerance"/> ahead of an honest clock, and the time of a block with commands at most
+/// <see cref="ReplicaOptions.MaxBlockAge"/> behind.
 /// </summary>
 internal sealed class BlockClock(Committee committee, ReplicaOptions options, SafetyRules safety, BlockTree tree)
 {
@@ -70,6 +70,13 @@ internal sealed class BlockClock(Committee committee, ReplicaOptions options, Sa
                 && parent.View > safety.HighQc.View
                 && IsFromTheFuture(parent, tolerances + 1));
     }
+
+    /// <summary>
+    /// Whether a block is too old for a vote. Otherwise a leader could give commands the time of a parent from hours ago. No state machine
+    /// sees the time of an empty block.
+    /// </summary>
+    public bool IsFromThePast(Block block) =>
+        options.Limits.BoundsBlockAge && !block.IsEmpty && Now - block.Time > options.MaxBlockAge;
 }
 
 /// <summary>Estimates the peers' clock offset from their proposal times.</summary>

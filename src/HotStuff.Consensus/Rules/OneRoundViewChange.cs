@@ -151,6 +151,10 @@ internal sealed class OneRoundViewChange(
         if (tree.Find(voted.Block) is not { } block)
             return voted.View <= tree.Root.View;
         return block.View == voted.View
-            && (block.View <= safety.HighQc.View || block.View <= tree.Root.View || !clock.IsFromTheFuture(block, tolerances));
+            && (block.View <= safety.HighQc.View || block.View <= tree.Root.View || HasUsableTime(block, tolerances));
     }
+
+    // An old block may have been committed before an outage, so only the leader's first attempt may leave it out.
+    private bool HasUsableTime(Block block, int tolerances) =>
+        !clock.IsFromTheFuture(block, tolerances) && (tolerances > 1 || !clock.IsFromThePast(block));
 }

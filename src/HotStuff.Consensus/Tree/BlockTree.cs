@@ -97,6 +97,9 @@ public sealed class BlockTree
             || (Find(certified) is { } tip && Uncommitted(tip).Any(block => !block.IsEmpty));
     }
 
+    /// <summary>Whether there are uncommitted commands, but none that <see cref="AwaitsCommit"/> waits for.</summary>
+    internal bool HasAbandonedCommands(BlockId certified, View current) => _nonEmpty > 0 && !AwaitsCommit(certified, current);
+
     /// <summary>Whether the ancestry of <paramref name="tip"/> proves all its commands committed, so the cluster may idle.</summary>
     public bool IsSettled(Block tip) => IsSettled(tip, Height.Genesis);
 

@@ -40,6 +40,9 @@ internal sealed class ReplicaService(
     // .NET does not expose the mode, which the project or the environment can set. Only in this mode do capital letters sort first.
     private static bool IsGlobalizationInvariant => CultureInfo.InvariantCulture.CompareInfo.Compare("B", "a", CompareOptions.None) < 0;
 
+    /// <summary>A recent report; null if the replica is not running or does not answer.</summary>
+    public async Task<NodeReport?> ReportAsync() => _observer is { } observer ? await observer.ReportAsync() : null;
+
     public async Task<(bool IsRunning, Readiness Readiness)> LookAsync()
     {
         if (_observer is { } observer && _replica is { Node.WhenStopped: var stopped })

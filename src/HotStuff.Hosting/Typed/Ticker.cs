@@ -7,6 +7,7 @@ namespace HotStuff.Hosting;
 
 /// <summary>
 /// An idle chain has no blocks, so each host submits a command when a timer or a version upgrade is due. One honest host suffices.
+/// A host also submits one if its replica holds abandoned commands, so that a Byzantine leader cannot keep their block for later.
 /// </summary>
 internal sealed class Ticker(ReplicaService service, TypedClient client, ILoggerFactory loggers) : BackgroundService
 {
@@ -15,6 +16,9 @@ internal sealed class Ticker(ReplicaService service, TypedClient client, ILogger
     private const int MaxPauseMs = 300;
 
     private static readonly TimeSpan AfterFailure = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(2);
+
+    private long _reportedAt = TimeProvider.System.GetTimestamp();
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -33,11 +37,8 @@ internal sealed class Ticker(ReplicaService service, TypedClient client, ILogger
         while (true)
         {
             await Task.Delay(Random.Shared.Next(MinPauseMs, MaxPauseMs), stoppingToken);
-            if (service.Replica?.Node is not { } node
-                || service.Typed?.NeedsTick(TimeProvider.System.GetUtcNow(), node.Configuration.StateMachineVersion) != true)
-            {
+            if (!await NeedsTickAsync())
                 continue;
-            }
 
             try
             {
@@ -53,6 +54,18 @@ internal sealed class Ticker(ReplicaService service, TypedClient client, ILogger
                 // The replica reports outages itself.
             }
         }
+    }
+
+    private async Task<bool> NeedsTickAsync()
+    {
+        if (service.Replica?.Node is not { } node || service.Typed is not { } machine)
+            return false;
+        if (machine.NeedsTick(TimeProvider.System.GetUtcNow(), node.Configuration.StateMachineVersion))
+            return true;
+        if (TimeProvider.System.GetElapsedTime(_reportedAt) < ReportInterval)
+            return false;
+        _reportedAt = TimeProvider.System.GetTimestamp();
+        return await service.ReportAsync() is { Protocol.HasAbandonedCommands: true };
     }
 }
 

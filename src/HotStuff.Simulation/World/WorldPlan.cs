@@ -26,6 +26,9 @@ public sealed record WorldSpec
     /// <summary>Whether replicas disseminate every batch, whatever threshold the seed draws.</summary>
     internal bool Lanes { get; init; }
 
+    /// <summary>The chain's <see cref="ProtocolLimits.TypedFormat"/>, which decides whether old blocks get votes.</summary>
+    internal int TypedFormat { get; init; } = 1;
+
     /// <summary>Custom protocol rules, to test which bugs the simulator finds.</summary>
     public Func<IProtocolRules>? Rules { get; init; }
 }
@@ -72,7 +75,7 @@ public sealed record WorldPlan(
     {
         get
         {
-            var options = Options;
+            var options = Options with { Limits = Options.Limits with { TypedFormat = Spec.TypedFormat } };
             if (Faults.OfType<Fault.ShortViews>().FirstOrDefault() is { MaxTimeout: var longest })
                 options = options with { Pacemaker = Pacemaker with { BaseTimeout = longest / 2, MaxTimeout = longest } };
             if (Faults.OfType<Fault.Settings>().FirstOrDefault() is { } drawn)
