@@ -150,7 +150,7 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
 
     /// <summary>
     /// Sets a timer. Its command runs at the start of the first block whose time has reached the due time and is later than
-    /// <see cref="Now"/>.
+    /// <see cref="Now"/>. So a periodic timer that is behind catches up by only one period per block, unless it skips the missed periods.
     /// </summary>
     protected void Schedule<TAnswer>(DateTimeOffset at, ICommand<TAnswer> command) => AddTimer(at, command);
 
