@@ -72,7 +72,7 @@ internal sealed class SharedFeed
     public async Task<ChangeReader> OpenAtEndAsync(CancellationToken cancellation) =>
         (await _findEnd.RunAsync().WaitAsync(cancellation)).Copy();
 
-    /// <summary>Returns a reader that starts after the position. The replicas check the position unless the kept pages confirm it.</summary>
+    /// <summary>Returns a reader that starts after the position, which the replicas check unless the kept pages confirm it.</summary>
     public Task<ChangeReader> OpenAfterAsync(ChangePosition position, CancellationToken cancellation)
     {
         lock (_lock)
