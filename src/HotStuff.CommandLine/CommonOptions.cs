@@ -34,7 +34,7 @@ internal static class CommonOptions
             RequireWritable(arguments, option);
     }
 
-    /// <summary>Checks that an output file is writable before there is a result to lose. Preserves the file's content.</summary>
+    /// <summary>Checks that an output file is writable and holds no secret, before there is a result to lose. Changes no file.</summary>
     public static void RequireWritable(ParseResult arguments, Option<string?> option)
     {
         if (arguments.GetValue(option) is { } path)
@@ -44,10 +44,14 @@ internal static class CommonOptions
     /// <inheritdoc cref="RequireWritable(ParseResult, Option{string})"/>
     public static void RequireWritable(Option option, string path)
     {
+        // Closing a named pipe would end its reader.
+        if (ConfigurationFile.IsPipe(path))
+            return;
         try
         {
             if (Path.GetDirectoryName(Path.GetFullPath(path)) is { } directory)
                 System.IO.Directory.CreateDirectory(directory);
+            SecretFiles.RefuseToOverwrite(path);
             var isNew = !File.Exists(path);
             new FileStream(path, FileMode.Append, FileAccess.Write).Dispose();
             // A command that fails leaves no empty file behind.

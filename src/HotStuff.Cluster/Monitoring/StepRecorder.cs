@@ -22,6 +22,7 @@ internal sealed class StepRecorder : IDisposable
     {
         try
         {
+            SecretFiles.RefuseToOverwrite(path);
             var stream = new FileStream(path, FileMode.Append, FileAccess.Write, FileShare.Read);
             _file = new StreamWriter(stream);
             // A killed process may have left a partial line.

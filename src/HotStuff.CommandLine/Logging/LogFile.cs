@@ -20,6 +20,7 @@ internal sealed class LogFile : TextWriter
         _settings = settings;
         if (Path.GetDirectoryName(_path) is { } directory)
             Directory.CreateDirectory(directory);
+        SecretFiles.RefuseToOverwrite(_path);
         _file = Open();
     }
 

@@ -33,9 +33,13 @@ internal static class ConfigurationFile
     /// <summary>Detects pipes and devices, such as <c>&lt;(COMMAND)</c>, which cannot have sibling files.</summary>
     public static bool IsPipe(string path) => File.Exists(path) && FileStatus.IsPipeOrDevice(path);
 
-    /// <summary>Replaces a file atomically and durably, following links. Pipes, devices and bind mounts are written in place.</summary>
+    /// <summary>
+    /// Replaces a file atomically and durably, following links, unless it holds a secret. Pipes, devices and bind mounts are written in
+    /// place.
+    /// </summary>
     public static void Replace(string path, ReadOnlyMemory<byte> content) => Try(path, "write", () =>
     {
+        SecretFiles.RefuseToOverwrite(path);
         if (IsPipe(path) || !TryReplace(TargetOf(path), content))
             WriteInto(path, content);
     });

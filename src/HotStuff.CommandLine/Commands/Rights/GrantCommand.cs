@@ -15,7 +15,7 @@ internal sealed class GrantCommand : HostCommand
     private readonly Argument<string> _client = new("KEY") { Description = "The client's public key, as printed by hotstuff client-key" };
     private readonly Option<string?> _authority = NewOption.OptionalText("--authority", "The authority's key file", "FILE");
     private readonly Option<string?> _name = NewOption.OptionalText("--name", "A human-readable name for the client", "NAME");
-    private readonly Option<string[]> _rights = NewOption.Several("--rights", "The client's rights", RightNames);
+    private readonly Option<string[]> _rights = NewOption.Several("--rights", "The client's rights; by default all", RightNames);
     private readonly Option<string> _scope = NewOption.Text(
         "--scope",
         "The key prefix that the client may access; empty for all keys. Other state machines may interpret it differently",
@@ -59,7 +59,9 @@ internal sealed class GrantCommand : HostCommand
             genesis.ChainId, authority.PublicKey.Span, client, name, rights, scope, until, statement => authority.Sign(statement));
         GrantFile.Save(file, grant);
         var where = scope.Length == 0 ? "" : $", where keys begin with {scope}";
-        Console.Out.WriteLine($"{file}: {name} may {string.Join(", ", names)} until {until.UtcDateTime:yyyy-MM-dd HH:mm} UTC{where}");
+        Console.Out.WriteLine($"{file}: {name} may {string.Join(", ", names)} until the end of {arguments.GetValue(_until)} UTC{where}");
+        if (!arguments.IsGiven(_rights))
+            Console.Error.WriteLine("hotstuff: warning: without --rights, the grant includes administer, the right to revoke keys");
         if (!authorities.Contains(authority.PublicKey.Span))
             Console.Out.WriteLine("the genesis file does not list this authority: the grant is valid only in epochs that list it");
         return Task.FromResult(ExitCode.Ok);
