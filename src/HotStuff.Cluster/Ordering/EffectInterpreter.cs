@@ -13,6 +13,8 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
     // Caches the last encoding, so a message that is sent to several peers in a row is encoded once.
     private (DisseminationMessage Message, Func<UInt128, OutboundFrame> Frames)? _lastDissemination;
 
+    private bool _hasWarnedOfOldRecord;
+
     public PeersSnapshot Peers { get; set; } = PeersSnapshot.Empty;
 
     /// <summary>The epoch to begin; null while the current one continues.</summary>
@@ -20,6 +22,23 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
 
     /// <summary>Follow-up events: the replica's own messages, and the results of combining shares inline.</summary>
     public Queue<ReplicaEvent> FollowUps { get; } = [];
+
+    /// <summary>Warns once. A restore makes this expected, and each further round of the recovery only raises the view.</summary>
+    private void LogOldRecord(View floor)
+    {
+        if (_hasWarnedOfOldRecord)
+        {
+            log.Info("the replica signs nothing up to view {0}", floor.Number);
+            return;
+        }
+
+        _hasWarnedOfOldRecord = true;
+        log.Warning(
+            "others hold later signatures of this replica than its safety record knows: the store was restored from an old copy, "
+            + "or lost writes. The replica signs nothing up to view {0}, "
+            + "and recovers by itself once the others have passed that view. If you did not restore a copy, check the disk",
+            floor.Number);
+    }
 
     /// <summary>Combines shares in the crypto actor, or inline if that is cheaper than switching threads.</summary>
     private void Combine(Effect shares)
@@ -105,11 +124,7 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
                 OnViewEntered(entered);
                 break;
             case Effect.RecordWasOld old:
-                log.Error(
-                    "others hold later signatures of this replica than its safety record knows: the store was restored from an old copy, "
-                    + "or lost writes. The replica signs nothing up to view {0}, "
-                    + "and recovers by itself once the others have passed that view. If you did not restore a copy, check the disk",
-                    old.Floor.Number);
+                LogOldRecord(old.Floor);
                 break;
             case Effect.TrustRecord trust:
                 setup.Store.TrustRecord(trust.IsLatest);

@@ -322,6 +322,23 @@ public sealed class ConsensusActorTests : ActorTests
         Assert.Equal([(Urgency.Protocol, null), (Urgency.Lane, true)], frames.Select(frame => (frame.Urgency, frame.IsObsolete?.Invoke())));
     }
 
+    [Fact]
+    public void A_restored_record_is_one_warning_and_no_error()
+    {
+        Sys.EventStream.SetLogLevel(LogLevel.WarningLevel);
+        Sys.EventStream.Subscribe(TestActor, typeof(Warning));
+        Sys.EventStream.Subscribe(TestActor, typeof(Error));
+        var setup = SetupOf(0, Store()).Convert();
+        var log = new BusLogging(Sys.EventStream, "replica", typeof(ConsensusActor), DefaultLogMessageFormatter.Instance);
+        var interpreter = new EffectInterpreter(setup, new ReplicaDriver(setup.Replica, default, default), log);
+
+        interpreter.Run(new Effect.RecordWasOld(new View(7)));
+        interpreter.Run(new Effect.RecordWasOld(new View(9)));
+
+        Assert.StartsWith("others hold later signatures", ExpectMsg<Warning>().Message.ToString(), StringComparison.Ordinal);
+        ExpectNoMsg(TimeSpan.Zero);
+    }
+
     private IActorRef Start(int replica, IReplicaStore store) => ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(replica, store)));
 
     private ConsensusActor.Setup SetupOf(int replica, IReplicaStore store, TestValidators? validators = null) => new(
