@@ -81,6 +81,12 @@ public sealed record ClientOptions
     /// <summary>The replica that <see cref="GatewayChoice.Sticky"/> starts with, 0 to n-1.</summary>
     public int PreferredGateway { get; init; }
 
+    /// <summary>A later epoch that locates replicas, as <see cref="EpochFile"/> does.</summary>
+    internal EpochConfiguration? KnownEpoch { get; init; }
+
+    /// <summary>Whether status requests ask for the pending epoch, which can be large.</summary>
+    internal bool AsksForPendingEpoch { get; init; }
+
     /// <summary>Sockets and threads; simulations replace them.</summary>
     internal ClientRuntime Runtime { get; init; } = ClientRuntime.Default;
 

@@ -74,6 +74,12 @@ public sealed record NodeStatus
     /// <summary>The program version.</summary>
     public string Version { get; init; } = "";
 
+    /// <summary>The latest version of the state machine's rules that the program has; null if the replica does not report it.</summary>
+    public int? RulesVersion { get; init; }
+
+    /// <summary>The JSON of an epoch that was submitted and has not begun; null if there is none, or it was not requested.</summary>
+    internal string? PendingEpoch { get; init; }
+
     /// <summary>Process uptime.</summary>
     public TimeSpan Uptime { get; init; }
 

@@ -191,7 +191,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     (NextEpoch Approved, string? NewKeyFile) IEpochNode.Approve(NextEpoch next, string file) => _epochOperations.Approve(next, file);
 
-    Task<ChainStatus> IEpochNode.AskChainAsync(string file, CancellationToken cancellation) =>
+    Task<ChainStatus> IEpochNode.AskChainAsync(string? file, CancellationToken cancellation) =>
         _epochOperations.AskChainAsync(file, cancellation);
 
     Task IEpochNode.AnnounceAsync(NextEpoch next, string file, CancellationToken cancellation) =>

@@ -64,6 +64,9 @@ public sealed class CommandClient : IAsyncDisposable
     /// <summary>The node's reported chain, or null.</summary>
     public string? Chain { get; private set; }
 
+    /// <summary>The node's reported chain id; null for a seed, and for binaries up to data format 3.</summary>
+    internal string? ChainId { get; private set; }
+
     /// <summary>Whether the connection is reusable: false after a stream or a connection failure.</summary>
     // A node sends nothing unsolicited, so a readable socket is closed.
     public bool IsOpen => !_isOver && !_socket.Poll(0, SelectMode.SelectRead);
@@ -150,6 +153,7 @@ public sealed class CommandClient : IAsyncDisposable
         {
             case NodeMessage.Welcome welcome:
                 (Name, Chain) = (ResultText.Clean(welcome.Name), welcome.Chain is { } chain ? ResultText.Clean(chain) : null);
+                ChainId = welcome.ChainId;
                 break;
             case NodeMessage.Refusal refusal:
                 throw new CommandConnectionException($"{_endpoint} rejected the connection: {ResultText.Clean(refusal.Message)}");

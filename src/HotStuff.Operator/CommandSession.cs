@@ -60,7 +60,7 @@ internal sealed class CommandSession(
                 ? $"the program speaks version {hello.Version} of operator commands; allowed: {CallerMessage.CurrentVersion}"
             : null;
         NodeMessage answer = refusal is null
-            ? new NodeMessage.Welcome(context.Name, context.Chain, ProgramVersion.Text)
+            ? new NodeMessage.Welcome(context.Name, context.Chain, ProgramVersion.Text, context.ChainId)
             : new NodeMessage.Refusal(refusal, IsUsage: true);
         await WriteAsync(frames, answer, stop);
         return refusal is null;

@@ -16,6 +16,9 @@ public sealed record OperatorContext(IOpsMember Member, ILogControl Log, Action 
     /// <summary>The chain's name; null without a replica.</summary>
     public string? Chain => (Member as IOperatedNode)?.Genesis.Chain;
 
+    /// <summary>The chain id in hexadecimal digits; null without a replica.</summary>
+    internal string? ChainId => (Member as IOperatedNode)?.Genesis.ChainId.Hash.ToString();
+
     /// <summary>The node.</summary>
     /// <exception cref="CommandProblemException">There is no replica in the process.</exception>
     public IOperatedNode Node => Member as IOperatedNode ?? throw new CommandProblemException("there is no replica in this process");

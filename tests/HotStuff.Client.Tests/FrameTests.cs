@@ -106,6 +106,8 @@ public sealed class FrameTests
             Duplicates = 12,
             StateDigest = Digest.Of([13]),
             Version = "14",
+            RulesVersion = 37,
+            PendingEpoch = "38",
             Uptime = TimeSpan.FromMilliseconds(15),
             CpuSeconds = 16.5,
             RssBytes = 17,
@@ -132,7 +134,7 @@ public sealed class FrameTests
         };
 
         AssertSurvives(status);
-        AssertSurvives(status with { StateDigest = null, Evidence = [] });
+        AssertSurvives(status with { StateDigest = null, Evidence = [], RulesVersion = null, PendingEpoch = null });
 
         static void AssertSurvives(NodeStatus status)
         {

@@ -34,6 +34,17 @@ public sealed class PbmCommandTests
         Assert.Equal((host, port, command), (read.Host, read.Port, string.Join(' ', read.Command)));
     }
 
+    [Theory]
+    [InlineData("'--genesis' is not an option of 'pbm'", "--genesis x hotstuff status")]
+    [InlineData("'--port' is not an argument of 'hotstuff status'", "hotstuff status --port 9111")]
+    [InlineData("cannot be combined with --dir", "--dir x hotstuff status")]
+    public async Task A_wrong_option_is_rejected_before_any_node_is_called(string problem, string line)
+    {
+        var result = await InProcess.RunAsync(["pbm", $"127.0.0.1:{FreePorts.BasePort()}", .. line.Split(' ')]);
+
+        Assert.Contains(problem, result.FailedWith(2), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Help_needs_no_node()
     {

@@ -19,7 +19,8 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     [Fact]
     public async Task The_epoch_is_shown_with_its_connected_replicas_and_followers()
     {
-        Node.Neighbours = new EpochNeighbours([], Height.Genesis, Replace(Node.Genesis.Validators[0].Replica).Configuration);
+        var next = Replace(Node.Genesis.Validators[0].Replica);
+        Node.Neighbours = new EpochNeighbours([], Height.Genesis, next.Configuration);
 
         Assert.Equal(
             [
@@ -32,6 +33,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
                 "following                 []",
                 "left                      []",
                 "left may be switched off  -",
+                $"pending                   epoch 1, digest {next.Digest}",
             ],
             await LinesAsync("epoch status"));
 
@@ -72,6 +74,8 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
             [
                 $"{file}: epoch 1 with r0, r1, r2, r3, digest {next.Digest}",
                 "approved by r1",
+                "changes from epoch 0:",
+                "  changed  protocol: chained -> hotstuff2",
                 "1 of 3 required approvals with keys of epoch 0; missing: r0, r2, r3",
             ],
             await LinesAsync("epoch approve epoch-1.json"));
@@ -92,12 +96,64 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
 
         var lines = await LinesAsync($"epoch approve {file} -m from-bob.json");
 
-        Assert.Equal(["approved by r1, r2, r3", "no approval is missing: 'epoch submit' starts the epoch"], lines[1..]);
+        Assert.Equal(("approved by r1, r2, r3", "no approval is missing: 'epoch submit' starts the epoch"), (lines[1], lines[^1]));
         Save(Draft("basic"), "other.json");
         Assert.StartsWith("the files differ", await ProblemAsync($"epoch approve {file} -m other.json"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_review_lists_the_changes_and_signs_nothing()
+    {
+        var next = Approve(Draft("hotstuff2"), 2);
+        var file = Save(next);
+
+        Assert.Equal(
+            [
+                $"{file}: epoch 1 with r0, r1, r2, r3, digest {next.Digest}",
+                "approved by r2",
+                "changes from epoch 0:",
+                "  changed  protocol: chained -> hotstuff2",
+            ],
+            await LinesAsync("epoch review epoch-1.json"));
+        Assert.Equal([new ReplicaId(2)], NextEpoch.Load(file).Approvers);
+    }
+
+    [Fact]
+    public async Task A_file_that_was_replaced_after_its_review_is_not_approved()
+    {
+        var reviewed = Draft("hotstuff2");
+        var file = Save(Draft("basic"));
+
+        var problem = await ProblemAsync($"epoch approve epoch-1.json --digest {reviewed.Digest}");
+
+        Assert.EndsWith("so nothing was signed; review the file again", problem, StringComparison.Ordinal);
+        Assert.Empty(NextEpoch.Load(file).Approvals);
+        Save(reviewed);
+        Assert.Contains("approved by r1", await LinesAsync($"epoch approve epoch-1.json --digest {reviewed.Digest}"));
+    }
+
+    [Fact]
+    public async Task A_draft_for_a_distant_epoch_is_not_compared_with_the_current_one()
+    {
+        Save(NextEpoch.Draft(Draft("hotstuff2").Configuration, protocol: "chained"));
+
+        Assert.EndsWith("it is for epoch 2, and epoch 1 comes next", await ProblemAsync("epoch review epoch-1.json"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Nothing_is_drafted_unless_a_quorum_confirms_the_epoch_of_the_node()
+    {
+        Node.Others = new ChainStatus(Current, [Node.Status, Node.Status, null, null]);
+        Assert.StartsWith("epoch 0 may not be the current one", await ProblemAsync("epoch draft -a 1"), StringComparison.Ordinal);
+
+        var later = Node.Status with { Epoch = new Epoch(1) };
+        Node.Others = new ChainStatus(Draft("hotstuff2").Configuration, [later, Node.Status, later, later]);
+        Assert.StartsWith("r1 is in epoch 0, but epoch 1 has begun", await ProblemAsync("epoch draft -a 1"), StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFiles(_directory));
+    }
+
     [Theory]
+    [InlineData("epoch review")]
     [InlineData("epoch approve")]
     [InlineData("epoch submit")]
     public async Task Only_files_beside_the_key_file_are_read(string command)
@@ -227,7 +283,8 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
                 $"{_directory}/replica-4.key: private, for r4 only",
             ],
             lines[..2]);
-        Assert.StartsWith("r4: on e.example with the ports 5053 (replicas), ", Assert.Single(lines[2..]), StringComparison.Ordinal);
+        Assert.StartsWith("r4: on e.example with the ports 5053 (replicas), ", lines[2], StringComparison.Ordinal);
+        Assert.Contains("  added    r4 host: e.example", lines);
         Assert.Equal(("hotstuff2", "e.example"), (next.Configuration.Protocol, next.Configuration.Validators[3].Address.Host));
         ReplicaKeyFile.Load(Path.Combine(_directory, "replica-4.key"), next.Configuration).Dispose();
         Assert.StartsWith(

@@ -154,7 +154,8 @@ internal sealed class FakeNode : IEpochNode, IAsyncDisposable
         return ProposalProblem;
     }
 
-    public Task<ChainStatus> AskChainAsync(string file, CancellationToken cancellation) => Task.FromResult(Others ?? new ChainStatus(EpochConfiguration.Of(Genesis), [Status]));
+    public Task<ChainStatus> AskChainAsync(string? file, CancellationToken cancellation) =>
+        Task.FromResult(Others ?? new ChainStatus(EpochConfiguration.Of(Genesis), [.. Genesis.Validators.Select(_ => Status)]));
 
     public Task AnnounceAsync(NextEpoch next, string file, CancellationToken cancellation)
     {

@@ -9,8 +9,11 @@ public sealed class PaletteTests : PaletteTest
     [Fact]
     public async Task Status_shows_the_state_of_the_replica()
     {
+        Node.Status = Node.Status with { RulesVersion = 2 };
+
         var lines = await LinesAsync("hotstuff status");
 
+        Assert.Contains("rules              2", lines);
         Assert.Contains("replica            r1", lines);
         Assert.Contains("state              running", lines);
         Assert.Contains("executed height    13", lines);

@@ -98,7 +98,7 @@ agree() {
 change_epoch() {
   local next=$chain/epoch-$2.json
   "$1" epoch draft --leaders "$3" --genesis "$chain/genesis.json" --out "$next"
-  "$1" epoch approve "$next" --key "$chain/replica-0.key" --key "$chain/replica-1.key" --key "$chain/replica-2.key"
+  "$1" epoch approve "$next" --key "$chain/replica-0.key" --key "$chain/replica-1.key" --key "$chain/replica-2.key" < /dev/null
   "$1" epoch submit "$next" --genesis "$chain/genesis.json"
   visit
 }

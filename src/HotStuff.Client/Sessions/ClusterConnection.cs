@@ -195,7 +195,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
     private static EpochConfiguration? ReadGuide(ClientOptions options)
     {
         if (options.EpochFile is not { } file)
-            return null;
+            return options.KnownEpoch;
         var guide = NextEpoch.Load(file).Configuration;
         return guide.ChainId == options.Genesis.ChainId
             ? guide

@@ -72,6 +72,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         EpochLinks replicas, bool includeDigest, TimeSpan timeout, bool includeEvidence, CancellationToken cancellation)
     {
         var request = new StatusRequest { Id = NextId(), IncludeDigest = includeDigest, IncludeEvidence = includeEvidence };
+        request.IncludePendingEpoch = options.AsksForPendingEpoch;
         return AskEachAsync<NodeStatus>(new(replicas), FrameType.StatusRequest, request.Id, request, timeout, cancellation);
     }
 

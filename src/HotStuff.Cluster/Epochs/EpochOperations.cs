@@ -64,7 +64,7 @@ internal sealed class EpochOperations(
         return (next.Approve(epochs.Signer), renewed);
     }
 
-    public Task<ChainStatus> AskChainAsync(string file, CancellationToken cancellation) =>
+    public Task<ChainStatus> AskChainAsync(string? file, CancellationToken cancellation) =>
         HotStuffClient.AskStatusAsync(ClientsOf(file), includeDigest: false, AnswerBound, cancellation: cancellation);
 
     public Task AnnounceAsync(NextEpoch next, string file, CancellationToken cancellation) =>
@@ -103,6 +103,8 @@ internal sealed class EpochOperations(
                 return InventedSalvage;
             }
 
+            // Shows the change as pending until a quorum has committed it.
+            consensus.Tell(new Invite(next.Configuration));
             consensus.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([change], PassedOn: false)));
             return null;
         }
@@ -119,7 +121,8 @@ internal sealed class EpochOperations(
     private string? MissingKeys(NextEpoch next) =>
         signer?.Problem is not null || epochs.FindsKeysOf(next.Configuration) ? null : NewKeysCheck.ProblemOf(self);
 
-    private ClientOptions ClientsOf(string file) => new() { Genesis = genesis, EpochFile = file, Tls = settings.Tls };
+    private ClientOptions ClientsOf(string? file) =>
+        new() { Genesis = genesis, EpochFile = file, KnownEpoch = epochs.Current, Tls = settings.Tls };
 
     /// <summary>Why this binary cannot take part in an epoch; null if it can.</summary>
     private string? WhyNotKnown(NextEpoch next) => next.Configuration.StateMachineVersion <= epochs.LatestVersion

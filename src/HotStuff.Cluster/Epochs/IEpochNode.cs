@@ -20,9 +20,9 @@ internal interface IEpochNode : IOperatedNode
     /// </exception>
     (NextEpoch Approved, string? NewKeyFile) Approve(NextEpoch next, string file);
 
-    /// <summary>Requests the status of the current replicas and of the next epoch's new ones.</summary>
+    /// <summary>Requests the status of the current replicas and of the new ones in the next epoch's file, if any.</summary>
     /// <exception cref="HotStuffClientException">The replicas serve another chain.</exception>
-    Task<ChainStatus> AskChainAsync(string file, CancellationToken cancellation);
+    Task<ChainStatus> AskChainAsync(string? file, CancellationToken cancellation);
 
     /// <summary>Asks the other replicas to admit the next epoch's new validators as peers.</summary>
     /// <exception cref="HotStuffClientException">The replicas serve another chain.</exception>

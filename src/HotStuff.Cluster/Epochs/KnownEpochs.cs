@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Text;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -13,6 +14,7 @@ internal sealed class KnownEpochs
     private readonly ConcurrentDictionary<Epoch, MessageVerifier> _verifiers = new();
     private volatile EpochChain _chain;
     private volatile EpochConfiguration? _next;
+    private volatile string? _nextAsJson;
     private volatile ProtocolLimits _largest;
     private volatile ImmutableHashSet<ReplicaId> _speakers = [];
 
@@ -32,6 +34,9 @@ internal sealed class KnownEpochs
 
     /// <summary>The proposed next epoch, if any. Its new validators already follow the chain.</summary>
     public EpochConfiguration? Next => _next is { } next && next.Epoch > _chain.Latest.Epoch ? next : null;
+
+    /// <summary><see cref="Next"/> for status replies. It is encoded once, because any client may ask for it.</summary>
+    public string? NextAsJson => Next is null ? null : _nextAsJson;
 
     private IEnumerable<Validator> Guests => Next?.Validators.Where(validator => _chain.Latest.Find(validator.Replica) is null) ?? [];
 
@@ -82,6 +87,7 @@ internal sealed class KnownEpochs
 
     public void Invite(EpochConfiguration next)
     {
+        _nextAsJson = Encoding.UTF8.GetString(EpochFile.Encode(new NextEpoch(next, []), indented: false));
         _next = next;
         NoteSpeakers();
     }

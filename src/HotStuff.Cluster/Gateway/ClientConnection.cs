@@ -74,6 +74,9 @@ public sealed class ClientConnection
     /// </summary>
     public ClientId ClientId => _requests.Client;
 
+    /// <summary>Whether the latest status request asked for the pending epoch.</summary>
+    internal bool WantsPendingEpoch { get; set; }
+
     /// <summary>The client's endpoint.</summary>
     public EndPoint? Remote { get; }
 

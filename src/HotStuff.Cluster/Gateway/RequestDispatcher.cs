@@ -175,6 +175,7 @@ internal sealed class RequestDispatcher(
     private ClientDisconnect? OnStatus(StatusRequest request)
     {
         credit.TakeQuery();
+        connection.WantsPendingEpoch = request.IncludePendingEpoch;
         handler.StatusAsked(connection, (long)request.Id, request.IncludeDigest, request.IncludeEvidence);
         return null;
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using HotStuff.Client;
+using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -79,6 +80,8 @@ internal sealed class StatusReporter(
             StateDigest = inquiry.Digest,
             Blocks = actors.Counters.BlocksCommitted,
             Version = ProgramVersion.Text,
+            RulesVersion = opened.Epochs.LatestVersion,
+            PendingEpoch = inquiry.Asker is ClientConnection { WantsPendingEpoch: true } ? opened.Epochs.Known.NextAsJson : null,
             Uptime = TimeProvider.System.GetElapsedTime(_started),
             CpuSeconds = cpu.TotalTime.TotalSeconds,
             RssBytes = resident,

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Operator;
 
@@ -18,6 +19,14 @@ internal sealed class PbmCommand : HostCommand
             + "Without a command, opens a prompt. 'help' lists the commands",
     };
 
+    private readonly Option<string?> _directory = NewOption.OptionalText(
+        "--dir", "Calls a replica of the local cluster in this directory, instead of HOST:PORT", "DIR");
+    private readonly Option<int?> _replica = NewOption.OptionalInteger(
+        "--replica",
+        $"The replica of --dir to call, by default 0; without --dir, of {CommonOptions.DefaultDirectory}",
+        0,
+        EpochRules.MaxReplica);
+    private readonly Option<bool> _yes = Confirmation.YesOption();
     private readonly Option<bool> _json = NewOption.Flag("--json", "Writes results as JSON");
     private readonly Option<string?> _tokenFile = NewOption.OptionalText(
         "--token-file", "The file with the token that the node requires; must be readable only by its owner", "FILE");
@@ -32,7 +41,7 @@ internal sealed class PbmCommand : HostCommand
         : base("pbm", "Sends operator commands to a node, from the arguments, an interactive prompt or standard input.")
     {
         Arguments.Add(_words);
-        Add(_json, _tokenFile, _trust, _certificate, _certificateKey);
+        Add(_directory, _replica, _yes, _json, _tokenFile, _trust, _certificate, _certificateKey);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -40,6 +49,7 @@ internal sealed class PbmCommand : HostCommand
         "hotstuff pbm",
         "hotstuff pbm help",
         "hotstuff pbm cluster show",
+        "hotstuff pbm --dir ./local --replica 2 hotstuff status",
         "hotstuff pbm 127.0.0.1:9112 hotstuff blocks -n 5 --json",
         "hotstuff pbm cluster leave -a 127.0.0.1:4055",
     ];
@@ -56,22 +66,42 @@ internal sealed class PbmCommand : HostCommand
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
-        var (host, port, command) = Read(arguments.GetValue(_words) ?? []);
+        var words = arguments.GetValue(_words) ?? [];
+        var (host, port, command) = Read(words);
+        (ReplicaId Replica, ChainId Chain)? expected = null;
+        if (arguments.IsGiven(_directory) || arguments.IsGiven(_replica))
+        {
+            if (command.Count < words.Length)
+                throw ProblemException.Usage($"{words[0]} cannot be combined with --dir or --replica: each of them selects the node");
+            var (validator, chain) = FindReplica(arguments);
+            port = validator.Address.Ports.Command;
+            expected = (validator.Replica, chain);
+        }
+
         using var security = Security(arguments);
         if (security?.Problem() is { } problematic)
             await Console.Error.WriteLineAsync($"hotstuff: {problematic}");
         var endpoint = new CommandEndpoint(host, port, arguments.GetValue(_tokenFile) is { } file ? TokenFile.Load(file) : null, security);
-        var asJson = arguments.GetValue(_json);
+        await using var session = new OperatorSession(endpoint, Console.Out, arguments.GetValue(_json))
+        {
+            Expected = expected,
+            Asks = Confirmation.IsPossible && !arguments.GetValue(_yes),
+        };
         try
         {
             if (command.Count == 0)
             {
                 return Console.IsInputRedirected
-                    ? await OperatorPrompt.ReadAsync(endpoint, asJson, Console.In, cancellationToken)
-                    : await OperatorPrompt.AskAsync(endpoint, asJson, cancellationToken);
+                    ? await OperatorPrompt.ReadAsync(session, Console.In, cancellationToken)
+                    : await OperatorPrompt.AskAsync(session, cancellationToken);
             }
 
-            await using var session = new OperatorSession(endpoint, Console.Out, asJson);
+            if (session.NeedsConfirmation(command))
+            {
+                using var keyboard = new Keyboard();
+                command = await session.ConfirmAsync(command, keyboard, cancellationToken);
+            }
+
             await session.RunAsync(command, cancellationToken);
             return ExitCode.Ok;
         }
@@ -83,6 +113,19 @@ internal sealed class PbmCommand : HostCommand
         {
             throw ProblemException.Usage(problem.Message);
         }
+    }
+
+    private (Validator Validator, ChainId Chain) FindReplica(ParseResult arguments)
+    {
+        var directory = new ClusterDirectory(arguments.GetValue(_directory) ?? CommonOptions.DefaultDirectory);
+        var replica = new ReplicaId(arguments.GetValue(_replica) ?? 0);
+        var epoch = EpochConfiguration.Of(directory.LoadGenesis());
+        if (epoch.Find(replica) is null && File.Exists(directory.EpochFile(replica)))
+            epoch = NextEpoch.Load(directory.EpochFile(replica)).Configuration;
+        return epoch.Find(replica) is { } validator
+            ? (validator, epoch.ChainId)
+            : throw ProblemException.Usage(
+                $"{_replica.Name} is '{replica.Index}'; allowed: 0 to {epoch.Validators.Length - 1}, or HOST:PORT for a later replica");
     }
 
     private CommandSecurity? Security(ParseResult arguments)

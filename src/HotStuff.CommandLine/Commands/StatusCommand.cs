@@ -51,5 +51,6 @@ internal sealed class StatusCommand : HostCommand
         status?.PendingCommands,
         status?.Timeouts,
         status?.Version,
+        Rules = status?.RulesVersion,
     };
 }

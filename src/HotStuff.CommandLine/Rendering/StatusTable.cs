@@ -16,7 +16,7 @@ internal static class StatusTable
         var highest = answers.Max(answer => answer?.Committed.Number) ?? 0;
         foreach (var (validator, answer) in validators.Zip(answers))
         {
-            var address = Markup.Escape(validator.Address.At(validator.Address.Ports.Client));
+            var address = Markup.Escape(Printable.Of(validator.Address.At(validator.Address.Ports.Client)));
             if (answer is { } status)
             {
                 table.AddRow(
@@ -30,7 +30,7 @@ internal static class StatusTable
                     $"{status.PeersProven}",
                     $"{status.PendingCommands}",
                     $"{status.Timeouts}",
-                    Markup.Escape(Printable.Of(status.Version)));
+                    Markup.Escape(Printable.Of(status.Version)) + (status.RulesVersion > 1 ? $", rules {status.RulesVersion}" : ""));
             }
             else
             {

@@ -25,6 +25,12 @@ internal static class Terminal
             Console.Out.WriteLine(text);
     }
 
+    public static void Lines(IEnumerable<string> lines)
+    {
+        foreach (var line in lines)
+            Line(line);
+    }
+
     /// <summary>Runs a live display. Output of <see cref="Line"/> appears above it.</summary>
     public static async Task RedrawAsync(Func<IAnsiConsole, Task> display)
     {

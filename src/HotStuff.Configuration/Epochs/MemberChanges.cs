@@ -110,7 +110,7 @@ internal sealed record DraftedMembers(MemberKeys? Keys, IReadOnlyList<ReplicaId>
         var epoch = next.Configuration;
         return
         [
-            $"{file}: epoch {epoch.Epoch.Number} with {string.Join(", ", epoch.Committee.Members)}, digest {next.Digest}",
+            EpochReview.Headline(file, next),
             .. keys.Select(made => $"{made.Path}: private, for {made.Keys.Replica} only"),
             .. shares.Select(made => $"{made.Path}: private, for {made.Share.Replica} only"),
             .. Addresses(epoch.Validators),

@@ -18,7 +18,7 @@ public enum LinkRefusal
     /// <summary>The message addresses another replica.</summary>
     WrongRecipient,
 
-    /// <summary>The nonce is unknown or expired: a replay.</summary>
+    /// <summary>The nonce is unknown or used: a second answer to a repeated challenge, or a replay.</summary>
     UnknownNonce,
 
     /// <summary>The signature is invalid.</summary>

@@ -14,16 +14,22 @@ internal sealed class EpochPalette : ICommandPalette
     private static readonly CommandOption Merged = new(
         "-m", "--merge", FileOperand, "Merges the approvals from another operator's copy of the epoch file");
 
+    /// <summary>Binds an approval to the review, because the file can be replaced in between.</summary>
+    public static CommandOption Reviewed { get; } = new(
+        "-g", "--digest", "DIGEST", "Signs only if the file has this digest, which 'epoch review' prints");
+
     public string Name => "epoch";
 
     public string Description => "Changes to the chain's replicas, keys and rules";
 
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
-        Command("status", "Shows the epoch, its replicas, and whether removed replicas may be switched off", On(StatusAsync)),
-        Command("draft", "Writes the next epoch to a file and generates any new keys", On(EpochDraft.Write), EpochDraft.Options)
+        Command("status", "Shows the epoch, its replicas, a pending change, and who may be switched off", On(StatusAsync)),
+        Command("draft", "Writes the next epoch to a file and generates any new keys", On(EpochDraft.WriteAsync), EpochDraft.Options)
             with { Changes = true },
-        Command("approve", "Approves the next epoch with the key of this replica", On(Approve), Merged)
+        Command("review", "Lists everything that the next epoch changes, without signing", On(Review))
+            with { Operand = FileOperand, NeedsOperand = true },
+        Command("approve", "Approves the next epoch with the key of this replica", On(Approve), Merged, Reviewed)
             with { Operand = FileOperand, NeedsOperand = true, Changes = true },
         Command("submit", "Starts the next epoch if enough replicas have approved it", On(SubmitAsync))
             with { Operand = FileOperand, NeedsOperand = true, Changes = true },
@@ -83,16 +89,41 @@ internal sealed class EpochPalette : ICommandPalette
                 Following = Names(joining.Intersect(links.Append(node.Self))),
                 Left = Names(neighbours.Left),
                 LeftMayBeSwitchedOff = neighbours.Left.Count == 0 ? (bool?)null : !areNeeded,
+                Pending = neighbours.Next is { } next ? $"epoch {next.Epoch.Number}, digest {new NextEpoch(next, []).Digest}" : null,
             },
             neighbours.Left.Count == 0 ? null
             : areNeeded ? $"{left} must stay for now: the others may need blocks that only they have"
             : $"{left} may be switched off");
     }
 
+    /// <summary>Reads a draft that can follow the given epoch.</summary>
+    private static NextEpoch Load(string file, EpochConfiguration current)
+    {
+        var next = NextEpoch.Load(file);
+        return EpochRules.WhyNot(current, next.Configuration) is { } wrong ? throw new CommandProblemException($"{file}: {wrong}") : next;
+    }
+
+    private static CommandResult Review(IEpochNode node, CommandArguments arguments)
+    {
+        var file = PathOf(node, arguments.Operand!);
+        var current = node.Configuration;
+        return CommandResult.Lines(Describe(file, Load(file, current), current));
+    }
+
+    private static string[] Describe(string file, NextEpoch next, EpochConfiguration current) =>
+    [
+        EpochReview.Headline(file, next),
+        EpochReview.ApprovedBy(next, current),
+        .. EpochReview.Changes(current.Terms, next.Configuration.Terms),
+    ];
+
     private static CommandResult Approve(IEpochNode node, CommandArguments arguments)
     {
         var file = PathOf(node, arguments.Operand!);
-        var next = NextEpoch.Load(file);
+        var current = node.Configuration;
+        var next = Load(file, current);
+        if (EpochReview.WhyNotReviewed(next, arguments.Text(Reviewed)) is { } swapped)
+            throw new CommandProblemException($"{file}: {swapped}");
         if (arguments.Text(Merged) is { } other)
             next = next.Merge(NextEpoch.Load(PathOf(node, other)));
         (next, var renewed) = node.Approve(next, file);
@@ -102,12 +133,8 @@ internal sealed class EpochPalette : ICommandPalette
             ? []
             : [$"{renewed}: private, for {node.Self} only; the node switches to it when epoch {terms.Epoch.Number} starts"];
         return CommandResult.Lines(
-            [
-                .. made,
-                $"{file}: epoch {terms.Epoch.Number} with {string.Join(", ", terms.Committee.Members)}, digest {next.Digest}",
-                $"approved by {string.Join(", ", next.Approvers)}",
-            ],
-            next.Problem(node.Configuration) ?? "no approval is missing: 'epoch submit' starts the epoch");
+            [.. made, .. Describe(file, next, current)],
+            next.Problem(current) ?? "no approval is missing: 'epoch submit' starts the epoch");
     }
 
     private static async Task<CommandResult> SubmitAsync(IEpochNode node, CommandArguments arguments, CancellationToken cancellation)
@@ -193,7 +220,7 @@ internal static class EpochDraft
 
     /// <exception cref="CommandProblemException">An argument is not allowed.</exception>
     /// <exception cref="ConfigurationProblemException">A change is not possible, or a file cannot be written.</exception>
-    public static CommandResult Write(IEpochNode node, CommandArguments arguments)
+    public static async Task<CommandResult> WriteAsync(IEpochNode node, CommandArguments arguments, CancellationToken cancellation)
     {
         if (!Changes.Any(arguments.Has))
         {
@@ -222,6 +249,24 @@ internal static class EpochDraft
             arguments.Text(Leaders),
             stateMachineVersion: version,
             commitments: drafted.Keys?.Commitments);
-        return CommandResult.Lines(drafted.Save(file, next));
+        await RequireCurrentAsync(node, current, cancellation);
+        return CommandResult.Lines([.. drafted.Save(file, next), .. EpochReview.Changes(current.Terms, next.Configuration.Terms)]);
+    }
+
+    /// <summary>A replica that has missed an epoch change would draft an epoch that has already begun.</summary>
+    private static async Task RequireCurrentAsync(IEpochNode node, EpochConfiguration own, CancellationToken cancellation)
+    {
+        var chain = await node.AskChainAsync(file: null, cancellation);
+        if (chain.Configuration.Epoch > own.Epoch)
+        {
+            throw new CommandProblemException(
+                $"{node.Self} is in epoch {own.Epoch.Number}, but epoch {chain.Configuration.Epoch.Number} has begun; "
+                + "try again when it has caught up");
+        }
+
+        if (chain.WhyOutdated is { } outdated)
+            throw new CommandProblemException(outdated);
+        if (chain.WhyUnconfirmed is { } doubt)
+            throw new CommandProblemException($"{doubt}; start the others or check the connection to them, and try again");
     }
 }

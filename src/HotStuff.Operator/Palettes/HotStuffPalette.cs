@@ -52,6 +52,7 @@ public sealed class HotStuffPalette : ICommandPalette
             epoch.Protocol,
             epoch.Signatures,
             status.Version,
+            Rules = status.RulesVersion,
             State = context.Node.IsPaused ? "paused" : "running",
             UptimeSeconds = Math.Round(status.Uptime.TotalSeconds, 1),
             View = status.View.Number,
@@ -130,7 +131,10 @@ public sealed class HotStuffPalette : ICommandPalette
         return CommandResult.Table(
             links.Select(link => new { Replica = link.Address.Replica.ToString(), Address = AddressOf(link.Address), link.Proven }),
             $"{links.Count(link => link.Proven)} of {links.Length} are authenticated; "
-            + $"{(refused.Length == 0 ? "nothing was refused" : $"refused: {string.Join(", ", refused)}")}");
+            + $"{(refused.Length == 0 ? "nothing was refused" : $"refused: {string.Join(", ", refused)}")}"
+            + (context.Node.Links.Refused(LinkRefusal.UnknownNonce) > 0
+                ? $" ({LinkRefusal.UnknownNonce} counts duplicate answers to handshakes, which are normal while replicas start)"
+                : ""));
     }
 
     private static string AddressOf(PeerAddress peer) => HostNames.WithPort(peer.Host, peer.Port);

@@ -29,7 +29,7 @@ internal abstract record CallerMessage
 internal abstract record NodeMessage
 {
     /// <summary>The answer to a Hello.</summary>
-    public sealed record Welcome(string Name, string? Chain, string Version) : NodeMessage;
+    public sealed record Welcome(string Name, string? Chain, string Version, string? ChainId = null) : NodeMessage;
 
     /// <summary>A command's result.</summary>
     public sealed record Result(CommandResult Answer) : NodeMessage;

@@ -1,3 +1,5 @@
+using HotStuff.Client;
+using HotStuff.Crypto;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 
@@ -21,6 +23,17 @@ public sealed class TableTests
         Assert.Equal(parts, lines.Count(line => line.Contains("r1", StringComparison.Ordinal)));
         Assert.True(lines.All(line => line.Length <= width));
         Assert.Contains(lines, line => line.Contains("0123456789abcdef", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void The_status_shows_the_rules_of_each_replica_that_has_a_later_version()
+    {
+        var validators = KeyGenerator.Generate("test", 2).Genesis.Validators;
+        var status = new NodeStatus { Replica = default, View = default, Leader = default, Committed = default, Executed = default, Version = "0.2.0" };
+
+        var lines = Lines(StatusTable.Of(validators, [status with { RulesVersion = 1 }, status with { RulesVersion = 2 }]), 160);
+
+        Assert.Matches("r1 .* 0.2.0, rules 2$", Assert.Single(lines, line => line.Contains("rules", StringComparison.Ordinal)));
     }
 
     private static string[] Lines(IRenderable table, int width)

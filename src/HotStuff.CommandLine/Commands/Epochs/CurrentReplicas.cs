@@ -1,16 +1,17 @@
 using System.CommandLine;
 using HotStuff.Client;
+using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
 /// <summary>Locates the current epoch's replicas from options, and queries them.</summary>
-internal sealed class CurrentReplicas
+internal sealed class CurrentReplicas(string genesisHelp = "The genesis file of the cluster, instead of --dir")
 {
     /// <summary>The response timeout. A refused connection fails sooner.</summary>
     public static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
 
     private readonly Option<string> _directory = CommonOptions.Directory();
-    private readonly Option<string?> _genesis = CommonOptions.Genesis("The genesis file of the cluster, instead of --dir");
+    private readonly Option<string?> _genesis = CommonOptions.Genesis(genesisHelp);
     private readonly Option<string?> _epoch = EpochOption();
 
     public static string InTime => $"within {AnswerBound.TotalSeconds:0} s";
@@ -35,9 +36,12 @@ internal sealed class CurrentReplicas
         command.Add(_epoch);
     }
 
-    public ClientOptions Read(ParseResult arguments) => new()
+    /// <summary>Whether an option names the genesis file.</summary>
+    public bool IsGiven(ParseResult arguments) => arguments.IsGiven(_genesis) || arguments.IsGiven(_directory);
+
+    public ClientOptions Read(ParseResult arguments, Genesis? genesis = null) => new()
     {
-        Genesis = CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetRequiredValue(_directory)),
+        Genesis = genesis ?? CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetRequiredValue(_directory)),
         EpochFile = arguments.GetValue(_epoch),
     };
 
@@ -46,7 +50,8 @@ internal sealed class CurrentReplicas
     public async Task<ChainStatus> AskAsync(ParseResult arguments, CancellationToken cancellationToken, string? next = null)
     {
         var options = Read(arguments);
-        var status = await AskAsync(next is null ? options : options with { EpochFile = next }, includeEvidence: false, cancellationToken);
+        options = options with { EpochFile = next ?? options.EpochFile, AsksForPendingEpoch = true };
+        var status = await AskAsync(options, includeEvidence: false, cancellationToken);
         return status.Replicas.Any(replica => replica is not null) ? status : throw NoAnswer();
     }
 }

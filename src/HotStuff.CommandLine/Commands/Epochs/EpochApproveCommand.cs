@@ -3,7 +3,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.CommandLine;
 
-/// <summary><c>hotstuff epoch approve</c>: signs the next epoch's file with replica keys.</summary>
+/// <summary><c>hotstuff epoch approve</c>: shows what the next epoch changes, and signs its file with replica keys.</summary>
 internal sealed class EpochApproveCommand : HostCommand
 {
     private readonly Argument<string> _file = new("FILE") { Description = "The next epoch's file" };
@@ -19,42 +19,97 @@ internal sealed class EpochApproveCommand : HostCommand
         HelpName = "FILE"
     };
 
+    private readonly Option<string?> _digest = NewOption.OptionalText(
+        "--digest", "Signs, without asking, only if the file has this digest, which epoch review prints", "DIGEST");
+
+    private readonly Option<bool> _yes = Confirmation.YesOption();
+    private readonly CurrentReplicas _current = new("Your own copy of the genesis file; by default genesis.json beside the key file");
+
     public EpochApproveCommand()
-        : base("approve", "Approves the next epoch by signing it with replica keys. Compare its digest with the other operators first.")
+        : base("approve", "Lists everything that the next epoch changes, and signs it with replica keys. At a terminal, asks first.")
     {
         Add(_file);
-        Add(_keys);
-        Add(_merge);
+        Add(_keys, _merge, _digest, _yes);
+        _current.AddTo(this);
     }
 
     public override IReadOnlyList<string> Examples =>
     [
         "hotstuff epoch approve epoch-1.json --key replica-1.key",
+        "hotstuff epoch approve epoch-1.json --key replica-1.key --genesis genesis.json --digest DIGEST",
         "hotstuff epoch approve next.json --key replica-1.key --merge from-alice/epoch-1.json"
     ];
 
-    protected override Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
+    protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
+        // The file is read once, so that replacing it after the review changes nothing.
         var file = arguments.GetRequiredValue(_file);
         var next = NextEpoch.Load(file);
+        if (EpochReview.WhyNotReviewed(next, arguments.GetValue(_digest)) is { } swapped)
+            throw new ProblemException($"{file}: {swapped}");
         foreach (var other in arguments.GetValue(_merge) ?? [])
             next = next.Merge(NextEpoch.Load(other));
-        foreach (var key in arguments.GetRequiredValue(_keys))
+        var keys = arguments.GetRequiredValue(_keys).Select(key => (File: key, Own: ReplicaKeyFile.Read(key, next.Configuration))).ToList();
+
+        var current = await ShowAsync(arguments, file, next, cancellationToken);
+        if (Confirmation.IsPossible && !arguments.GetValue(_yes) && arguments.GetValue(_digest) is null)
         {
-            var keys = ReplicaKeyFile.Read(key, next.Configuration);
-            Renew(key, keys, next, file);
-            using var signer = keys.CreateSigner();
+            using var keyboard = new Keyboard();
+            if (!await Confirmation.AskAsync(keyboard, cancellationToken))
+                throw new ProblemException("nothing was signed");
+        }
+
+        foreach (var (key, own) in keys)
+        {
+            Renew(key, own, next, file);
+            using var signer = own.CreateSigner();
             next = next.Approve(signer);
         }
 
         next.Save(file);
-        var terms = next.Configuration;
-        Console.Out.WriteLine(
-            $"{file}: epoch {terms.Epoch.Number} with {string.Join(", ", terms.Committee.Members)}, digest {next.Digest}");
-        Console.Out.WriteLine($"approved by {string.Join(", ", next.Approvers)}");
-        if (next.MissingOfItsOwn is { } missing)
-            Console.Out.WriteLine($"{missing}; the new keys must approve too");
-        return Task.FromResult(ExitCode.Ok);
+        Console.Out.WriteLine(EpochReview.ApprovedBy(next, current, keys.Select(key => key.Own.Replica)));
+        if ((current is null ? next.MissingOfItsOwn : next.Problem(current)) is { } missing)
+            Console.Out.WriteLine(missing);
+        return ExitCode.Ok;
+    }
+
+    /// <summary>Prints the changes, or all terms if the current epoch is unknown. Returns that epoch.</summary>
+    private async Task<EpochConfiguration?> ShowAsync(
+        ParseResult arguments, string file, NextEpoch next, CancellationToken cancellationToken)
+    {
+        var isNamed = _current.IsGiven(arguments);
+        var genesis = isNamed ? null : GenesisBeside(arguments.GetRequiredValue(_keys), next);
+        var previous = isNamed || genesis is not null
+            ? await PreviousEpoch.FindAsync(_current.Read(arguments, genesis), file, next, cancellationToken)
+            : new PreviousEpoch(null, "the chain's genesis.json is not beside the key file; name your own copy with --genesis");
+        if (isNamed && previous.Configuration is null)
+            throw new ProblemException(previous.WhyUnknown);
+
+        Console.Out.WriteLine(EpochReview.Headline(Printable.Of(file), next));
+        var terms = next.Configuration.Terms;
+        Terminal.Lines(previous.Configuration is { } current
+            ? EpochReview.Changes(current.Terms, terms)
+            : [.. EpochReview.AllTerms(terms), $"warning: the changes cannot be listed, so check every term: {previous.WhyUnknown}"]);
+        return previous.Configuration;
+    }
+
+    /// <summary>
+    /// Looks only in the folder of the keys. The chain id does not cover addresses, so a genesis file that came with the draft could hide
+    /// a changed host.
+    /// </summary>
+    private static Genesis? GenesisBeside(string[] keyFiles, NextEpoch next)
+    {
+        if (keyFiles.Select(key => Path.GetDirectoryName(Path.GetFullPath(key))).Distinct(StringComparer.Ordinal).ToList() is not [{ } own])
+            return null;
+        try
+        {
+            var genesis = Genesis.Load(new ClusterDirectory(own).GenesisFile);
+            return genesis.ChainId == next.Configuration.ChainId ? genesis : null;
+        }
+        catch (ConfigurationProblemException)
+        {
+            return null;
+        }
     }
 
     /// <summary>

@@ -9,6 +9,7 @@ internal sealed class EpochCommand : Command
         : base("epoch", "Reconfigures a running chain: replaces, adds or removes replicas, and changes keys or rules.")
     {
         Add(new EpochDraftCommand());
+        Add(new EpochReviewCommand());
         Add(new EpochApproveCommand());
         Add(new EpochSubmitCommand());
         Add(new EpochStatusCommand());

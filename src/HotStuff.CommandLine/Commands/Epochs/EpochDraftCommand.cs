@@ -108,10 +108,12 @@ internal sealed class EpochDraftCommand : HostCommand
             members?.Commitments);
 
         CommonOptions.MakeDirectory(_out.Name, Path.GetDirectoryName(Path.GetFullPath(file))!);
-        if (distributed)
-            SavePlan(file, EpochPlan.Of(next.Configuration, drafted.Renewed, arguments.GetValue(_refresh)), drafted);
+        var plan = distributed ? EpochPlan.Of(next.Configuration, drafted.Renewed, arguments.GetValue(_refresh)) : null;
+        if (plan is not null)
+            SavePlan(file, plan, drafted);
         else
             Console.Out.WriteLine(string.Join(Environment.NewLine, drafted.Save(file, next)));
+        Terminal.Lines(EpochReview.Changes(current.Terms, plan?.Terms ?? next.Configuration.Terms));
         return ExitCode.Ok;
     }
 

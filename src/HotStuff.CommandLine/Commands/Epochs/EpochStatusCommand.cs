@@ -16,7 +16,7 @@ internal sealed class EpochStatusCommand : HostCommand
         "--out", "Writes the current epoch to a file, which clients and operators pass as --epoch to find its replicas", "FILE");
 
     public EpochStatusCommand()
-        : base("status", "Shows the current epoch, its replicas, and whether removed replicas may be switched off.")
+        : base("status", "Shows the current epoch, its replicas, a pending change, and whether removed replicas may be switched off.")
     {
         _current.AddTo(this);
         Add(_json);
@@ -27,10 +27,11 @@ internal sealed class EpochStatusCommand : HostCommand
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
-        CommonOptions.RequireWritable(arguments, _json);
+        CommonOptions.RequireWritable(arguments, _json, _out);
         var status = await _current.AskAsync(arguments, cancellationToken);
         var first = _current.Read(arguments).Genesis.Limits;
-        var report = ReportOf(status);
+        var pending = PendingEpoch.Of(status);
+        var report = ReportOf(status, pending);
         if (arguments.GetValue(_out) is { } epochFile)
             status.Configuration.Save(epochFile);
         if (arguments.GetValue(_json) is { } file)
@@ -51,7 +52,7 @@ internal sealed class EpochStatusCommand : HostCommand
         {
             table.AddRow(
                 $"r{replica.Id}",
-                Markup.Escape(replica.Address),
+                Markup.Escape(Printable.Of(replica.Address)),
                 replica.Epoch is { } epoch ? $"{epoch}" : "[red]unreachable[/]",
                 $"{replica.Height}",
                 $"{replica.Checkpoint}");
@@ -60,10 +61,17 @@ internal sealed class EpochStatusCommand : HostCommand
         foreach (var follower in report.Followers)
         {
             var state = follower.Height is null ? "[red]unreachable[/]" : "follows";
-            table.AddRow($"r{follower.Id}", Markup.Escape(follower.Address), state, $"{follower.Height}", "");
+            table.AddRow($"r{follower.Id}", Markup.Escape(Printable.Of(follower.Address)), state, $"{follower.Height}", "");
         }
 
         Terminal.Output.Write(table);
+        foreach (var change in report.Pending)
+        {
+            var replicas = string.Join(", ", change.ReportedBy.Select(id => $"r{id}"));
+            Terminal.Line($"pending according to {replicas}: epoch {change.Epoch}, digest {change.Digest}");
+            Terminal.Lines(change.Changes);
+        }
+
         if (status.WhyItStands is { } stands)
             Terminal.Line(stands);
         if (status.WhyUnconfirmed is { } doubt)
@@ -85,7 +93,7 @@ internal sealed class EpochStatusCommand : HostCommand
         return ExitCode.Ok;
     }
 
-    private static EpochReport ReportOf(ChainStatus status)
+    private static EpochReport ReportOf(ChainStatus status, IReadOnlyList<PendingEpoch> pending)
     {
         var epoch = status.Configuration;
         var before = epoch.Epoch > Epoch.Genesis ? status.Epochs?.Find(new Epoch(epoch.Epoch.Number - 1)) : null;
@@ -109,7 +117,12 @@ internal sealed class EpochStatusCommand : HostCommand
             [.. status.Followers.Select(follower => new FollowerReport(
                 follower.Replica.Replica.Index,
                 follower.Replica.Address.At(follower.Replica.Address.Ports.Client),
-                follower.Status?.Executed.Number))]);
+                follower.Status?.Executed.Number))],
+            [.. pending.Select(change => new PendingReport(
+                change.Next.Configuration.Epoch.Number,
+                change.Next.Digest.ToString(),
+                [.. change.ReportedBy.Select(replica => replica.Index)],
+                EpochReview.Changes(epoch.Terms, change.Next.Configuration.Terms)))]);
     }
 
     private sealed record EpochReport(
@@ -121,7 +134,10 @@ internal sealed class EpochStatusCommand : HostCommand
         IReadOnlyList<ReplicaReport> Replicas,
         IReadOnlyList<int> Left,
         bool MayBeSwitchedOff,
-        IReadOnlyList<FollowerReport> Followers);
+        IReadOnlyList<FollowerReport> Followers,
+        IReadOnlyList<PendingReport> Pending);
+
+    private sealed record PendingReport(long Epoch, string Digest, IReadOnlyList<int> ReportedBy, IReadOnlyList<string> Changes);
 
     private sealed record FollowerReport(int Id, string Address, long? Height);
 

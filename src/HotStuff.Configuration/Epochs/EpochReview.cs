@@ -1,0 +1,72 @@
+using HotStuff.Consensus;
+
+namespace HotStuff.Configuration;
+
+/// <summary>What an operator reads before approving an epoch: every difference from the epoch before it, and warnings.</summary>
+internal static class EpochReview
+{
+    private const string Authority = "clients.authorities";
+
+    /// <summary>Identifies a draft. The line ends with the digest, where <c>hotstuff pbm</c> reads it.</summary>
+    public static string Headline(string file, NextEpoch next) =>
+        $"{file}: epoch {next.Configuration.Epoch.Number} with {string.Join(", ", next.Configuration.Committee.Members)}, "
+        + $"digest {next.Digest}";
+
+    /// <summary>Lists the differences. Warnings come last, so that a long list cannot scroll them off the screen.</summary>
+    public static IReadOnlyList<string> Changes(EpochTerms current, EpochTerms next)
+    {
+        var differences = Differences(PlainTerms.Of(current), PlainTerms.Of(next), next);
+        return
+        [
+            $"changes from epoch {current.Epoch.Number}:{(differences.Count == 0 ? " none" : "")}",
+            .. differences.Select(difference => $"  {difference}"),
+            .. EpochWarnings.Of(current, next).Select(warning => $"warning: {warning}"),
+        ];
+    }
+
+    /// <summary>Lists all terms, for a reader who does not know the current epoch.</summary>
+    public static IReadOnlyList<string> AllTerms(EpochTerms next) =>
+    [
+        "all terms:",
+        .. PlainTerms.Lines(next).Select(line => $"  {line}"),
+        .. EpochWarnings.OfItself(next).Select(warning => $"warning: {warning}"),
+    ];
+
+    /// <summary>Why a draft is not the one whose digest the operator named; null if it is, or if none was named.</summary>
+    public static string? WhyNotReviewed(NextEpoch next, string? digest) =>
+        digest is null || digest.Equals(next.Digest.ToString(), StringComparison.OrdinalIgnoreCase)
+            ? null
+            : $"its digest is {next.Digest}, not {PlainTerms.Shown(digest)}, so nothing was signed; review the file again";
+
+    /// <summary>Names the replicas with a valid approval. A drafter can write any others into the file.</summary>
+    public static string ApprovedBy(NextEpoch next, EpochConfiguration? current, params IEnumerable<ReplicaId> signedHere)
+    {
+        var approvers = next.ApprovedBy(next.Configuration).Union(current is null ? [] : next.ApprovedBy(current)).Union(signedHere);
+        return $"approved by {string.Join(", ", approvers.Order().Select(replica => $"{replica}").DefaultIfEmpty("nobody"))}";
+    }
+
+    private static List<string> Differences(IReadOnlyList<Term> before, IReadOnlyList<Term> after, EpochTerms next)
+    {
+        var old = before.ToDictionary(IdentityOf, StringComparer.Ordinal);
+        var kept = after.Select(IdentityOf).ToHashSet(StringComparer.Ordinal);
+        var members = next.Validators.Select(validator => validator.Replica).ToHashSet();
+        List<string> lines = [];
+        foreach (var term in after.Where(term => term.Key != "epoch"))
+        {
+            if (!old.TryGetValue(IdentityOf(term), out var was))
+                lines.Add($"added    {term.Name}: {term.Value}");
+            else if (was.Value != term.Value)
+                lines.Add($"changed  {term.Name}: {was.Value} -> {term.Value}");
+        }
+
+        // Host and identity key say which replica leaves; its other terms would only be noise.
+        lines.AddRange(before
+            .Where(term => !kept.Contains(IdentityOf(term)))
+            .Where(term => term.Replica is not { } replica || members.Contains(replica)
+                || term.Key is "validators.host" or "validators.identityKey")
+            .Select(term => $"removed  {term.Name}: {term.Value}"));
+        return lines;
+    }
+
+    private static string IdentityOf(Term term) => term.Key == Authority ? $"{term.Name} {term.Value}" : term.Name;
+}

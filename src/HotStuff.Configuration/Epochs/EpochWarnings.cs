@@ -1,0 +1,106 @@
+using System.Text;
+using HotStuff.Consensus;
+
+namespace HotStuff.Configuration;
+
+/// <summary>Explains the changes of an epoch that shift control, give up data, or cannot be undone.</summary>
+internal static class EpochWarnings
+{
+    public static IEnumerable<string> Of(EpochTerms current, EpochTerms next) =>
+    [
+        .. OfLimits(current, next), .. OfAddresses(current, next), .. OfKeys(current, next), .. OfVotes(current, next),
+        .. OfAuthorities(current.Limits.Authorities?.Keys ?? [], next.Limits.Authorities?.Keys ?? []), .. OfItself(next),
+    ];
+
+    /// <summary>The warnings that do not depend on the current epoch.</summary>
+    public static IEnumerable<string> OfItself(EpochTerms next)
+    {
+        if (next.Validators.Where(validator => !Ascii.IsValid(validator.Address.Host)).ToList() is [_, ..] foreign)
+            yield return $"the host of {Names(foreign)} has characters beyond ASCII, shown as \\uXXXX, and may imitate another name";
+        if (next.Salvage is { From: var from })
+        {
+            yield return $"this is a salvage: the chain continues from block {from.Block} of view {from.View.Number} or above, "
+                + "and later blocks may be lost, even if clients received results for them";
+        }
+    }
+
+    private static IEnumerable<string> OfLimits(EpochTerms current, EpochTerms next)
+    {
+        var (before, after) = (current.Limits, next.Limits);
+        if (next.StateMachineVersion > current.StateMachineVersion)
+            yield return $"version {next.StateMachineVersion} of the state machine's rules takes effect, which cannot be undone";
+        if (after.TypedFormat > before.TypedFormat)
+            yield return $"typed format {after.TypedFormat} cannot be undone, and older binaries cannot follow the chain";
+        if (after.MaxSessions < before.MaxSessions)
+            yield return $"the replicas forget all but the {after.MaxSessions} most recently used client sessions";
+        if (KeptResultBytes(after) < KeptResultBytes(before))
+            yield return "the replicas keep fewer results, so a client that retries a command may not learn its result";
+        if (after.MaxCommandBytes < before.MaxCommandBytes)
+            yield return $"commands above {after.MaxCommandBytes} bytes are rejected";
+        if (after.SnapshotBlocks < before.SnapshotBlocks || after.SnapshotBytes < before.SnapshotBytes)
+            yield return "snapshots become more frequent, so the replicas delete old blocks sooner";
+    }
+
+    private static IEnumerable<string> OfAddresses(EpochTerms current, EpochTerms next)
+    {
+        if (Changed(current, next, (before, after) => before.Address != after.Address) is [_, ..] moved)
+            yield return $"the address of {Names(moved)} changes; whoever controls the new address can cut the replica off";
+    }
+
+    private static IEnumerable<string> OfKeys(EpochTerms current, EpochTerms next)
+    {
+        if (next.Signatures != current.Signatures)
+            yield return "the signature scheme changes, and the replicas' key files may not work with the new one";
+        if (current.Commitments.FirstOrDefault() != next.Commitments.FirstOrDefault())
+            yield return "the group key changes; unless a key ceremony generates it, the drafter can sign for a quorum alone";
+        if (Rekeyed(current, next) is [_, ..] rekeyed)
+            yield return $"the keys of {Names(rekeyed)} change; whoever holds the new keys takes over the vote, so ask the owner";
+    }
+
+    private static IEnumerable<string> OfVotes(EpochTerms current, EpochTerms next)
+    {
+        var before = Committee.Of(current.Protocol, current.Validators.Length);
+        var after = Committee.Of(next.Protocol, next.Validators.Length);
+        if (Missing(current, next) is [_, ..] leaving)
+            yield return $"the owner of {Names(leaving)} loses the vote, also on later epochs";
+        var joining = Missing(next, current);
+        if (joining.Count > 0)
+            yield return $"whoever holds the keys of {Names(joining)} gains a vote, and can read the whole state";
+        if (after.MaxFaulty < before.MaxFaulty)
+            yield return $"the chain tolerates {after.MaxFaulty} faulty replicas instead of {before.MaxFaulty}";
+        var fresh = joining.Count + Rekeyed(current, next).Count;
+        if (fresh > after.MaxFaulty)
+        {
+            yield return $"new keys hold {fresh} of {after.Size} votes; one party that has them all can "
+                + (fresh >= after.Quorum ? "control the chain alone" : "halt the chain, and endanger its safety");
+        }
+    }
+
+    private static IEnumerable<string> OfAuthorities(IReadOnlyList<string> before, IReadOnlyList<string> after)
+    {
+        if (after.Except(before, StringComparer.Ordinal).Any())
+            yield return "each added authority can grant any rights to any client";
+        if (before.Except(after, StringComparer.Ordinal).Any())
+        {
+            yield return "the clients of each removed authority lose their rights";
+            if (after.Count == 1)
+                yield return $"{after[0]} becomes the only authority";
+        }
+    }
+
+    private static long KeptResultBytes(ProtocolLimits limits) => limits.MaxResultBytes ?? (64L * limits.MaxBlockBytes);
+
+    // With a group key, every change of the members renews all shares, which the warning about that key covers.
+    private static List<Validator> Rekeyed(EpochTerms current, EpochTerms next) => Changed(current, next, (before, after) =>
+        before.IdentityKey != after.IdentityKey || (current.Commitments.IsEmpty && before.ShareKey != after.ShareKey));
+
+    private static List<Validator> Changed(EpochTerms current, EpochTerms next, Func<Validator, Validator, bool> differs) =>
+    [
+        .. next.Validators.Where(after => current.Validators.Any(before => before.Replica == after.Replica && differs(before, after))),
+    ];
+
+    private static List<Validator> Missing(EpochTerms from, EpochTerms other) =>
+        [.. from.Validators.ExceptBy(other.Validators.Select(validator => validator.Replica), validator => validator.Replica)];
+
+    private static string Names(IEnumerable<Validator> validators) => string.Join(", ", validators.Select(validator => validator.Replica));
+}

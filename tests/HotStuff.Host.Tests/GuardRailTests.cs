@@ -1,0 +1,58 @@
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+
+namespace HotStuff.Host.Tests;
+
+/// <summary>Slips on the command line that must not cost a key, or give away more than was meant.</summary>
+public sealed class GuardRailTests : IDisposable
+{
+    private readonly TemporaryDirectory _directory = new();
+    private readonly string _authority;
+
+    public GuardRailTests()
+    {
+        using var key = ClientKey.Create(KeyFile);
+        _authority = key.ToString();
+        var limits = new ProtocolLimits { Authorities = new ClientAuthorities([_authority]) };
+        KeyGenerator.Generate("test", 1, PortPlan.From(FreePorts.BasePort()).Local, limits).Genesis.Save(_directory.File("genesis.json"));
+    }
+
+    private string KeyFile => _directory.File("admin.key");
+
+    private string[] Grant => ["grant", _authority, "--authority", KeyFile, "--name", "alice", "--until", "2099-12-31", "--dir", _directory.Path];
+
+    public void Dispose() => _directory.Dispose();
+
+    [Theory]
+    [InlineData("kv put a 1 --receipt")]
+    [InlineData("kv get a --proof")]
+    [InlineData("status --json")]
+    [InlineData("epoch status --out")]
+    [InlineData("grant")]
+    public async Task An_output_option_does_not_overwrite_a_key(string line)
+    {
+        var before = await File.ReadAllTextAsync(KeyFile);
+
+        var result = await InProcess.RunAsync(
+            line == "grant" ? [.. Grant, "--out", KeyFile] : [.. line.Split(' '), KeyFile, "--dir", _directory.Path]);
+
+        Assert.Contains("never overwritten", result.FailedWith(2), StringComparison.Ordinal);
+        Assert.Equal(before, await File.ReadAllTextAsync(KeyFile));
+    }
+
+    [Fact]
+    public void A_log_is_not_appended_to_a_key() => Assert.Throws<IOException>(() => new LogFile(KeyFile, new Cluster.LogFileSettings()));
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_grant_without_rights_warns_of_administer_and_names_its_last_day()
+    {
+        string[] grant = [.. Grant, "--out", _directory.File("alice.grant")];
+
+        var all = await HotStuffProcess.RunAsync(grant);
+
+        Assert.Contains("until the end of 2099-12-31 UTC", all.Succeeded(), StringComparison.Ordinal);
+        Assert.Contains("includes administer", Assert.Single(all.ErrorLines), StringComparison.Ordinal);
+        Assert.Empty((await HotStuffProcess.RunAsync([.. grant, "--rights", "read"])).ErrorLines);
+    }
+}
