@@ -1,5 +1,5 @@
 # A cluster in containers: two seeds of the management cluster, four replicas, and optionally a client, Prometheus and Grafana.
-# Keys are generated once, and stored in a volume.
+# Keys are generated once, and each replica mounts only its own. The live page of replica N is on port 1808N of the host's loopback.
 #   cd docker
 #   docker compose up -d --build
 #   docker compose exec replica-1 pbm cluster show
@@ -59,17 +59,27 @@ services:
     user: root
     healthcheck:
       disable: true
-    entrypoint: ["/bin/sh", "-c"]
-    command:
-      - >
-        test -f /keys/genesis.json || (
-        hotstuff keygen --replicas 4 --out /keys --hosts replica-0,replica-1,replica-2,replica-3
-        && head -c 24 /dev/urandom | base64 > /keys/http.token)
-        && (test -f /keys/ops.secret || head -c 24 /dev/urandom | base64 > /keys/ops.secret)
-        && chmod 600 /keys/http.token /keys/ops.secret && chown -R app:app /keys
-        && cp -p /keys/genesis.json /keys/http.token /access
-        && cp -p /keys/ops.secret /members
-    volumes: ["keys:/keys", "access:/access", "members:/members"]
+    working_dir: /
+    entrypoint: ["/bin/sh", "/make-keys"]
+    command: []
+    volumes:
+      - ./make-keys:/make-keys:ro
+      - keys:/keys
+      - key-0:/key-0
+      - key-1:/key-1
+      - key-2:/key-2
+      - key-3:/key-3
+      - key-4:/key-4
+      - access:/access
+      - members:/members
+
+  # Runs one command that needs the keys of several replicas, and exits: docker compose run --rm operator epoch approve ...
+  operator:
+    <<: *image
+    profiles: ["operator"]
+    healthcheck:
+      disable: true
+    volumes: ["keys:/keys", "key-0:/key-0", "key-1:/key-1", "key-2:/key-2", "key-3:/key-3", "key-4:/key-4"]
 
   seed-1:
     <<: *seed
@@ -83,29 +93,34 @@ services:
     <<: *replica
     deploy: { replicas: "${REPLICA_0:-1}" }
     command: ["node", "--genesis", "/keys/genesis.json", "--key", "/keys/replica-0.key", "--data", "/data"]
-    volumes: ["keys:/keys", "data-0:/data"]
+    ports: ["127.0.0.1:18080:8080"]
+    volumes: ["key-0:/keys", "data-0:/data"]
   replica-1:
     <<: *replica
     deploy: { replicas: "${REPLICA_1:-1}" }
     command: ["node", "--genesis", "/keys/genesis.json", "--key", "/keys/replica-1.key", "--data", "/data"]
-    volumes: ["keys:/keys", "data-1:/data"]
+    ports: ["127.0.0.1:18081:8080"]
+    volumes: ["key-1:/keys", "data-1:/data"]
   replica-2:
     <<: *replica
     deploy: { replicas: "${REPLICA_2:-1}" }
     command: ["node", "--genesis", "/keys/genesis.json", "--key", "/keys/replica-2.key", "--data", "/data"]
-    volumes: ["keys:/keys", "data-2:/data"]
+    ports: ["127.0.0.1:18082:8080"]
+    volumes: ["key-2:/keys", "data-2:/data"]
   replica-3:
     <<: *replica
     deploy: { replicas: "${REPLICA_3:-1}" }
     command: ["node", "--genesis", "/keys/genesis.json", "--key", "/keys/replica-3.key", "--data", "/data"]
-    volumes: ["keys:/keys", "data-3:/data"]
+    ports: ["127.0.0.1:18083:8080"]
+    volumes: ["key-3:/keys", "data-3:/data"]
 
   # Replaces another replica. See docs/operations.md, "Start a cluster in containers".
   replica-4:
     <<: *replica
     profiles: ["replacement"]
     command: ["node", "--genesis", "/keys/genesis.json", "--epoch", "/keys/next.json", "--key", "/keys/replica-4.key", "--data", "/data"]
-    volumes: ["keys:/keys", "data-4:/data"]
+    ports: ["127.0.0.1:18084:8080"]
+    volumes: ["key-4:/keys", "data-4:/data"]
 
   client:
     image: hotstuff-laboratory
@@ -139,7 +154,14 @@ services:
     ports: ["127.0.0.1:3000:3000"]
 
 volumes:
+  # The genesis file, the shared secrets and drafts of epochs.
   keys:
+  # One volume per replica, with its private key and copies of the genesis file and the shared secrets.
+  key-0:
+  key-1:
+  key-2:
+  key-3:
+  key-4:
   # Copies of the genesis file and the HTTP token, for services that need no private keys. Prometheus and the client keep running during
   # "down -v", and a volume in use is not removed. If they mounted "keys", the keys would survive while the data is deleted.
   access:

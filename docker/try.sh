@@ -54,6 +54,7 @@ for i in 0 1 2 3; do holds "replica-$i is healthy" within healthy replica-$i; do
 holds "pbm cluster show has six members" within all_members
 inside replica-1 pbm cluster show
 holds "a seed accepts operator commands too" shows seed-1 "Count: 6 nodes"
+holds "a replica has only its own key" [ "$(inside replica-1 sh -c 'echo /keys/*.key')" = /keys/replica-1.key ]
 holds "a command is executed" put colour green
 holds "its value can be read" get colour green
 
@@ -109,9 +110,10 @@ holds "the first value is still readable" get colour green
 say "a replica is replaced by one with keys of its own"
 $engine start "$(container replica-2)" > /dev/null
 holds "it catches up" within caught_up replica-2
-epoch() { inside replica-0 hotstuff epoch "$@"; }
+epoch() { $compose -p $project run --rm -T operator epoch "$@"; }
 epoch draft --genesis /keys/genesis.json --replace 3 --hosts replica-4 --out /keys/next.json
-epoch approve /keys/next.json --key /keys/replica-0.key --key /keys/replica-1.key --key /keys/replica-2.key
+epoch approve /keys/next.json --key /key-0/replica-0.key --key /key-1/replica-1.key --key /key-2/replica-2.key
+$compose -p $project run --rm -T keys > "$log" 2>&1 || tail -20 "$log"
 # The epoch does not change yet, but the other replicas now accept connections from the new one.
 epoch submit /keys/next.json --genesis /keys/genesis.json
 $compose -p $project up -d --no-build replica-4 > "$log" 2>&1 || tail -20 "$log"
@@ -137,7 +139,7 @@ access=$($engine volume ls --format '{{.Name}}' | grep "^${project}_access$")
 $engine run -d --name "${project}-reader" --entrypoint sleep -v "$access:/keys:ro" hotstuff 600 > /dev/null
 $compose -p $project down -v > "$log" 2>&1
 unset COMPOSE_PROFILES REPLICA_3
-holds "neither keys nor data are left" [ "$(volumes 'keys|data-[0-4]')" -eq 0 ]
+holds "neither keys nor data are left" [ "$(volumes 'keys|key-[0-4]|data-[0-4]')" -eq 0 ]
 $compose -p $project up -d > "$log" 2>&1
 holds "a new cluster forms" within healthy replica-0
 holds "it accepts commands" within put shape round

@@ -16,7 +16,7 @@ if (builder.Environment.IsDevelopment() && !File.Exists("genesis.json"))
 // A command has at most 64 KiB, so a much larger body is not worth parsing.
 builder.WebHost.ConfigureKestrel(server => server.Limits.MaxRequestBodySize = 512 * 1024);
 builder.Services.AddTypedReplica<AuctionHouse>().AddStrictJson();
-builder.Services.AddProblemDetails();
+builder.Services.AddProblemDetails().AddOpenApi();
 builder.Services.AddHealthChecks().AddHotStuffReplica();
 
 var app = builder.Build();
@@ -27,4 +27,5 @@ app.MapPost("/bids", (PlaceBid bid, RequestId id, TypedClient house) => house.Se
 app.MapGet("/lots/{lot:guid}", (Guid lot, TypedClient house) => house.ReadAsync(new GetLot(lot)));
 app.MapChanges("/changes");
 app.MapHealthChecks("/health");
+app.MapOpenApi();
 await app.RunAsync();

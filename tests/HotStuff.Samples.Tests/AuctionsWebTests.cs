@@ -40,6 +40,8 @@ public sealed class AuctionsWebTests : IDisposable
         _client.DefaultRequestHeaders.ExpectContinue = true;
         Assert.Equal(413, (int)(await PostAsync("/lots", new string('a', 1_000_000))).Body["status"]!);
         Assert.Equal(404, (int)(await PostAsync("/nothing", vase)).Body["status"]!);
+        var described = JsonNode.Parse(await _client.GetStringAsync(new Uri("/openapi/v1.json", UriKind.Relative)))!;
+        Assert.Equal("Idempotency-Key", described["paths"]!["/lots"]!["post"]!["parameters"]![0]!["name"]!.ToString());
         _client.DefaultRequestHeaders.Add("Last-Event-ID", "1");
         await using var events = SseParser.Create(await _client.GetStreamAsync(new Uri("/changes", UriKind.Relative))).EnumerateAsync()
             .GetAsyncEnumerator();

@@ -1,16 +1,30 @@
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:10.0 AS sdk
 # The folder with the packages of HotStuff.Akka, which compose.yaml names.
 COPY --from=packages . /packages
-RUN dotnet nuget add source /packages && dotnet tool install hotstuff --version VERSION --source /packages --tool-path /tools
+RUN dotnet nuget add source /packages
+
+FROM sdk AS build-tool
+RUN dotnet tool install hotstuff --version VERSION --source /packages --tool-path /tools
+
+FROM sdk AS build
 COPY . /source
 RUN dotnet publish /source/Auctions -c Release --use-current-runtime --self-contained false -o /app
 
+# The command line, for keygen and status. The service's image does not contain it.
+FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS tool
+COPY --from=build-tool /tools /tools
+ENV PATH="$PATH:/tools"
+ENTRYPOINT ["hotstuff"]
+
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 COPY --from=build /app /app
-COPY --from=build /tools /tools
 RUN mkdir /data /keys && chown app:app /data /keys
 USER app
 WORKDIR /app
-# Port 8080 is the replica's, for its metrics.
-ENV ASPNETCORE_HTTP_PORTS=5000 PATH="$PATH:/tools"
+# Port 5000 is the web API. Port 8080 is the replica's: its metrics and live page need the token in HOTSTUFF__HTTP__TOKEN_FILE.
+ENV ASPNETCORE_HTTP_PORTS=5000 HOTSTUFF__HTTP__HOST=0.0.0.0
+EXPOSE 5000 8080
+# Checks that the replica is alive, not that it is ready: a restart does not help a replica that waits for others. The image has no curl.
+HEALTHCHECK --interval=5s --timeout=3s --start-period=10s \
+    CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/8080 && printf 'GET /healthz HTTP/1.0\\r\\n\\r\\n' >&3 && head -n 1 <&3 | grep -q ' 200 '"]
 ENTRYPOINT ["dotnet", "Auctions.dll"]

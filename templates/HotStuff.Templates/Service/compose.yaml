@@ -1,54 +1,66 @@
-# Four replicas on one machine, with their web APIs on the ports 5000 to 5003: docker compose up --build
-# "docker compose down -v" removes keys and data. In production each replica has a machine of its own, and only its own key.
+# Four replicas on one machine, with their web APIs on the ports 5000 to 5003 and their metrics on 5080 to 5083: docker compose up --build
+# "docker compose down -v" removes keys and data. In production each replica has a machine of its own.
 
-x-image: &image
-  build:
-    context: .
-    additional_contexts:
-      packages: ${HOTSTUFF_PACKAGES:-../packages}
+x-build: &build
+  context: .
+  additional_contexts:
+    packages: ${HOTSTUFF_PACKAGES:-../packages}
 
 x-replica: &replica
-  <<: *image
+  build: *build
   restart: unless-stopped
   depends_on:
     keys:
       condition: service_completed_successfully
   environment:
     HOTSTUFF__GENESIS_FILE: /keys/genesis.json
+    HOTSTUFF__KEY_FILE: /keys/replica.key
     HOTSTUFF__DATA_DIRECTORY: /data
     HOTSTUFF__CONSENSUS__BIND_HOST: 0.0.0.0
     HOTSTUFF__GATEWAY__HOST: 0.0.0.0
+    HOTSTUFF__HTTP__TOKEN_FILE: /keys/http.token
 
 services:
-  # Generates the keys once, and exits.
+  # Generates the keys once, moves each to the volume of its replica, and exits.
   keys:
-    <<: *image
-    entrypoint: ["/bin/sh", "-c"]
-    command: ["test -f /keys/genesis.json || hotstuff keygen --replicas 4 --out /keys --hosts replica-0,replica-1,replica-2,replica-3"]
-    volumes: ["keys:/keys"]
+    build:
+      <<: *build
+      target: tool
+    working_dir: /
+    entrypoint: ["/bin/sh", "-ec"]
+    command:
+      - |
+        test -f keys/genesis.json || hotstuff keygen --replicas 4 --out keys --hosts replica-0,replica-1,replica-2,replica-3
+        test -s keys/http.token || (umask 077 && head -c 24 /dev/urandom | base64 > keys/http.token)
+        for i in 0 1 2 3; do
+          test ! -f keys/replica-$$i.key || mv keys/replica-$$i.key key-$$i/replica.key
+          cp -p keys/genesis.json keys/http.token key-$$i
+        done
+        chown -R app:app key-?
+    volumes: ["keys:/keys", "key-0:/key-0", "key-1:/key-1", "key-2:/key-2", "key-3:/key-3"]
   replica-0:
     <<: *replica
-    command: ["--HotStuff:KeyFile=/keys/replica-0.key"]
-    ports: ["127.0.0.1:5000:5000"]
-    volumes: ["keys:/keys", "data-0:/data"]
+    ports: ["127.0.0.1:5000:5000", "127.0.0.1:5080:8080"]
+    volumes: ["key-0:/keys", "data-0:/data"]
   replica-1:
     <<: *replica
-    command: ["--HotStuff:KeyFile=/keys/replica-1.key"]
-    ports: ["127.0.0.1:5001:5000"]
-    volumes: ["keys:/keys", "data-1:/data"]
+    ports: ["127.0.0.1:5001:5000", "127.0.0.1:5081:8080"]
+    volumes: ["key-1:/keys", "data-1:/data"]
   replica-2:
     <<: *replica
-    command: ["--HotStuff:KeyFile=/keys/replica-2.key"]
-    ports: ["127.0.0.1:5002:5000"]
-    volumes: ["keys:/keys", "data-2:/data"]
+    ports: ["127.0.0.1:5002:5000", "127.0.0.1:5082:8080"]
+    volumes: ["key-2:/keys", "data-2:/data"]
   replica-3:
     <<: *replica
-    command: ["--HotStuff:KeyFile=/keys/replica-3.key"]
-    ports: ["127.0.0.1:5003:5000"]
-    volumes: ["keys:/keys", "data-3:/data"]
+    ports: ["127.0.0.1:5003:5000", "127.0.0.1:5083:8080"]
+    volumes: ["key-3:/keys", "data-3:/data"]
 
 volumes:
   keys:
+  key-0:
+  key-1:
+  key-2:
+  key-3:
   data-0:
   data-1:
   data-2:
