@@ -16,13 +16,14 @@ internal sealed class ChainPoller(IHotStuffClient client)
     private static readonly TimeSpan StatusBound = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    // A height that an honest replica has reached; null at first and after a failure.
-    private Height? _reached;
     private int _singleSteps;
     private Task<IReadOnlyList<NodeStatus?>>? _status;
 
     /// <summary>The height of the last query.</summary>
     public Height UpTo { get; private set; }
+
+    /// <summary>A height that an honest replica has reached; null at first and after a failure.</summary>
+    public Height? Reached { get; private set; }
 
     /// <summary>
     /// Queries later blocks, or the same ones if <paramref name="hasMore"/>. It keeps retrying while the chain is unavailable or idle.
@@ -33,11 +34,11 @@ internal sealed class ChainPoller(IHotStuffClient client)
         {
             try
             {
-                UpTo = _reached is not { } reached ? Height.Genesis : hasMore ? UpTo : await NextHeightAsync(reached);
+                UpTo = Reached is not { } reached ? Height.Genesis : hasMore ? UpTo : await NextHeightAsync(reached);
                 // Check the height of the response. On chains with unsigned commands, replicas may respond from below the requested height.
                 if (await client.QueryAsync(query(UpTo), UpTo, cancellation) is var answer && answer.Height >= UpTo)
                 {
-                    _reached = answer.Height;
+                    Reached = answer.Height;
                     return answer.Result;
                 }
             }
@@ -47,7 +48,7 @@ internal sealed class ChainPoller(IHotStuffClient client)
             }
 
             // Forget the height and start again, since a salvage may have lowered it.
-            _reached = null;
+            Reached = null;
             _status = null;
             await Task.Delay(Pause, cancellation);
         }

@@ -4,19 +4,26 @@ using HotStuff.StateMachine;
 namespace HotStuff.Client;
 
 /// <summary>Reads the change feed of a <see cref="KeyValueStore"/> for the keys with a prefix. f+1 replicas agree on each change.</summary>
-internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Height after)
+internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, WatchPosition after)
 {
     // Retry limit. Restarted replicas, and those of data format 1 or 2, may respond first although f+1 others have the changes.
     private const int MaxRefusals = 20;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan StatusBound = TimeSpan.FromSeconds(2);
 
     private readonly ChainPoller _poller = new(client);
+    private ChangedBlock _last = after.History == 0 ? default : new ChangedBlock(after.Place.Height, after.History);
     private bool _hasMore;
     private bool _hasBegun;
 
+    public KeyValueWatch(IHotStuffClient client, byte[] prefix, Height after)
+        : this(client, prefix, new WatchPosition(ChangePlace.EndOf(after), History: 0))
+    {
+    }
+
     /// <summary>The position up to which all changes have been returned.</summary>
-    public ChangePlace Place { get; private set; } = ChangePlace.EndOf(after);
+    public ChangePlace Place { get; private set; } = after.Place;
 
     /// <summary>A height that includes all commands that were answered before the call.</summary>
     public static async Task<Height> NowAsync(IHotStuffClient client, byte[] prefix, CancellationToken cancellation)
@@ -28,16 +35,20 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Heigh
 
     /// <summary>The changes of the next blocks, possibly none; null if the replicas no longer have them.</summary>
     /// <exception cref="HotStuffClientException">The replicas have no change feed, or deny access to it.</exception>
+    /// <exception cref="OtherHistoryException">The chain does not contain what the watch has seen.</exception>
     public async Task<IReadOnlyList<KeyValueChange>?> NextAsync(CancellationToken cancellation)
     {
         for (var (refusals, isGone) = (1, false); ; refusals++)
         {
-            var answer = await _poller.NextAsync(upTo => new ChangesQuery(prefix, Place, upTo.Number).Write(), _hasMore, cancellation);
+            var answer = await AskAsync(cancellation);
+            if (answer.Span is [KeyValueChanges.OtherHistory])
+                throw new OtherHistoryException($"the chain has other changes up to height {Place.Height}");
             if (KeyValueChanges.TryReadPage(answer.Span) is { } page)
             {
-                var reached = page.Reached ?? ChangePlace.EndOf(_poller.UpTo);
-                (Place, _hasMore) = (reached.IsAfter(Place) ? reached : Place, page.Reached is not null);
-                _hasBegun = true;
+                // The poller starts at the genesis height, also after an outage.
+                if (_poller.UpTo == Height.Genesis && _poller.Reached?.Number < Place.Height)
+                    await RequireReachedAsync(cancellation);
+                Advance(page);
                 return page.Changes;
             }
 
@@ -53,6 +64,46 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Heigh
 
             _hasMore = true;
             await Task.Delay(Pause, cancellation);
+        }
+    }
+
+    private async Task<ReadOnlyMemory<byte>> AskAsync(CancellationToken cancellation)
+    {
+        var answer = await _poller.NextAsync(upTo => new ChangesQuery(prefix, Place, upTo.Number, _last).Write(), _hasMore, cancellation);
+        // Replicas of data format 3 cannot check the history.
+        return answer.Span is [KeyValueChanges.CheckedPage or KeyValueChanges.OtherHistory or KeyValueChanges.Gone, ..]
+            ? answer
+            : await _poller.NextAsync(upTo => new ChangesQuery(prefix, Place, upTo.Number).Write(), hasMore: true, cancellation);
+    }
+
+    private void Advance(ChangesPage page)
+    {
+        var reached = page.Reached ?? ChangePlace.EndOf(_poller.UpTo);
+        var isFurther = reached.IsAfter(Place);
+        _last = page.Last ?? (isFurther ? default : _last);
+        Place = isFurther ? reached : Place;
+        _hasMore = page.Reached is not null;
+        _hasBegun = true;
+    }
+
+    /// <summary>Throws if the chain is below the watch, which would otherwise skip all changes up to its place.</summary>
+    private async Task RequireReachedAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            // The replicas that responded may only be behind. Those that have executed a new command are not.
+            var now = await NowAsync(client, prefix, cancellation);
+            // On chains with unsigned commands, even that height may come from replicas that are behind.
+            if (now.Number < Place.Height
+                && !(await client.StatusAsync(includeDigest: false, StatusBound, cancellation))
+                    .Any(status => status?.Executed.Number >= Place.Height))
+            {
+                throw new OtherHistoryException($"the chain is at height {now.Number}, and has not reached {Place.Height}");
+            }
+        }
+        catch (HotStuffClientException failure) when (failure.Reason is ClientFailure.TimedOut or ClientFailure.NoQuorumReachable)
+        {
+            // The check is repeated after the outage.
         }
     }
 }

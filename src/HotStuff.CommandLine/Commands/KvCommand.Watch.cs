@@ -1,6 +1,5 @@
 using System.CommandLine;
 using HotStuff.Client;
-using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
 namespace HotStuff.CommandLine;
@@ -12,8 +11,10 @@ internal sealed partial class KvCommand
     {
         private readonly KvCommand _parent;
         private readonly Argument<string> _prefix;
-        private readonly Option<string?> _after =
-            NewOption.OptionalText("--after", "Starts after the block at this height; by default only new changes are printed", "HEIGHT");
+        private readonly Option<string?> _after = NewOption.OptionalText(
+            "--after", "Starts after this position, or the block at this height; by default only new changes are printed", "POSITION");
+        private readonly Option<bool> _positions =
+            NewOption.Flag("--positions", "Prints the position of each change in place of its height, to resume with --after");
         private readonly Option<int?> _count = NewOption.OptionalInteger("--count", "Exits after this many changes", 1, int.MaxValue);
 
         public Watch(KvCommand parent, Argument<string> prefix)
@@ -21,60 +22,90 @@ internal sealed partial class KvCommand
         {
             (_parent, _prefix) = (parent, prefix);
             Arguments.Add(prefix);
-            Add(_after, _count);
+            Add(_after, _positions, _count);
         }
 
         protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
         {
             if (Array.Find([_parent._json, _parent._receipt], arguments.IsGiven) is { } other)
                 throw ProblemException.Usage($"{other.Name} cannot be used with watch, because it needs a single result");
-            var after = arguments.GetValue(_after) is not { } text ? (Height?)null
-                : long.TryParse(text, out var number) && number >= 0 ? new Height(number)
-                : throw ProblemException.Usage($"--after is '{text}'; allowed: a height, 0 or more");
-            var (prefix, isHex) = (_parent.Key(arguments, _prefix, min: 0), arguments.GetValue(_parent._hex));
+            var after = arguments.GetValue(_after) is not { } text ? (WatchPosition?)null
+                : WatchPosition.TryParse(text)
+                    ?? throw ProblemException.Usage($"--after is '{text}'; allowed: a height, 0 or more, or a position from --positions");
+            var prefix = _parent.Key(arguments, _prefix, min: 0);
+            var output = new Output(arguments.GetValue(_parent._hex), arguments.GetValue(_positions));
             var options = _parent._credentials.AddTo(_parent._replicas.Read(arguments), arguments);
             await using var client = await HotStuffClient.ConnectAsync(options, cancellationToken);
-            var watch = new KeyValueWatch(client, prefix, after ?? await KeyValueWatch.NowAsync(client, prefix, cancellationToken));
-            Console.Error.WriteLine($"hotstuff: watching after height {watch.Place.Height}");
-            for (var left = arguments.GetValue(_count) ?? long.MaxValue; left > 0;)
+            var start = after ?? new(ChangePlace.EndOf(await KeyValueWatch.NowAsync(client, prefix, cancellationToken)), History: 0);
+            Console.Error.WriteLine($"hotstuff: watching after {(start.Place.Position == int.MaxValue ? "height" : "position")} {start}");
+            try
             {
-                var changes = await watch.NextAsync(cancellationToken);
-                if (changes is null)
-                    watch = await ListAsync(client, prefix, watch.Place.Height, isHex, cancellationToken);
-                foreach (var (place, key, value) in (changes ?? []).TakeWhile(_ => left-- > 0))
-                    Print(place.Height, value is null ? "delete" : "put", key, value, isHex);
+                await FollowAsync(client, prefix, start, arguments.GetValue(_count) ?? long.MaxValue, output, cancellationToken);
+                return ExitCode.Ok;
             }
+            catch (OtherHistoryException problem)
+            {
+                throw new ProblemException(
+                    $"the watch is on another history: {problem.Message}. The chain may have been restored from a backup; "
+                    + "discard what the watch has printed, and start again with --after 0",
+                    problem);
+            }
+        }
 
-            return ExitCode.Ok;
+        private static async Task FollowAsync(
+            HotStuffClient client, byte[] prefix, WatchPosition position, long count, Output output, CancellationToken cancellation)
+        {
+            var watch = new KeyValueWatch(client, prefix, position);
+            for (var left = count; left > 0;)
+            {
+                var changes = await watch.NextAsync(cancellation);
+                if (changes is null)
+                {
+                    Console.Error.WriteLine(
+                        $"hotstuff: the replicas no longer have the changes after height {watch.Place.Height}; all keys follow");
+                    watch = await ListAsync(client, prefix, position, output, cancellation);
+                }
+
+                foreach (var (place, history, key, value) in (changes ?? []).TakeWhile(_ => left-- > 0))
+                {
+                    position = new WatchPosition(place, history);
+                    output.Print(place.Height, position, key, value);
+                }
+            }
         }
 
         /// <summary>
         /// Lists all keys in place of the changes that are no longer available. The watch then resumes from the height before the listing,
-        /// so it misses nothing.
+        /// so it misses nothing. The lines have the lost position, so a watch that resumes from one of them gets the whole listing again.
         /// </summary>
         private static async Task<KeyValueWatch> ListAsync(
-            HotStuffClient client, byte[] prefix, long lost, bool isHex, CancellationToken cancellation)
+            HotStuffClient client, byte[] prefix, WatchPosition lost, Output output, CancellationToken cancellation)
         {
             var now = await KeyValueWatch.NowAsync(client, prefix, cancellation);
-            Console.Error.WriteLine($"hotstuff: the replicas no longer have the changes after height {lost}; all keys follow");
-            Console.Out.WriteLine($"{now.Number}\treset");
+            output.PrintReset(now.Number, lost);
             for (var scan = KeyValueCommand.ScanPrefix(prefix, int.MaxValue); scan is not null;)
             {
                 var answer = KeyValueResult.TryRead((await client.ReadAsync(scan, cancellation)).Result)!;
                 foreach (var (key, value) in answer.Entries)
-                    Print(now.Number, "put", key.ToArray(), value.ToArray(), isHex);
+                    output.Print(now.Number, lost, key.ToArray(), value.ToArray());
                 scan = KeyValueCommand.ScanRest(scan, answer);
             }
 
             return new KeyValueWatch(client, prefix, now);
         }
 
-        // Each change is printed as one line, whatever bytes it contains.
-        private static void Print(long height, string kind, byte[] key, byte[]? value, bool isHex)
+        /// <summary>Prints each change as one line, whatever bytes it contains.</summary>
+        private sealed class Output(bool isHex, bool hasPositions)
         {
-            Console.Out.WriteLine($"{height}\t{kind}\t{Text(key)}{(value is null ? "" : $"\t{Text(value)}")}");
+            public void Print(long height, WatchPosition position, byte[] key, byte[]? value) =>
+                Line(height, position, value is null ? $"delete\t{Text(key)}" : $"put\t{Text(key)}\t{Text(value)}");
 
-            string Text(byte[] bytes) => isHex ? Convert.ToHexStringLower(bytes) : Printable.Of(bytes);
+            public void PrintReset(long height, WatchPosition position) => Line(height, position, "reset");
+
+            private void Line(long height, WatchPosition position, string rest) =>
+                Console.Out.WriteLine(hasPositions ? $"{position}\t{rest}" : $"{height}\t{rest}");
+
+            private string Text(byte[] bytes) => isHex ? Convert.ToHexStringLower(bytes) : Printable.Of(bytes);
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
@@ -11,37 +12,60 @@ internal readonly record struct ChangePlace(long Height, int Position)
     public bool IsAfter(ChangePlace other) => Height > other.Height || (Height == other.Height && Position > other.Position);
 }
 
-/// <summary>A key's new value; null if the key was deleted.</summary>
-internal sealed record KeyValueChange(ChangePlace Place, byte[] Key, byte[]? Value);
+/// <summary>A block that changed a key. Its history is the start of its id, which depends on all earlier blocks; 0 if unknown.</summary>
+internal readonly record struct ChangedBlock(long Height, long History);
+
+/// <summary>A key's new value, which is null if the key was deleted, and the <see cref="ChangedBlock.History"/> of its block.</summary>
+internal sealed record KeyValueChange(ChangePlace Place, long History, byte[] Key, byte[]? Value);
 
 /// <summary>
 /// One page of results from the change feed. If the page is full, Reached is the position up to which it has scanned. Reached is null if
-/// the page has all changes up to the requested height.
+/// the page has all changes up to the requested height. Last is the value for the next query; null if the history was not checked.
 /// </summary>
-internal sealed record ChangesPage(IReadOnlyList<KeyValueChange> Changes, ChangePlace? Reached);
+internal sealed record ChangesPage(IReadOnlyList<KeyValueChange> Changes, ChangePlace? Reached, ChangedBlock? Last);
 
-/// <summary>A change feed query. Encoding: the operation, last known height (8) and position (4), highest height (8), prefix.</summary>
-internal sealed record ChangesQuery(byte[] Prefix, ChangePlace After, long UpTo)
+/// <summary>
+/// A change feed query. Last is the last block up to After that changed any key, or null to skip the check of the history. Encoding: the
+/// operation, last known height (8) and position (4), highest height (8), prefix.
+/// </summary>
+/// <remarks>
+/// With Last, the highest height is complemented, and Last (16) follows the prefix. Replicas of data format 3 take that for a query within
+/// the same scope, and respond with an empty page.
+/// </remarks>
+internal sealed record ChangesQuery(byte[] Prefix, ChangePlace After, long UpTo, ChangedBlock? Last = null)
 {
     private const int HeadBytes = 1 + 8 + 4 + 8;
+    private const int LastBytes = 8 + 8;
 
     public static ChangesQuery? TryRead(ReadOnlySpan<byte> query)
     {
-        if (query.Length is < HeadBytes or > HeadBytes + KeyValueCommand.MaxKeyBytes || query[0] != (byte)KeyValueOperation.Changes)
+        if (query.Length < HeadBytes || query[0] != (byte)KeyValueOperation.Changes)
             return null;
         var reader = new CanonicalReader(query[1..]);
-        return new ChangesQuery(query[HeadBytes..].ToArray(), new ChangePlace(reader.Int64(), reader.Int32()), reader.Int64());
+        var after = new ChangePlace(reader.Int64(), reader.Int32());
+        var upTo = reader.Int64();
+        var length = query.Length - HeadBytes - (upTo < 0 ? LastBytes : 0);
+        if (length is < 0 or > KeyValueCommand.MaxKeyBytes)
+            return null;
+        var prefix = reader.Take(length).ToArray();
+        return upTo < 0 ? new(prefix, after, ~upTo, new ChangedBlock(reader.Int64(), reader.Int64())) : new(prefix, after, upTo);
     }
 
     public byte[] Write()
     {
-        var bytes = new byte[HeadBytes + Prefix.Length];
+        var bytes = new byte[HeadBytes + Prefix.Length + (Last is null ? 0 : LastBytes)];
         var writer = new CanonicalWriter(bytes);
         writer.Byte((byte)KeyValueOperation.Changes);
         writer.Int64(After.Height);
         writer.Int32(After.Position);
-        writer.Int64(UpTo);
-        Prefix.CopyTo(bytes, HeadBytes);
+        writer.Int64(Last is null ? UpTo : ~UpTo);
+        writer.Bytes(Prefix);
+        if (Last is { } last)
+        {
+            writer.Int64(last.Height);
+            writer.Int64(last.History);
+        }
+
         return bytes;
     }
 }
@@ -59,6 +83,12 @@ internal sealed class KeyValueChanges
     /// </summary>
     public const byte Gone = 0xff;
 
+    /// <summary>The first byte of a page of results for a query that checks the history.</summary>
+    public const byte CheckedPage = 0xfd;
+
+    /// <summary>The response of a replica whose changes up to the query's position are not those that the client has seen.</summary>
+    public const byte OtherHistory = 0xfc;
+
     private const byte Page = 0xfe;
     private const int HeadBytes = 8 + 4 + 4 + 4;
     private const long MaxBytes = 64 * 1024 * 1024;
@@ -70,6 +100,7 @@ internal sealed class KeyValueChanges
     private readonly List<Chunk> _chunks = [];
     private long _bytes;
     private ChangePlace _current;
+    private BlockId _block;
 
     // All changes after this position are retained. Null while the height is unknown.
     private ChangePlace? _complete = ChangePlace.EndOf(Height.Genesis);
@@ -80,19 +111,24 @@ internal sealed class KeyValueChanges
         var reader = new CanonicalReader(answer);
         var changes = new List<KeyValueChange>();
         var (mark, reached) = (reader.Byte(), new ChangePlace(reader.Int64(), reader.Int32()));
-        while (mark == Page && !reader.Failed && reader.Position < answer.Length)
+        if (mark is not (Page or CheckedPage))
+            return null;
+        ChangedBlock? last = mark == CheckedPage ? new ChangedBlock(reader.Int64(), reader.Int64()) : null;
+        while (!reader.Failed && reader.Position < answer.Length)
         {
+            var history = last is null ? 0 : reader.Int64();
             var place = Read(ref reader, out var key, out var value, out var isRemoval);
-            changes.Add(new KeyValueChange(place, key.ToArray(), isRemoval ? null : value.ToArray()));
+            changes.Add(new KeyValueChange(place, history, key.ToArray(), isRemoval ? null : value.ToArray()));
         }
 
-        return mark != Page || reader.Failed ? null : new ChangesPage(changes, reached == default ? null : reached);
+        return reader.Failed ? null : new ChangesPage(changes, reached == default ? null : reached, last);
     }
 
     /// <summary>Sets the position of the command that the next change belongs to.</summary>
-    public void Begin(ChangePlace place)
+    public void Begin(ChangePlace place, BlockId block)
     {
         _current = place;
+        _block = block;
         _complete ??= place with { Position = place.Position - 1 };
     }
 
@@ -123,12 +159,14 @@ internal sealed class KeyValueChanges
         writer.Int32(isRemoval ? -1 : value.Length);
         key.CopyTo(bytes[HeadBytes..]);
         value.CopyTo(bytes[(HeadBytes + key.Length)..]);
+        if (chunk.Used == 0 || chunk.Last.Height != _current.Height)
+            chunk.Blocks.Add(new ChangedBlock(_current.Height, HistoryOf(_block)));
         (chunk.Used, chunk.Last) = (chunk.Used + length, _current);
     }
 
     /// <summary>
     /// Writes a marker byte, the position reached if the page of results is full (12 bytes; otherwise 0), and the changes that match the
-    /// prefix.
+    /// prefix. A checked page also has the last changed block (16) after the position, and the history (8) before each change.
     /// </summary>
     public void WritePage(ChangesQuery query, IBufferWriter<byte> page)
     {
@@ -138,12 +176,26 @@ internal sealed class KeyValueChanges
             return;
         }
 
+        var last = query.Last ?? default;
+        // Replicas are only known to have executed the blocks up to the highest height of the query.
+        if (query.Last is not null && query.After.Height <= query.UpTo && !TryConfirm(query.After.Height, ref last))
+        {
+            page.Write([OtherHistory]);
+            return;
+        }
+
         var changes = new ArrayBufferWriter<byte>();
-        var reached = Collect(query, changes);
-        var writer = new CanonicalWriter(page.GetSpan(1 + 8 + 4));
-        writer.Byte(Page);
+        var reached = Collect(query, changes, ref last);
+        var writer = new CanonicalWriter(page.GetSpan(1 + 8 + 4 + 8 + 8));
+        writer.Byte(query.Last is null ? Page : CheckedPage);
         writer.Int64(reached.Height);
         writer.Int32(reached.Position);
+        if (query.Last is not null)
+        {
+            writer.Int64(last.Height);
+            writer.Int64(last.History);
+        }
+
         page.Advance(writer.Length);
         page.Write(changes.WrittenSpan);
     }
@@ -158,12 +210,34 @@ internal sealed class KeyValueChanges
         return place;
     }
 
-    private ChangePlace Collect(ChangesQuery query, ArrayBufferWriter<byte> changes)
+    private static long HistoryOf(BlockId block)
+    {
+        Span<byte> id = stackalloc byte[Digest.Size];
+        block.Hash.CopyTo(id);
+        return BinaryPrimitives.ReadInt64BigEndian(id) | 1;
+    }
+
+    /// <summary>Checks the client's last changed block up to a height, or fills it in if the client knows none.</summary>
+    private bool TryConfirm(long height, ref ChangedBlock last)
+    {
+        var own = _chunks.FindLast(chunk => chunk.Blocks[0].Height <= height)?.Blocks.FindLast(block => block.Height <= height);
+        if (last.History == 0)
+        {
+            last = own ?? default;
+            return true;
+        }
+
+        // A block from before the retained changes cannot be checked.
+        return own is null ? last.Height <= _complete?.Height : own == last;
+    }
+
+    private ChangePlace Collect(ChangesQuery query, ArrayBufferWriter<byte> changes, ref ChangedBlock last)
     {
         var seen = 0;
         foreach (var chunk in _chunks.SkipWhile(chunk => !chunk.Last.IsAfter(query.After)))
         {
             var reader = new CanonicalReader(chunk.Bytes);
+            var block = 0;
             for (var start = 0; start < chunk.Used; start = reader.Position)
             {
                 var place = Read(ref reader, out var key, out _, out _);
@@ -171,8 +245,20 @@ internal sealed class KeyValueChanges
                     return default;
                 if (!place.IsAfter(query.After))
                     continue;
+                while (chunk.Blocks[block].Height != place.Height)
+                    block++;
+                last = chunk.Blocks[block];
                 if (key.StartsWith(query.Prefix))
+                {
+                    if (query.Last is not null)
+                    {
+                        BinaryPrimitives.WriteInt64BigEndian(changes.GetSpan(sizeof(long)), last.History);
+                        changes.Advance(sizeof(long));
+                    }
+
                     changes.Write(chunk.Bytes.AsSpan(start..reader.Position));
+                }
+
                 if ((seen += reader.Position - start) >= PageBytes)
                     return place;
             }
@@ -200,6 +286,9 @@ internal sealed class KeyValueChanges
     private sealed class Chunk(byte[] bytes)
     {
         public byte[] Bytes => bytes;
+
+        /// <summary>The blocks that have changes in this chunk, in order.</summary>
+        public List<ChangedBlock> Blocks { get; } = [];
 
         public int Used { get; set; }
 

@@ -42,7 +42,7 @@ public sealed class KeyValueStore : IStateMachine, IProvableState, IStoredMachin
 
     void IStateMachine.Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result)
     {
-        _changes.Begin(new ChangePlace(context.Height.Number, context.Position));
+        _changes.Begin(new ChangePlace(context.Height.Number, context.Position), context.Block);
         Execute(command, result);
     }
 

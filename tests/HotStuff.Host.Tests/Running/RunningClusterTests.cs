@@ -29,6 +29,24 @@ public sealed class RunningClusterTests(ClusterUnderTest cluster)
     }
 
     [Fact]
+    public async Task A_watch_resumes_after_a_position_and_rejects_one_of_another_history()
+    {
+        (await cluster.RunAsync("kv", "put", "resume/a", "1")).Succeeded();
+        (await cluster.RunAsync("kv", "put", "resume/b", "2")).Succeeded();
+        var position = (await WatchAsync("0")).Succeeded().Split('\t')[0];
+
+        Assert.Matches(@"^\d+\.\d+-[0-9a-f]{16}\tput\tresume/b\t2\n$", (await WatchAsync(position)).Succeeded());
+        foreach (var other in (string[])[$"{position[..^16]}0123456789abcdef", "100000000"])
+        {
+            var failed = await WatchAsync(other);
+            Assert.Equal((1, ""), (failed.ExitCode, failed.Output));
+            Assert.StartsWith("hotstuff: the watch is on another history: ", failed.ErrorLines[^1], StringComparison.Ordinal);
+        }
+
+        Task<ProcessResult> WatchAsync(string after) => cluster.RunAsync("kv", "watch", "resume/", "--positions", "--count", "1", "--after", after);
+    }
+
+    [Fact]
     public async Task A_scan_prints_all_entries_that_it_may_however_long_they_are()
     {
         var value = new string('v', 30_000);

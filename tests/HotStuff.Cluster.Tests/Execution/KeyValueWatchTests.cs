@@ -1,0 +1,124 @@
+using System.Buffers;
+using System.Text;
+using HotStuff.Client;
+using HotStuff.Consensus;
+using HotStuff.StateMachine;
+
+namespace HotStuff.Cluster.Tests;
+
+public sealed class KeyValueWatchTests
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_watch_resumes_in_the_middle_of_a_block(bool isFormat3)
+    {
+        await using var client = new InMemoryClient(new Chain { IsFormat3 = isFormat3 });
+        await client.SubmitAsync("a1 b a2 a3"u8.ToArray());
+        var second = (await NextAsync(Watch(client, "0")))[1];
+        var position = new WatchPosition(second.Place, second.History).ToString();
+
+        Assert.Matches(isFormat3 ? @"^1\.2$" : @"^1\.2-[0-9a-f]{16}$", position);
+        Assert.Equal("a3"u8.ToArray(), Assert.Single(await NextAsync(Watch(client, position))).Key);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(10)]
+    public async Task A_position_of_another_history_is_rejected_also_when_the_chain_has_passed_it(int blocks)
+    {
+        await using var lost = await ChainOfAsync(new Chain(), 5);
+        await using var restored = await ChainOfAsync(new Chain { Fork = 1 }, blocks);
+        var last = (await NextAsync(Watch(lost, "4")))[0];
+
+        await Assert.ThrowsAsync<OtherHistoryException>(() => NextAsync(Watch(restored, new WatchPosition(last.Place, last.History).ToString())));
+    }
+
+    [Fact]
+    public async Task A_running_watch_that_has_seen_no_change_notices_another_history()
+    {
+        var chain = new Chain();
+        await using var client = await ChainOfAsync(chain, 3);
+        var watch = Watch(client, "3");
+        await watch.NextAsync(CancellationToken.None).Soon();
+        await watch.NextAsync(CancellationToken.None).Soon();
+
+        chain.Store = new KeyValueStore();
+        await client.SubmitAsync("a"u8.ToArray());
+
+        await Assert.ThrowsAsync<OtherHistoryException>(() => NextAsync(watch));
+    }
+
+    [Fact]
+    public async Task A_position_is_accepted_by_replicas_that_restarted_from_a_snapshot_of_its_block()
+    {
+        var chain = new Chain();
+        await using var client = await ChainOfAsync(chain, 1);
+        var last = (await NextAsync(Watch(client, "0")))[0];
+
+        ((IStoredMachine)chain.Store).OnRestored(new Height(1));
+        await client.SubmitAsync("a2"u8.ToArray());
+
+        var watch = new KeyValueWatch(client, [], new WatchPosition(ChangePlace.EndOf(new Height(1)), last.History));
+        Assert.Equal(2, Assert.Single(await NextAsync(watch)).Place.Height);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("-1")]
+    [InlineData("1.")]
+    [InlineData("1.2.3")]
+    [InlineData("1-0123456789abcdef")]
+    [InlineData("1.2-0123")]
+    [InlineData("1.99999999999")]
+    public void A_malformed_position_is_rejected(string text) => Assert.Null(WatchPosition.TryParse(text));
+
+    private static KeyValueWatch Watch(InMemoryClient client, string after) => new(client, [(byte)'a'], WatchPosition.TryParse(after)!.Value);
+
+    private static async Task<InMemoryClient> ChainOfAsync(Chain chain, int blocks)
+    {
+        var client = new InMemoryClient(chain);
+        for (var block = 0; block < blocks; block++)
+            await client.SubmitAsync("a"u8.ToArray());
+        return client;
+    }
+
+    private static async Task<IReadOnlyList<KeyValueChange>> NextAsync(KeyValueWatch watch)
+    {
+        using var bound = new CancellationTokenSource(Eventually.Deadline);
+        while (true)
+        {
+            if (await watch.NextAsync(bound.Token) is [_, ..] changes)
+                return changes;
+        }
+    }
+
+    /// <summary>A key-value store that executes a list of keys as one block of puts.</summary>
+    private sealed class Chain : IStateMachine
+    {
+        public KeyValueStore Store { get; set; } = new();
+
+        public byte Fork { get; init; }
+
+        public bool IsFormat3 { get; init; }
+
+        public void Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result)
+        {
+            if (command[0] == (byte)KeyValueOperation.Scan)
+                return;
+            var block = new BlockId(Digest.Of([Fork, (byte)context.Height.Number]));
+            foreach (var (position, key) in Encoding.UTF8.GetString(command).Split(' ').Index())
+                ((IStateMachine)Store).Apply(context with { Block = block, Position = position }, KeyValueCommand.Put(Encoding.UTF8.GetBytes(key), []), result);
+        }
+
+        public void Apply(ReadOnlySpan<byte> command, IBufferWriter<byte> result) => throw new NotSupportedException();
+
+        // Format 3 takes the complemented height for a height below all changes.
+        public void Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result) => Store.Query(
+            IsFormat3 && ChangesQuery.TryRead(query) is { Last: not null } asked ? (asked with { Last = null, UpTo = 0 }).Write() : query, result);
+
+        public void Snapshot(IBufferWriter<byte> destination) => Store.Snapshot(destination);
+
+        public void Restore(ReadOnlySpan<byte> snapshot) => Store.Restore(snapshot);
+    }
+}
