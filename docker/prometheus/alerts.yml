@@ -1,5 +1,5 @@
 # Alerts for each cluster whose job is called hotstuff, or has a name that starts with it: docs/metrics.md, "Alerts". They allow for scrape intervals of up to a minute.
-#   critical   clients get no responses, or soon will not
+#   critical   clients get no responses or wrong ones, or soon will
 #   warning    the cluster keeps working, but tolerates fewer further faults
 groups:
   - name: hotstuff
@@ -19,6 +19,13 @@ groups:
         annotations:
           summary: Commands are waiting in {{ $labels.job }}, but nothing is being committed.
           manual: docs/operations.md#nothing-is-committed
+
+      - alert: HotStuffReplicaDiverged
+        expr: hotstuff_diverged_height > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} diverged from other replicas at block {{ $value | printf "%.0f" }}. Clients may get wrong responses.'
+          manual: docs/operations.md#the-state-machine-is-not-deterministic
 
       - alert: HotStuffDiskFull
         expr: hotstuff_data_free_bytes < 1e9 or hotstuff_data_free_bytes < hotstuff_data_directory_bytes / 2

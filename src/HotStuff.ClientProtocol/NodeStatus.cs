@@ -71,6 +71,9 @@ public sealed record NodeStatus
     /// <summary>The state digest at <see cref="Executed"/>; null unless requested.</summary>
     public Digest? StateDigest { get; init; }
 
+    /// <summary>The block at which the replica's results or state differ from those of more than f replicas; null if none does.</summary>
+    public Height? DivergedAt { get; init; }
+
     /// <summary>The program version.</summary>
     public string Version { get; init; } = "";
 

@@ -29,6 +29,7 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     private Clock _clock;
     private CommandContext _context;
     private int _ids;
+    private uint _writesChecksum;
 
     // Read by the host's thread. Version 0 means unknown.
     private volatile int _lastVersion;

@@ -117,6 +117,7 @@ public sealed class FrameTests
             BlocksFetched = 21,
             SnapshotsFetched = 22,
             EvidenceCount = 23,
+            DivergedAt = new Height(70),
             Evidence = [new byte[] { 24, 25 }, new byte[] { 26 }],
             Resources = new NodeResources
             {

@@ -131,6 +131,7 @@ public sealed class ApiTests
         Assert.Equal("101 committed blocks are not executed", Reason(status with { Committed = new Height(109) }));
         Assert.Equal("the last committed block is 101 views behind the highest certificate", Reason(status with { HighQcView = new View(110) }));
         Assert.Null(Reason(status with { Committed = new Height(108), HighQcView = new View(109) }));
+        Assert.Equal("it diverged from other replicas at block 7", Reason(status with { DivergedAt = new Height(7) }));
         Assert.Equal("it is starting", Readiness.Of(node, node.Report with { Protocol = null }).Reason);
         Assert.Equal("it does not answer", Readiness.Of(node, null).Reason);
         Assert.Equal(

@@ -116,6 +116,21 @@ public sealed partial class MetricsTests
 
     [Theory]
     [InlineData(null, 0)]
+    [InlineData(7, 7)]
+    public async Task The_height_of_a_divergence_is_exported(int? height, double expected)
+    {
+        await using var server = await ServerUnderTest.StartAsync();
+        var report = server.Node.Report!;
+        server.Node.Report = report with
+        {
+            Status = report.Status with { DivergedAt = height is { } number ? new Consensus.Height(number) : null },
+        };
+
+        Assert.Equal(expected, Value(await server.Client.GetStringAsync("/metrics"), "hotstuff_diverged_height"));
+    }
+
+    [Theory]
+    [InlineData(null, 0)]
     [InlineData(-15, -15)]
     public async Task The_clock_difference_is_exported(int? seconds, double expected)
     {

@@ -20,6 +20,7 @@ tests:
       - { series: 'hotstuff_executed_height{job="hotstuff", instance="b", replica="r1"}', values: '0 0+3000x79 stale _x7 261000+3000x360' }
       - { series: 'hotstuff_views_entered_total{job="hotstuff", instance="a", replica="r0", reason="timeoutCertificate"}', values: '0x80 4x360' }
       - { series: 'hotstuff_clock_difference_seconds{job="hotstuff", instance="a", replica="r0"}', values: '0x440' }
+      - { series: 'hotstuff_diverged_height{job="hotstuff", instance="a", replica="r0"}', values: '0x440' }
       - { series: 'hotstuff_evidence{job="hotstuff", instance="a", replica="r0"}', values: '0x440' }
       - { series: 'hotstuff_expiry_timestamp_seconds{job="hotstuff", instance="a", replica="r0", of="httpCertificate"}', values: '2592000x440' }
       - { series: 'hotstuff_expiry_timestamp_seconds{job="hotstuff", instance="a", replica="r0", of="gatewayGrant"}', values: '2592000x440' }
@@ -138,6 +139,17 @@ tests:
         eval_time: 9m
         exp_samples:
           - { labels: '{alertname="HotStuffClockWrong"}', value: 2 }
+
+  - name: one of two replicas diverges, and the alert fires with the first sample
+    interval: 1m
+    input_series:
+      - { series: 'hotstuff_diverged_height{job="hotstuff", instance="a", replica="r0"}', values: '0x5 1234567x5' }
+      - { series: 'hotstuff_diverged_height{job="hotstuff", instance="b", replica="r1"}', values: '0x11' }
+    promql_expr_test:
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{alertname="HotStuffReplicaDiverged", instance="a"}', value: 1 }
 
   - name: leaders fail
     interval: 1m

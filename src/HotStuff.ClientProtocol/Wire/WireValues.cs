@@ -105,6 +105,7 @@ internal static class WireValues
         BlocksFetched = (ulong)status.BlocksFetched,
         SnapshotsFetched = (ulong)status.SnapshotsFetched,
         EvidenceCount = (uint)status.EvidenceCount,
+        DivergedAt = (ulong)(status.DivergedAt?.Number ?? 0),
         CpuUserSeconds = status.Resources.CpuUserSeconds,
         RssPeakBytes = (ulong)status.Resources.RssPeakBytes,
         GcPauseUs = (ulong)status.Resources.GcPause.TotalMicroseconds,
@@ -154,6 +155,7 @@ internal static class WireValues
         BlocksFetched = Number(reply.BlocksFetched),
         SnapshotsFetched = Number(reply.SnapshotsFetched),
         EvidenceCount = Small(reply.EvidenceCount),
+        DivergedAt = reply.DivergedAt == 0 ? null : Height(reply.DivergedAt),
         Evidence = [.. reply.Evidence.Take(NodeStatus.MaxEvidence).Select(piece => piece.Memory)],
         Resources = new NodeResources
         {

@@ -184,6 +184,8 @@ public sealed partial class SnapshotActor : UntypedActor, IWithTimers
         if (others.Count <= _differing.GetValueOrDefault(own.Height))
             return;
         _differing[own.Height] = others.Count;
+        if (others.Count > _setup.Committee.MaxFaulty)
+            _setup.Checksums?.MarkDiverged(own.Height);
         if (_shares.MayAgree(own.Height, _setup.Committee.Size))
         {
             _log.Warning(

@@ -28,5 +28,8 @@ internal sealed record SnapshotSetup
     /// <summary>The checkpoints that peers are fetching, which must not be pruned.</summary>
     public required ServedCheckpoints? Served { get; init; }
 
+    /// <summary>Is told when more than f validators have another snapshot.</summary>
+    public BlockChecksums? Checksums { get; init; }
+
     public required IActorRef Peers { get; init; }
 }

@@ -80,7 +80,7 @@ internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Act
         while (bytes < LongResults && _blocks.TryDequeue(out var block))
         {
             var started = setup.Traces is null ? 0 : TimeProvider.System.GetTimestamp();
-            var executed = setup.State.Execute(block, took);
+            var executed = setup.Execute(block, took);
             setup.Traces?.Executed(block, TimeProvider.System.GetElapsedTime(started));
             results.AddRange(executed);
             bytes += executed.Sum(segment => (long)segment.Encoded.Length);

@@ -20,6 +20,9 @@ internal sealed record ExecutorSetup
     /// <summary>Publishes the executed height to other threads.</summary>
     public required ExecutedHeight Height { get; init; }
 
+    /// <summary>Receives the checksum of each executed block.</summary>
+    public BlockChecksums? Checksums { get; init; }
+
     public required IReplicaStore Store { get; init; }
 
     /// <summary>Whether blocks stay in the store until they are executed. An in-memory store drops them when it is full.</summary>
@@ -39,4 +42,12 @@ internal sealed record ExecutorSetup
     public required CommandTraces? Traces { get; init; }
 
     public required TimeProvider Time { get; init; }
+
+    /// <summary>Executes the next block, and records its checksum.</summary>
+    public IReadOnlyList<SegmentResults> Execute(Block block, List<TimeSpan>? took)
+    {
+        var results = State.Execute(block, took);
+        Checksums?.Add(block.Height, BlockChecksums.Of(block, results, State.Stored?.TakeWritesChecksum() ?? 0));
+        return results;
+    }
 }

@@ -54,7 +54,7 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
         {
             if (setup.Store.FindCommitted(setup.State.Height.Next) is not { } next)
                 return false;
-            setup.State.Execute(next);
+            setup.Execute(next, took: null);
             if (setup.State.IsSnapshotDue)
                 setup.State.MarkSnapshot();
             setup.Stored?.AfterBlock(next);

@@ -33,6 +33,8 @@ internal sealed record Readiness(FormattableString? Problem)
             return $"it is starting";
 
         var status = report.Status;
+        if (status.DivergedAt is { } diverged)
+            return $"it diverged from other replicas at block {diverged.Number}";
         var committee = node.Configuration.Committee;
         if (!committee.Contains(node.Self))
             return $"it is no validator of epoch {committee.Epoch.Number}, and only follows the chain";

@@ -78,6 +78,7 @@ internal sealed class StatusReporter(
             CommandsExecuted = inquiry.CommandsExecuted,
             Duplicates = inquiry.DuplicatesSuppressed,
             StateDigest = inquiry.Digest,
+            DivergedAt = actors.Checksums.DivergedAt,
             Blocks = actors.Counters.BlocksCommitted,
             Version = ProgramVersion.Text,
             RulesVersion = opened.Epochs.LatestVersion,

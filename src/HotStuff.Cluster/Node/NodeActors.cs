@@ -29,6 +29,8 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
 
     public LinkCounters Links { get; } = new();
 
+    public BlockChecksums Checksums { get; } = new();
+
     public ClusterFeed ClusterFeed { get; } = new();
 
     public IActorRef Gateway { get; private set; } = ActorRefs.Nobody;
@@ -64,7 +66,8 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         var pacemaker = StartWatched("pacemaker", PacemakerActor.Props().WithDispatcher(ConsensusSystem.ConsensusDispatcher));
         var sync = StartSync(current, peers);
         executor.Tell(new ExecutorActor.SyncReady(sync));
-        var crypto = StartCrypto(current, peers, sync, snapshots);
+        var checksums = StartChecksums(current, peers);
+        var crypto = StartCrypto(current, peers, sync, snapshots, checksums);
         var writer = settings.Durability == Durability.Fsync
             ? StartWatched("writer", WriterActor.Props(_store).WithDispatcher(ConsensusSystem.WriterDispatcher))
             : null;
@@ -73,7 +76,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         {
             Replica = replica,
             Verifier = current.Verifier,
-            Epochs = CreateEpochs(current, peers, informed: [crypto, snapshots, gateway, proofs]),
+            Epochs = CreateEpochs(current, peers, informed: [crypto, snapshots, gateway, proofs, checksums]),
             Driver = new DriverSettings(settings.SpreadAbove, settings.ViewsInTimeout),
             Store = _store,
             Stored = _stored,
@@ -177,7 +180,8 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         {
             IsConnected = peer => ConsensusSystem.IsConnected(_system, peer),
             HasOldKey = _epochs.HasOldKey,
-            Features = LinkFeatures.Fragments | (settings.SpreadAbove > 0 ? LinkFeatures.Lanes : LinkFeatures.None),
+            Features = LinkFeatures.Fragments | LinkFeatures.Checksums
+                | (settings.SpreadAbove > 0 ? LinkFeatures.Lanes : LinkFeatures.None),
         });
         var peers = StartWatched("peers", props.WithDispatcher(ConsensusSystem.ConsensusDispatcher).WithMailbox(ConsensusSystem.Mailbox));
         ConsensusSystem.WhenConnectionEnds(_system, peer => peers.Tell(new PeersActor.ConnectionEnded(peer)));
@@ -195,6 +199,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Store = _store,
             Stored = _stored,
             Served = _served,
+            Checksums = Checksums,
             Peers = peers,
         });
         return StartWatched("snapshots", props.WithDispatcher(ConsensusSystem.WriterDispatcher).WithMailbox(ConsensusSystem.Mailbox));
@@ -208,6 +213,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             State = state,
             Stored = _stored,
             Height = _executed,
+            Checksums = Checksums,
             Store = _store,
             StoreKeepsBlocks = settings.Durability != Durability.Memory,
             HasPeers = current.Committee.Size > 1,
@@ -254,12 +260,19 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         return StartWatched("sync", props.WithMailbox(ConsensusSystem.Mailbox));
     }
 
-    private IActorRef StartCrypto(CurrentEpoch current, IActorRef peers, IActorRef sync, IActorRef snapshots)
+    private IActorRef StartChecksums(CurrentEpoch current, IActorRef peers)
+    {
+        var props = ChecksumActor.Props(new ChecksumActor.Setup(opened.Self, current.Committee, Checksums, _stored, peers));
+        return StartWatched("checksums", props.WithDispatcher(ConsensusSystem.WriterDispatcher).WithMailbox(ConsensusSystem.Mailbox));
+    }
+
+    private IActorRef StartCrypto(CurrentEpoch current, IActorRef peers, IActorRef sync, IActorRef snapshots, IActorRef checksums)
     {
         var decoder = new WireDecoder(genesis.ChainId, _epochs.Known.MaySpeak, _epochs.Known.LimitsIn, genesis.Limits.Largest);
         var props = CryptoActor.Props(new CryptoActor.Setup(decoder, current.Verifier, peers, sync, snapshots, Counters)
         {
             Epoch = current.Committee.Epoch,
+            Checksums = checksums,
         });
         return StartWatched(
             ConsensusSystem.EntryActor, props.WithDispatcher(ConsensusSystem.CryptoDispatcher).WithMailbox(ConsensusSystem.Mailbox));

@@ -44,6 +44,9 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
         /// <summary>The verifier's epoch.</summary>
         public Epoch Epoch { get; init; }
 
+        /// <summary>Receives block checksums.</summary>
+        internal IActorRef Checksums { get; init; } = ActorRefs.Nobody;
+
         /// <summary>Measures the work that each peer causes.</summary>
         internal TimeProvider Time { get; init; } = TimeProvider.System;
     }
@@ -207,6 +210,7 @@ public sealed class CryptoActor(CryptoActor.Setup setup) : UntypedActor
             when _setup.Verifier.Verify(new Unverified<CommandSegment>(batch.Segment)).Reason is { } refusal => Outcome.Refused(refusal),
         DisseminationFrame dissemination =>
             ForConsensus(new ReplicaEvent.DisseminationReceived(dissemination.From, dissemination.Message), frame),
+        ChecksumFrame => new Outcome(_setup.Checksums, message),
         _ => new Outcome(_setup.Sync, message),
     };
 

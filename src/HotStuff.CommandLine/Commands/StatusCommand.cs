@@ -29,6 +29,13 @@ internal sealed class StatusCommand : HostCommand
         await JsonReport.WriteAsync(arguments.GetValue(_json), report, cancellationToken);
         Terminal.Output.Write(StatusTable.Of(epoch.Validators, answers));
 
+        if (answers.OfType<NodeStatus>().Where(status => status.DivergedAt is not null).ToList() is [_, ..] diverged)
+        {
+            throw new ProblemException(
+                string.Join(", ", diverged.Select(status => $"{status.Replica} diverged at block {status.DivergedAt!.Value.Number}"))
+                + ": see \"The state machine is not deterministic\" in docs/operations.md");
+        }
+
         var reachable = answers.OfType<NodeStatus>().Count();
         return reachable == answers.Count
             ? ExitCode.Ok
@@ -50,6 +57,7 @@ internal sealed class StatusCommand : HostCommand
         Peers = status?.PeersProven,
         status?.PendingCommands,
         status?.Timeouts,
+        DivergedAt = status?.DivergedAt?.Number,
         status?.Version,
         Rules = status?.RulesVersion,
     };

@@ -24,7 +24,7 @@ internal static class StatusTable
                     address,
                     $"{status.View.Number}",
                     status.Leader == validator.Replica ? $"[bold green]{status.Leader}[/]" : $"{status.Leader}",
-                    $"{status.Executed.Number}",
+                    $"{status.Executed.Number}{(status.DivergedAt is null ? "" : " [red]diverged[/]")}",
                     $"{status.LockedView.Number}",
                     $"{highest - status.Committed.Number}",
                     $"{status.PeersProven}",

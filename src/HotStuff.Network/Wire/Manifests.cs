@@ -76,6 +76,9 @@ public static class Manifests
     /// <summary>A dissemination message, for peers that announce <see cref="LinkFeatures.Lanes"/>.</summary>
     internal const string Spread = "D1";
 
+    /// <summary>Block checksums, for peers that announce <see cref="LinkFeatures.Checksums"/>.</summary>
+    internal const string Checksums = "X1";
+
     /// <summary>Whether the frame carries client commands or application state.</summary>
     internal static bool HasCommands(string manifest) =>
         manifest is Proposal or ForwardedProposal or PassOn or BlockResponse or RangeResponse or SnapshotResponse or Spread;
@@ -88,7 +91,7 @@ public static class Manifests
         CheckpointShare, CheckpointNotice, SnapshotRequest, SnapshotResponse, Hello, LinkProof,
     ];
 
-    internal static IReadOnlyList<string> WithAnnounced { get; } = [.. All, Fragment, Spread];
+    internal static IReadOnlyList<string> WithAnnounced { get; } = [.. All, Fragment, Spread, Checksums];
 }
 
 /// <summary>
@@ -101,4 +104,5 @@ internal enum LinkFeatures : uint
     None = 0,
     Fragments = 1,
     Lanes = 2,
+    Checksums = 4,
 }

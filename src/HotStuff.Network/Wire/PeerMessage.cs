@@ -30,6 +30,7 @@ public abstract record PeerMessage : IPeerTraffic, IOwnedTraffic
         RangeResponse response => response.Blocks.Sum(block => block.Value.Size),
         SnapshotResponse response => response.Piece.Length,
         SnapshotRequest request => request.Pages.Length,
+        ChecksumFrame frame => frame.Message.Checksums.Count * sizeof(ulong),
         _ => 0,
     };
 }

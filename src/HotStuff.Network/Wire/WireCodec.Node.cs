@@ -24,6 +24,7 @@ internal partial struct WireCodec
         Manifests.SnapshotRequest => Read(Parse(Wire.SnapshotRequest.Parser, frame.Span)),
         Manifests.SnapshotResponse => Read(Parse(Wire.SnapshotResponse.Parser, frame.Span)),
         Manifests.Spread => ReadSpread(frame),
+        Manifests.Checksums => Read(Parse(Wire.Checksums.Parser, frame.Span)),
         _ => null,
     };
 
@@ -210,6 +211,40 @@ internal partial struct WireCodec
     private SnapshotResponse? Read(Wire.SnapshotResponse wire) => wire.Piece.Length > largest.SnapshotChunkBytes
         ? null
         : new(Token(wire.Token), Replica(wire.From), Number(wire.Request), wire.Piece.Memory, NonNegative(wire.Total));
+
+    public static Wire.Checksums Write(ChecksumFrame frame)
+    {
+        var values = new byte[frame.Message.Checksums.Count * sizeof(ulong)];
+        var writer = new CanonicalWriter(values);
+        foreach (var checksum in frame.Message.Checksums)
+        {
+            writer.Int32((int)checksum.Block);
+            writer.Int32((int)checksum.Outcome);
+        }
+
+        return new()
+        {
+            Token = Write(frame.Token),
+            From = Write(frame.From),
+            WantedFrom = (ulong)frame.Message.WantedFrom,
+            WantedCount = (uint)frame.Message.WantedCount,
+            First = (ulong)frame.Message.First,
+            Values = Wrap(values),
+        };
+    }
+
+    private ChecksumFrame? Read(Wire.Checksums wire)
+    {
+        var (count, rest) = Math.DivRem(wire.Values.Length, sizeof(ulong));
+        if (rest != 0 || count > ChecksumExchange.MaxChecksums || wire.WantedCount > ChecksumExchange.MaxChecksums)
+            return null;
+        var reader = new CanonicalReader(wire.Values.Span);
+        var checksums = new BlockChecksum[count];
+        for (var i = 0; i < count; i++)
+            checksums[i] = new BlockChecksum((uint)reader.Int32(), (uint)reader.Int32());
+        var message = new ChecksumExchange(Number(wire.WantedFrom), (int)wire.WantedCount, Number(wire.First), checksums);
+        return new(Token(wire.Token), Replica(wire.From), message);
+    }
 
     private static Wire.CheckpointCertificate Write(CheckpointCertificate certificate) =>
         new() { Statement = Write(certificate.Statement), Signature = Write(certificate.Signature) };

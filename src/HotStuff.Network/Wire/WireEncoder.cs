@@ -85,6 +85,8 @@ public static class WireEncoder
         };
     }
 
+    internal static OutboundFrame Encode(ChecksumFrame frame) => Frame(Manifests.Checksums, WireCodec.Write(frame));
+
     private static OutboundFrame Frame(string manifest, IMessage message) => new(manifest, message.ToByteArray());
 
     private static ReadOnlyMemory<byte> Join(ReadOnlySpan<CommandSegment> segments) =>

@@ -48,6 +48,22 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
     /// <summary>Opens a cursor over the command's writes and removals; null if there are none.</summary>
     public IEntryCursor? OpenChanges() => _changes?.OpenCursor();
 
+    /// <summary>Adds the command's writes and removals to a <see cref="Checksum"/>, in the order of their keys.</summary>
+    public uint AppendChanges(uint checksum)
+    {
+        using var change = OpenChanges();
+        if (change is null)
+            return checksum;
+        for (change.Seek([]); change.IsValid; change.Next())
+        {
+            checksum = Checksum.Append(checksum, change.Key);
+            if (!change.IsRemoval)
+                checksum = Checksum.Append(checksum, change.Value);
+        }
+
+        return checksum;
+    }
+
     public void Commit()
     {
         CloseCursor();

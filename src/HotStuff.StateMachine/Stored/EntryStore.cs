@@ -11,6 +11,12 @@ internal interface IStoredMachine
     /// <inheritdoc cref="StoredStateMachine.AddKeysToRead"/>
     void AddKeysToRead(ReadOnlySpan<byte> command, ICollection<byte[]> keys);
 
+    /// <summary>
+    /// The <see cref="Checksum"/> of the writes since the last call. It is 0 for a state machine whose binaries may reach the same state by
+    /// different writes.
+    /// </summary>
+    uint TakeWritesChecksum() => 0;
+
     /// <summary>Called after the entries have been replaced with the state at the given height.</summary>
     void OnRestored(Height height)
     {

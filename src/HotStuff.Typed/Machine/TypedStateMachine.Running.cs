@@ -52,6 +52,8 @@ public abstract partial class TypedStateMachine
             result.Write(request.Kind == RequestKind.Query ? RunQuery(request.Body) : [(byte)AnswerKind.NotUnderstood]);
     }
 
+    uint IStoredMachine.TakeWritesChecksum() => Interlocked.Exchange(ref _writesChecksum, 0);
+
     void IStoredMachine.OnRestored(Height height) => _lastVersion = 0;
 
     /// <summary>Whether a due timer or the start of a version may be waiting for a command to trigger it. Thread-safe.</summary>
@@ -110,7 +112,7 @@ public abstract partial class TypedStateMachine
                 }
                 else
                 {
-                    State.Commit();
+                    Commit();
                 }
             }
             finally
@@ -237,8 +239,14 @@ public abstract partial class TypedStateMachine
         var change = IsFormat2
             ? _changes.InFormat2(_context, _clock, cause, call, answer, State)
             : ChangeEncoding.InFormat1(_context.Height, _clock.Time, call, answer);
-        State.Commit();
+        Commit();
         Journal.Add(_store, ref _clock, change, cause);
+    }
+
+    private void Commit()
+    {
+        _writesChecksum = State.AppendChanges(_writesChecksum);
+        State.Commit();
     }
 
     private byte[] Invoke(Handler handler, object request)

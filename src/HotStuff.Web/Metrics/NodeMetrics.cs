@@ -63,6 +63,11 @@ internal sealed class NodeMetrics : IDisposable
         StatusGauge("hotstuff.committed_height", null, "The height of the last committed block", status => status.Committed.Number);
         StatusGauge("hotstuff.executed_height", null, "The height of the last executed block", status => status.Executed.Number);
         StatusGauge("hotstuff.checkpoint_height", null, "The height of the newest certified snapshot", status => status.Checkpoint.Number);
+        StatusGauge(
+            "hotstuff.diverged_height",
+            null,
+            "The block at which the replica diverged from other replicas; 0 if it has not",
+            status => status.DivergedAt?.Number ?? 0);
         StatusGauge("hotstuff.oldest_height", null, "The height of the oldest stored block", status => status.Oldest.Number);
         StatusGauge("hotstuff.peers_proven", "{peer}", "Other replicas that are connected and authenticated", status => status.PeersProven);
         StatusGauge("hotstuff.pending_commands", "{command}", "Commands waiting to be proposed", status => status.PendingCommands);

@@ -156,6 +156,21 @@ public sealed class SnapshotActorTests : ActorTests
     }
 
     [Fact]
+    public void When_more_than_f_replicas_have_another_snapshot_the_replica_has_diverged()
+    {
+        var checksums = new BlockChecksums();
+        var setup = new SnapshotActor.Setup(
+            Validators.Genesis.Committee, Validators.Signers[0], _verifier, _store, Validators.Genesis.Limits, CreateTestProbe());
+        var actor = ActorOfAsTestActorRef<SnapshotActor>(SnapshotActor.Props(setup.Convert() with { Checksums = checksums }));
+        Take(10, actor);
+
+        actor.Tell(ShareOf(1, 10, contents: 2));
+        Assert.Null(checksums.DivergedAt);
+        actor.Tell(ShareOf(2, 10, contents: 2));
+        Assert.Equal(new Height(10), checksums.DivergedAt);
+    }
+
+    [Fact]
     public void A_snapshot_that_was_not_certified_before_a_restart_is_signed_again_after_it()
     {
         Take(10);

@@ -1,0 +1,94 @@
+using HotStuff.Consensus;
+using HotStuff.StateMachine;
+
+namespace HotStuff.Cluster;
+
+/// <summary>
+/// Checksums of what the latest blocks produced on this replica, and whether the replica has diverged. Thread-safe.
+/// </summary>
+/// <remarks>
+/// A checksum covers one block only, so it needs no stored state and is the same after a restart or a fetched snapshot.
+/// </remarks>
+internal sealed class BlockChecksums
+{
+    public const int Capacity = 32 * 1024;
+
+    private readonly Lock _lock = new();
+    private readonly BlockChecksum[] _ring = new BlockChecksum[Capacity];
+    private long _first;
+    private long _end;
+    private Height? _divergedAt;
+
+    /// <summary>The lowest height that has a checksum, and the height after the highest.</summary>
+    public (long First, long End) Range
+    {
+        get
+        {
+            lock (_lock)
+                return (_first, _end);
+        }
+    }
+
+    /// <summary>The lowest block at which this replica is known to differ from more than f validators; otherwise null.</summary>
+    public Height? DivergedAt
+    {
+        get
+        {
+            lock (_lock)
+                return _divergedAt;
+        }
+    }
+
+    public static BlockChecksum Of(Block block, IReadOnlyList<SegmentResults> results, uint writes)
+    {
+        var outcome = writes;
+        for (var i = 0; i < results.Count; i++)
+            outcome = Checksum.Append(outcome, results[i].Encoded.Span);
+        Span<byte> id = stackalloc byte[Digest.Size];
+        block.Id.Hash.CopyTo(id);
+        return new BlockChecksum(Checksum.Append(0, id), outcome);
+    }
+
+    public void Add(Height height, BlockChecksum checksum)
+    {
+        lock (_lock)
+        {
+            if (height.Number != _end)
+            {
+                _first = height.Number;
+                // After a gap, a fetched snapshot has replaced the state with a certified one.
+                if (_end > 0)
+                    _divergedAt = null;
+            }
+
+            _ring[height.Number % Capacity] = checksum;
+            _end = height.Number + 1;
+            _first = Math.Max(_first, _end - Capacity);
+        }
+    }
+
+    /// <summary>Returns up to <paramref name="count"/> checksums, from the given height or else from the lowest one above it.</summary>
+    public (long First, BlockChecksum[] Checksums) Read(long from, int count)
+    {
+        lock (_lock)
+        {
+            var first = Math.Max(from, _first);
+            var checksums = new BlockChecksum[Math.Clamp(_end - first, 0, count)];
+            for (var i = 0; i < checksums.Length; i++)
+                checksums[i] = _ring[(first + i) % Capacity];
+            return (first, checksums);
+        }
+    }
+
+    /// <summary>Records a divergence. True unless one was known already.</summary>
+    public bool MarkDiverged(Height height)
+    {
+        lock (_lock)
+        {
+            var isNew = _divergedAt is null;
+            if (isNew || height < _divergedAt)
+                _divergedAt = height;
+            return isNew;
+        }
+    }
+}

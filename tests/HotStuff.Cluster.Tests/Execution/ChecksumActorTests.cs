@@ -1,0 +1,23 @@
+using Akka.Actor;
+using HotStuff.Consensus;
+
+namespace HotStuff.Cluster.Tests;
+
+public sealed class ChecksumActorTests : ActorTests
+{
+    [Fact]
+    public void Checksums_go_only_to_peers_that_announce_them_because_older_ones_would_disconnect()
+    {
+        var (older, newer) = (CreateTestProbe(), CreateTestProbe());
+        var own = new BlockChecksums();
+        own.Add(new Height(1), default);
+        var actor = ActorOfAsTestActorRef<ChecksumActor>(ChecksumActor.Props(
+            new ChecksumActor.Setup(new ReplicaId(0), TestValidators.Four.Genesis.Committee, own, Stored: null, ActorRefs.Nobody)));
+        actor.Tell(Changed([Proven(1, older) with { Features = LinkFeatures.Lanes }, Proven(2, newer) with { Features = LinkFeatures.Checksums }]));
+
+        actor.Tell(new ChecksumActor.Exchange());
+
+        Assert.Equal(Manifests.Checksums, newer.ExpectMsg<OutboundFrame>().Manifest);
+        older.ExpectNoMsg(TimeSpan.Zero);
+    }
+}

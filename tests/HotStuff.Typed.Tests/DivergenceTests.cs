@@ -1,0 +1,48 @@
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace HotStuff.Typed.Tests;
+
+[Trait("Run", "long")]
+public sealed class DivergenceTests
+{
+    [Fact]
+    public async Task A_replica_that_writes_another_row_reports_it_and_a_restart_with_the_right_program_repairs_its_state_on_disk()
+    {
+        var odd = 1;
+        await using var cluster = await TestCluster.CreateAsync<Machine>(new TestClusterOptions
+        {
+            Limits = new ProtocolLimits { PagedCheckpoints = true },
+            Configure = (replica, host) =>
+            {
+                host.Configuration["HotStuff:State:Store"] = replica == 1 ? "disk" : "memory";
+                host.Services.AddSingleton(new Quirk(replica == odd ? 1 : 0));
+            },
+        });
+        var options = new ClientOptions { Genesis = Genesis.Load(cluster.GenesisFile) };
+
+        await new TypedClient(cluster.Client).SendAsync(new Write());
+        await Eventually.Holds(async () => await DivergedAsync() == "r1");
+
+        odd = -1;
+        await cluster.StartAsync(1);
+        await cluster.WhenSameStateAsync();
+        Assert.Equal("", await DivergedAsync());
+
+        async Task<string> DivergedAsync() => string.Concat(
+            (await HotStuffClient.AskStatusAsync(options, includeDigest: false, TimeSpan.FromSeconds(5))).Replicas
+                .Where(status => status?.DivergedAt is not null).Select(status => status!.Replica));
+    }
+
+    public sealed record Quirk(int Value);
+
+    public sealed record Write : ICommand<bool>;
+
+    public sealed class Machine(Quirk quirk) : TypedStateMachine
+    {
+        private readonly Table<int, int> _rows = new("rows");
+
+        public bool Apply(Write command) => (_rows[1] = quirk.Value) >= 0;
+    }
+}
