@@ -32,6 +32,9 @@ public sealed class HotStuffClient : IHotStuffClient, IKnownEpochs
     /// <inheritdoc/>
     public ClientStatistics Statistics => _connection.Commands.Statistics();
 
+    /// <summary>Whether the latest known epoch has separate authorities.</summary>
+    internal bool HasSeparateAuthorities => _connection.Epochs.Latest.Limits.Format.SeparatesAuthorities;
+
     int IKnownEpochs.TypedFormat => _connection.Epochs.Latest.Limits.TypedFormat;
 
     int IKnownEpochs.MaxCommandBytesEver

@@ -7,7 +7,8 @@ namespace HotStuff.Consensus;
 /// </summary>
 /// <param name="signedCommands">Whether the genesis file has a <c>clients</c> entry, which format 1 rejects.</param>
 /// <param name="batchDigests">Whether the genesis file has a <c>blocks</c> entry, which formats 1 and 2 reject.</param>
-internal readonly struct ChainFormat(bool signedCommands, bool batchDigests)
+/// <param name="typedFormat">The <see cref="ProtocolLimits.TypedFormat"/>. Unlike the other entries, an epoch may raise it.</param>
+internal readonly struct ChainFormat(bool signedCommands, bool batchDigests, int typedFormat = 1)
 {
     /// <summary>Clients sign their batches.</summary>
     public bool HasSignedCommands => signedCommands;
@@ -43,4 +44,7 @@ internal readonly struct ChainFormat(bool signedCommands, bool batchDigests)
 
     /// <summary>Large blocks may be stored in files, which formats 1 and 2 cannot read.</summary>
     public bool AllowsBlockFiles => batchDigests;
+
+    /// <summary>An authority revokes only its own grants, and has its own share of the client table.</summary>
+    public bool SeparatesAuthorities => typedFormat >= 2;
 }

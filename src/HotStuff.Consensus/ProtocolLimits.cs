@@ -70,7 +70,7 @@ public sealed record ProtocolLimits
     /// <summary>Snapshot chunk size: the block payload limit, at most 256 KiB.</summary>
     public int SnapshotChunkBytes => Math.Min(MaxBlockBytes, 256 * 1024);
 
-    internal ChainFormat Format => new(SignedCommands, BatchDigests);
+    internal ChainFormat Format => new(SignedCommands, BatchDigests, TypedFormat);
 
     /// <summary>
     /// Whether voters enforce <see cref="ReplicaOptions.MaxBlockAge"/>. The bound needs all honest replicas, and no binary without the rule

@@ -40,6 +40,10 @@ public interface IStateMachine
     /// </remarks>
     void Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result);
 
+    /// <summary>Answers a query whose result depends on the client. By default it calls the overload without a context.</summary>
+    /// <remarks>A state machine that wraps another must forward this overload, or the other does not learn who asks.</remarks>
+    void Query(in QueryContext context, ReadOnlySpan<byte> query, IBufferWriter<byte> result) => Query(query, result);
+
     /// <summary>Returns the reason to deny a request, or null to allow it. Called only on chains with authorities.</summary>
     /// <remarks>
     /// The result must depend only on the arguments. By default, commands need the write right, queries need the read right, and the scope

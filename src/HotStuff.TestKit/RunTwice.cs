@@ -51,13 +51,16 @@ public sealed class RunTwice(Func<IStateMachine> create) : IStateMachine, IExpla
     }
 
     /// <inheritdoc/>
-    public void Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result)
+    public void Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result) => Query(default, query, result);
+
+    /// <inheritdoc/>
+    public void Query(in QueryContext context, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
     {
         var (first, second) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
         var copy = Restored();
-        _machine.Query(query, first);
+        _machine.Query(context, query, first);
         LetClocksMove();
-        copy.Query(query, second);
+        copy.Query(context, query, second);
         if (!first.WrittenSpan.SequenceEqual(second.WrittenSpan))
             throw Differs(query, $"it returned {Explanations.Of(first.WrittenSpan)}, and then {Explanations.Of(second.WrittenSpan)}");
         result.Write(first.WrittenSpan);

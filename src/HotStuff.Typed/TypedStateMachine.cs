@@ -71,7 +71,11 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     /// <summary>The active version of the rules. In a query it is the version of the last command.</summary>
     protected int Version => RulesVersion;
 
-    /// <summary>The client's grant. Null in timers, in queries sent with <c>QueryAsync</c>, and on chains without authorities.</summary>
+    /// <summary>The client's grant. To check who is calling, compare its <see cref="ClientGrant.Owner"/>, never its name alone.</summary>
+    /// <remarks>
+    /// Null in timers, in <see cref="Begin"/>, and on chains without authorities. In typed format 1 it is also null in queries sent with
+    /// <c>QueryAsync</c>.
+    /// </remarks>
     protected ClientGrant? Caller { get; private set; }
 
     /// <summary>
@@ -186,6 +190,14 @@ public abstract partial class TypedStateMachine : IStateMachine, IStoredMachine,
     /// <param name="grant">The client's grant.</param>
     /// <param name="request">A command, a query, or <see cref="ReadChanges"/>. Tables may be read.</param>
     protected virtual string? WhyDenied(ClientGrant grant, object request) => null;
+
+    /// <summary>On chains with authorities, limits what the replicas show a client of the change feed; by default null.</summary>
+    /// <remarks>
+    /// The filter may read tables, but sees their current rows, not those at the time of the change. An exception fails the subscription.
+    /// </remarks>
+    /// <param name="grant">The client's grant.</param>
+    /// <returns>Null to show everything, which a grant with a scope is denied. A filter must take the scope into account itself.</returns>
+    protected virtual ChangeFilter? ChangeFilterFor(ClientGrant grant) => null;
 
     /// <summary>Returns the due time.</summary>
     private long AddTimer(DateTimeOffset at, object command)

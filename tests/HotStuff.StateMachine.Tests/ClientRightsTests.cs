@@ -183,6 +183,20 @@ public sealed class ClientRightsTests
         Assert.Equal("too many clients begin to use grants at once: try again", Encoding.UTF8.GetString(denied[0].Result.Span));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_query_gets_the_grant_of_its_session(int format)
+    {
+        var machine = new NamingMachine();
+        var state = new ReplicatedState(machine, Limits with { TypedFormat = format }, Make.Chain, Verify);
+        state.Execute(At(Now, Make.Segment(1, 1, Use(Grant(ClientRights.Read)))));
+
+        state.Query(Make.Client(1), [], new ArrayBufferWriter<byte>());
+
+        Assert.Equal((Convert.ToHexStringLower(Authority), format == 2), (machine.Last.Grant?.Owner, machine.Last.SeparatesAuthorities));
+    }
+
     [Fact]
     public void Bytes_that_are_no_grant_are_refused()
     {
@@ -234,5 +248,18 @@ public sealed class ClientRightsTests
         return Block.Create(
             Make.Chain, Epoch.Genesis, new View(height), new Height(height), time,
             new ReplicaId(0), Block.GenesisCertificate(Make.Chain), segments, []);
+    }
+
+    private sealed class NamingMachine : IStateMachine
+    {
+        public QueryContext Last { get; private set; }
+
+        public void Query(in QueryContext context, ReadOnlySpan<byte> query, IBufferWriter<byte> result) => Last = context;
+
+        public void Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result) => throw new NotSupportedException();
+
+        public void Snapshot(IBufferWriter<byte> destination) => throw new NotSupportedException();
+
+        public void Restore(ReadOnlySpan<byte> snapshot) => throw new NotSupportedException();
     }
 }

@@ -6,7 +6,7 @@ namespace HotStuff.Client.Sessions;
 /// <remarks><paramref name="gate"/> is the lock of <see cref="CommandPipeline"/>.</remarks>
 internal sealed class GrantPresenter(ClientOptions options, Lock gate, CommandBatcher batcher, AdmissionQueue admission)
 {
-    // How often the grant is presented. One attempt may not suffice, because replicas limit the grants per block.
+    // How often a grant is presented that the replicas reject. One attempt may not suffice, because they limit the grants per block.
     private const int MaxAttempts = 10;
 
     /// <summary>Whether the replicas denied a request because they know no grant of the session.</summary>
@@ -35,6 +35,12 @@ internal sealed class GrantPresenter(ClientOptions options, Lock gate, CommandBa
                 await completion.Task;
                 ReleaseWaiting(identity);
                 return;
+            }
+            catch (HotStuffClientException problem) when (
+                problem is { Reason: ClientFailure.TimedOut or ClientFailure.Overloaded, ResultsDiffer: false })
+            {
+                // The grant may still be executed. A command that was denied before it could then run if the session is replayed after its
+                // eviction. So the commands keep waiting, each until its own timeout.
             }
             catch (HotStuffClientException problem) when (
                 attempt < MaxAttempts && (problem.Reason != ClientFailure.Denied || IsDenied(problem, RightsCommand.TooManyGrants)))

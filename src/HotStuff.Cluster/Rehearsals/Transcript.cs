@@ -108,6 +108,9 @@ internal sealed class Transcript : IDisposable
 
         public void Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result) => owner._machine.Query(query, result);
 
+        public void Query(in QueryContext context, ReadOnlySpan<byte> query, IBufferWriter<byte> result) =>
+            owner._machine.Query(context, query, result);
+
         public string? WhyDenied(ClientGrant grant, ReadOnlySpan<byte> command, bool isQuery) =>
             owner._machine.WhyDenied(grant, command, isQuery);
 

@@ -27,6 +27,12 @@ internal sealed class ClientSession
     /// <summary>Node in the table's LRU list.</summary>
     public LinkedListNode<ClientSession> Activity { get; }
 
+    /// <summary>Null unless the chain has separate authorities.</summary>
+    public AuthorityShares.Share? Share { get; set; }
+
+    /// <summary>Node in the share's LRU list.</summary>
+    public LinkedListNode<ClientSession> ActivityInShare => field ??= new LinkedListNode<ClientSession>(this);
+
     public ReadOnlySpan<LinkedListNode<KeptResults>> Kept => CollectionsMarshal.AsSpan(_kept)[_first..];
 
     public SegmentResults? Find(long sequence)
@@ -41,12 +47,14 @@ internal sealed class ClientSession
 
     public void Keep(LinkedListNode<KeptResults> node)
     {
+        Share?.Keep(node);
         _kept ??= new List<LinkedListNode<KeptResults>>(1);
         _kept.Insert(_first + CountUpTo(node.Value.Results.FirstSequence), node);
     }
 
     public void Forget(LinkedListNode<KeptResults> node)
     {
+        Share?.Forget(node);
         var index = CountUpTo(node.Value.Results.FirstSequence) - 1;
         if (index > 0)
         {
@@ -91,4 +99,13 @@ internal sealed class ClientSession
 }
 
 /// <summary>Results in the client table, with their owner.</summary>
-internal readonly record struct KeptResults(ClientSession Owner, SegmentResults Results);
+internal readonly record struct KeptResults(ClientSession Owner, SegmentResults Results)
+{
+    // Accounts for the objects of a result buffer.
+    private const int Overhead = 256;
+
+    /// <summary>Higher for results that were kept later. Only the order is the same on all replicas, not the value.</summary>
+    public long Order { get; init; }
+
+    public int Bytes => Results.Encoded.Length + Overhead;
+}

@@ -28,13 +28,11 @@ namespace HotStuff.StateMachine;
 /// client must start a new session.</para>
 /// <para>With unsigned commands an evicted client looks new, so its delayed or resent commands may run again. The limit must then exceed
 /// the number of clients active within the longest delay.</para>
+/// <para>With separate authorities, <see cref="AuthorityShares"/> chooses the sessions and results to evict.</para>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClientTable
 {
-    /// <summary>Bytes added to each result buffer's size to account for its objects.</summary>
-    private const int Overhead = 256;
-
     /// <summary>
     /// Maximum total size of a block's long results. It also limits a batch's reply, unless the block size limit is higher.
     /// </summary>
@@ -54,19 +52,28 @@ public sealed class ClientTable
     private ReplyWriter _results;
     private readonly List<Run> _runs = [];
     private long _forgottenBirth = -1;
+    private long _keptSoFar;
+    private AuthorityShares? _shares;
 
     // The earlier execution of the current batch; default if all its results have been evicted.
     private Execution _ranBefore;
 
     /// <summary>Creates an empty table.</summary>
     public ClientTable(ProtocolLimits limits)
+        : this(limits, access: null)
+    {
+    }
+
+    internal ClientTable(ProtocolLimits limits, ClientAccess? access)
     {
         _limits = limits;
         _results = new ReplyWriter(limits);
+        Access = access;
+        AdoptAuthorities(height: -1);
     }
 
     /// <summary>Null on chains without access control.</summary>
-    internal ClientAccess? Access { get; init; }
+    internal ClientAccess? Access { get; }
 
     /// <summary>Number of retained sessions.</summary>
     public int Sessions => _sessions.Count;
@@ -81,14 +88,13 @@ public sealed class ClientTable
     public ClientTableCounters Counters { get; private init; } = new();
 
     /// <summary>Adopts an epoch's limits, evicting the oldest sessions and results as needed.</summary>
-    internal void Enter(ProtocolLimits limits)
+    internal void Enter(ProtocolLimits limits, Height height)
     {
         _limits = limits;
-        if (Access is not null && limits.Authorities is { } authorities)
-            Access.Authorities = authorities;
+        AdoptAuthorities(height.Number);
         _results = new ReplyWriter(limits);
         while (_sessions.Count > limits.MaxSessions)
-            Evict(_byActivity.First!.Value);
+            EvictOne();
         foreach (var session in _byActivity)
             ForgetOld(session);
         ForgetBeyondCapacity();
@@ -125,6 +131,8 @@ public sealed class ClientTable
         }
 
         Apply(session, segment, machine, first with { Client = segment.Client });
+        // The batch may have presented a grant.
+        _shares?.MarkUsed(session);
         var (kept, sent) = _results.ToArrays();
         var execution = _runs.Count > 0 ? new Execution(height, segment.BodyDigest) : _ranBefore;
         var results = ResultsOf(segment, kept, execution);
@@ -136,6 +144,9 @@ public sealed class ClientTable
     public long HighestOf(ClientId client) => _sessions.TryGetValue(client, out var session) ? session.Window.Highest : 0;
 
     internal ClientGrant? GrantOf(ClientId client) => _sessions.GetValueOrDefault(client)?.Grant;
+
+    /// <summary>Opens a session that has a grant, without checking any signature. Only for a chain in memory.</summary>
+    internal void Admit(ClientId client, ClientGrant grant) => Open(client, new SequenceWindow()).Grant = grant;
 
     /// <summary>Returns a batch's results; null unless all its commands have executed.</summary>
     public SegmentResults? Find(CommandSegment segment)
@@ -157,6 +168,19 @@ public sealed class ClientTable
         return ResultsOf(segment, _results.ToArrays().Sent, _ranBefore);
     }
 
+    private void AdoptAuthorities(long height)
+    {
+        if (Access is null || _limits.Authorities is not { } authorities)
+            return;
+        Access.Authorities = authorities;
+        Access.IsSeparated = _limits.Format.SeparatesAuthorities;
+        if (!Access.IsSeparated)
+            return;
+        _shares = new AuthorityShares(authorities, _shares, height);
+        foreach (var session in _byActivity)
+            _shares.MarkUsed(session);
+    }
+
     private SegmentResults ResultsOf(CommandSegment segment, ReadOnlyMemory<byte> encoded, Execution execution) =>
         new(segment.Client, segment.FirstSequence, segment.Count, encoded, _limits.Format.HasReceipts ? execution : null);
 
@@ -168,10 +192,11 @@ public sealed class ClientTable
         {
             _byActivity.Remove(session.Activity);
             _byActivity.AddLast(session.Activity);
+            _shares?.MarkUsed(session);
             return session;
         }
 
-        if (_limits.Format.ExpiresSessions && (segment.Client.Birth.Number <= _forgottenBirth || segment.Client.Birth > height))
+        if (_limits.Format.ExpiresSessions && (MayHaveBeenEvicted(segment) || segment.Client.Birth > height))
         {
             refusal = CommandStatus.SessionExpired;
             return null;
@@ -180,9 +205,12 @@ public sealed class ClientTable
         if (segment.FirstSequence > _limits.ClientWindow)
             return null;
         if (_sessions.Count == _limits.MaxSessions)
-            Evict(_byActivity.First!.Value);
+            EvictOne();
         return Open(segment.Client, new SequenceWindow());
     }
+
+    private bool MayHaveBeenEvicted(CommandSegment segment) =>
+        segment.Client.Birth.Number <= _forgottenBirth && _shares?.StartsNewSession(segment) != true;
 
     private ClientSession Open(ClientId client, SequenceWindow window)
     {
@@ -192,12 +220,14 @@ public sealed class ClientTable
         return session;
     }
 
-    private void Evict(ClientSession session)
+    private void EvictOne()
     {
+        var session = _shares?.SessionToEvict ?? _byActivity.First!.Value;
         while (!session.Kept.IsEmpty)
             Forget(session.Kept[0]);
         _byActivity.Remove(session.Activity);
         _sessions.Remove(session.Client);
+        session.Share?.Evict(session);
         if (_limits.Format.ExpiresSessions)
             _forgottenBirth = Math.Max(_forgottenBirth, session.Client.Birth.Number);
         Counters.SessionsEvicted++;
@@ -349,18 +379,18 @@ public sealed class ClientTable
     private void ForgetBeyondCapacity()
     {
         while (KeptBytes > MaxKeptBytes)
-            Forget(_kept.First!);
+            Forget(_shares?.ResultsToForget ?? _kept.First!);
     }
 
     private void Keep(KeptResults kept)
     {
-        kept.Owner.Keep(_kept.AddLast(kept));
-        KeptBytes += kept.Results.Encoded.Length + Overhead;
+        kept.Owner.Keep(_kept.AddLast(kept with { Order = _keptSoFar++ }));
+        KeptBytes += kept.Bytes;
     }
 
     private void Forget(LinkedListNode<KeptResults> node)
     {
-        KeptBytes -= node.Value.Results.Encoded.Length + Overhead;
+        KeptBytes -= node.Value.Bytes;
         node.Value.Owner.Forget(node);
         _kept.Remove(node);
     }
@@ -391,6 +421,7 @@ public sealed class ClientTable
         writer.Int32(_kept.Count);
         destination.Advance(writer.Length);
         Access?.Snapshot(destination);
+        _shares?.Snapshot(destination);
 
         foreach (var session in _byActivity)
         {
@@ -434,7 +465,7 @@ public sealed class ClientTable
     internal static ClientTable? TryRead(
         ref CanonicalReader reader, ProtocolLimits limits, int widestWindow, ClientTableCounters counters, ClientAccess? access = null)
     {
-        var table = new ClientTable(limits) { Counters = counters, Access = access };
+        var table = new ClientTable(limits, access) { Counters = counters };
         var version = reader.Byte();
         if (limits.Format.ExpiresSessions)
             table._forgottenBirth = reader.Int64();
@@ -446,7 +477,8 @@ public sealed class ClientTable
             || sessions < 0
             || sessions > limits.MaxSessions
             || kept < 0
-            || access?.TryRestore(ref reader) == false)
+            || access?.TryRestore(ref reader) == false
+            || table._shares?.TryRestore(ref reader) == false)
         {
             return null;
         }
@@ -459,6 +491,7 @@ public sealed class ClientTable
             var session = table.Open(client, window);
             if (access is not null && !TryReadGrant(ref reader, session))
                 return null;
+            table._shares?.MarkUsed(session);
         }
 
         for (var i = 0; i < kept; i++)

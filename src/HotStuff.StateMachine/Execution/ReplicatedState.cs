@@ -40,7 +40,7 @@ public sealed partial class ReplicatedState
         _verify = verify;
         if (limits.Authorities is not null)
             ArgumentNullException.ThrowIfNull(verify);
-        _clients = new ClientTable(limits) { Access = AccessUnder(limits, chain, verify) };
+        _clients = new ClientTable(limits, AccessUnder(limits, chain, verify));
     }
 
     /// <summary>Each epoch's version of the state machine's rules.</summary>
@@ -166,9 +166,11 @@ public sealed partial class ReplicatedState
     /// <summary>Answers a query if the client has the rights. Returns null, or the reason for denial.</summary>
     public string? Query(ClientId client, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
     {
-        if (_clients.Access?.WhyNotQuery(_clients.GrantOf(client), Now, _machine, query) is { } denial)
+        var grant = _clients.GrantOf(client);
+        if (_clients.Access?.WhyNotQuery(grant, Now, _machine, query) is { } denial)
             return denial;
-        Query(query, result);
+        _machine.Query(new QueryContext { Grant = grant, SeparatesAuthorities = _limits.Format.SeparatesAuthorities }, query, result);
+        ThrowIfFailed();
         return null;
     }
 
@@ -235,7 +237,7 @@ public sealed partial class ReplicatedState
         if (limits == _limits)
             return;
         _limits = limits;
-        _clients.Enter(limits);
+        _clients.Enter(limits, Height);
         _digest = null;
     }
 }

@@ -11,19 +11,30 @@ namespace HotStuff.StateMachine;
 /// </remarks>
 internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
 {
+    /// <summary>Every snapshot contains all revoked keys.</summary>
+    internal const int MaxRevokedByAuthority = 65_536;
+
     // A grant takes two signature checks, the cost of a hundred short commands. This limit keeps grants from stalling execution.
     private const int MaxGrantsInBlock = 256;
 
-    private readonly SortedSet<string> _revoked = new(StringComparer.Ordinal);
-    private Height _block;
-    private int _grantsInBlock;
+    // Keys that were revoked before the authorities were separate. The chain has not recorded who revoked them.
+    private readonly RevokedKeys _revokedForAll = new();
+
+    // An authority's list outlasts its removal, because a later epoch may add the authority again.
+    private readonly SortedDictionary<string, RevokedKeys> _revokedBy = new(StringComparer.Ordinal);
+    private Height _countedBlock;
+    private ClientId _countedClient;
+    private int _grants;
 
     public required ClientAuthorities Authorities { get; set; }
+
+    /// <inheritdoc cref="ChainFormat.SeparatesAuthorities"/>
+    public bool IsSeparated { get; set; }
 
     /// <summary>Returns why a grant is invalid at the given time, or null if it is valid.</summary>
     public string? WhyNot(ClientGrant? grant, DateTimeOffset? now) =>
         grant is null ? RightsCommand.NoGrant
-        : _revoked.Count > 0 && _revoked.Contains(NameOf(grant.ClientKey.Span)) ? $"the rights of {grant.Name} were revoked"
+        : IsRevoked(grant) ? $"the rights of {grant.Name} were revoked"
         : !Authorities.Contains(grant.Authority.Span) ? $"who gave {grant.Name} its rights is no authority of this epoch"
         : now > grant.Expiry ? string.Create(
             CultureInfo.InvariantCulture, $"the rights of {grant.Name} ended on {grant.Expiry.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
@@ -41,31 +52,66 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
     public string? WhyNotQuery(ClientGrant? grant, DateTimeOffset? now, IStateMachine machine, ReadOnlySpan<byte> query) =>
         WhyNot(grant, now) ?? machine.WhyDenied(grant!, query, isQuery: true);
 
-    /// <summary>Writes the number of revoked keys (4 bytes), then the sorted keys.</summary>
+    /// <summary>
+    /// Writes the keys that are revoked for all authorities. With separate authorities, the number of authorities that have revoked keys
+    /// (4 bytes) follows, and for each its own key and those keys.
+    /// </summary>
     public void Snapshot(IBufferWriter<byte> destination)
     {
-        var writer = new CanonicalWriter(destination.GetSpan(4 + (_revoked.Count * SegmentProof.KeySize)));
-        writer.Int32(_revoked.Count);
-        foreach (var key in _revoked)
-            writer.Bytes(Convert.FromHexString(key));
+        _revokedForAll.Snapshot(destination);
+        if (!IsSeparated)
+            return;
+        var writer = new CanonicalWriter(destination.GetSpan(4));
+        writer.Int32(_revokedBy.Count);
         destination.Advance(writer.Length);
+        foreach (var (authority, keys) in _revokedBy)
+        {
+            destination.Write(Convert.FromHexString(authority));
+            keys.Snapshot(destination);
+        }
     }
 
     public bool TryRestore(ref CanonicalReader reader)
     {
-        var keys = reader.Take((int)Math.Min((long)reader.Int32() * SegmentProof.KeySize, int.MaxValue));
-        for (var i = 0; i < keys.Length; i += SegmentProof.KeySize)
-            _revoked.Add(NameOf(keys.Slice(i, SegmentProof.KeySize)));
-        return !reader.Failed && _revoked.Count == keys.Length / SegmentProof.KeySize;
+        if (!_revokedForAll.TryRestore(ref reader))
+            return false;
+        var authorities = IsSeparated ? reader.Int32() : 0;
+        for (var i = 0; i < authorities; i++)
+        {
+            var keys = new RevokedKeys();
+            if (!_revokedBy.TryAdd(Convert.ToHexStringLower(reader.Take(SegmentProof.KeySize)), keys) || !keys.TryRestore(ref reader))
+                return false;
+        }
+
+        return !reader.Failed && authorities >= 0;
     }
 
-    private static string NameOf(ReadOnlySpan<byte> key) => Convert.ToHexStringLower(key);
+    private bool IsRevoked(ClientGrant grant) => _revokedForAll.Contains(grant.ClientKey.Span)
+        || (_revokedBy.TryGetValue(grant.Owner, out var keys) && keys.Contains(grant.ClientKey.Span));
+
+    /// <summary>
+    /// Counts an attempt to use a grant. Anyone can use up a limit for the whole block, so separate authorities have one attempt per batch
+    /// instead. Each batch already costs a signature check.
+    /// </summary>
+    private bool MayCheckGrant(ClientSession session, Height block)
+    {
+        var client = IsSeparated ? session.Client : default;
+        if (block != _countedBlock || client != _countedClient)
+        {
+            _countedBlock = block;
+            _countedClient = client;
+            _grants = 0;
+        }
+
+        return ++_grants <= (IsSeparated ? 1 : MaxGrantsInBlock);
+    }
 
     private string? Use(ClientSession session, in CommandContext context, ReadOnlySpan<byte> content)
     {
-        if (context.Height != _block)
-            (_block, _grantsInBlock) = (context.Height, 0);
-        if (++_grantsInBlock > MaxGrantsInBlock)
+        // Concurrent queries of one client may each present its grant again.
+        if (IsSeparated && session.Grant is { } used && content.EndsWith(used.Encoded.Span))
+            return WhyNot(used, context.Time);
+        if (!MayCheckGrant(session, context.Height))
             return RightsCommand.TooManyGrants;
         if (content.Length < SegmentProof.SignatureSize || content.Length > SegmentProof.SignatureSize + ClientGrant.MaxBytes
             || ClientGrant.TryDecode(content[SegmentProof.SignatureSize..].ToArray()) is not { } grant)
@@ -75,6 +121,8 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
 
         if (WhyNot(grant, context.Time) is { } denial)
             return denial;
+        if (IsSeparated && session.Grant is { } earlier && earlier.Owner != grant.Owner)
+            return "the session already uses a grant of another authority";
         if (!grant.IsSigned(chain, verify))
             return "the grant is not signed by the authority that it names, for this chain";
         if (!verify(grant.ClientKey.Span, SignedBytes.GrantUse(chain, session.Client, grant.Digest), content[..SegmentProof.SignatureSize]))
@@ -91,7 +139,12 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
             return $"{session.Grant.Name} may not revoke rights";
         if (key.Length != SegmentProof.KeySize)
             return "this is no key";
-        _revoked.Add(NameOf(key));
+        var revoked = _revokedForAll;
+        if (IsSeparated && !_revokedBy.TryGetValue(session.Grant.Owner, out revoked))
+            _revokedBy[session.Grant.Owner] = revoked = new RevokedKeys();
+        if (IsSeparated && revoked.Count >= MaxRevokedByAuthority && !revoked.Contains(key))
+            return $"the authority of {session.Grant.Name} has revoked as many keys as it may: replace the authority's key in a new epoch";
+        revoked.Add(key);
         return null;
     }
 }

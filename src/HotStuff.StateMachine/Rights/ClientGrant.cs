@@ -27,7 +27,13 @@ public sealed record ClientGrant
 
     private ClientGrant(ReadOnlyMemory<byte> encoded) => Encoded = encoded;
 
-    /// <summary>The client's display name.</summary>
+    /// <summary>
+    /// The member to which the client belongs: the <see cref="Authority"/> in lower-case hexadecimal digits. Check ownership against this
+    /// value. It is the only part of a grant that another authority cannot copy.
+    /// </summary>
+    public string Owner => field ??= Convert.ToHexStringLower(Authority.Span);
+
+    /// <summary>The client's name. Any authority can issue any name, so it identifies a client only with <see cref="Owner"/>.</summary>
     public required string Name { get; init; }
 
     /// <summary>The permitted operations.</summary>
@@ -158,6 +164,6 @@ public enum ClientRights
     /// <summary>Change the state.</summary>
     Write = 2,
 
-    /// <summary>Revoke other clients' rights.</summary>
+    /// <summary>Revoke other clients' rights. From typed format 2, only those that the same authority has granted.</summary>
     Administer = 4,
 }

@@ -14,11 +14,13 @@ public static class RightsCommand
     /// <summary>Denial for a session that never presented a grant, or was evicted.</summary>
     public const string NoGrant = "the session uses no grant: give the client its key and grant";
 
-    /// <summary>Denial when a block exceeds its grant limit.</summary>
+    /// <summary>Denial when a block or batch exceeds its grant limit.</summary>
     internal const string TooManyGrants = "too many clients begin to use grants at once: try again";
 
     internal const byte Use = 1;
     internal const byte Revocation = 2;
+
+    private const int MaxUseBytes = SegmentProof.SignatureSize + ClientGrant.MaxBytes;
 
     // Chosen at random.
     private static ReadOnlySpan<byte> Mark =>
@@ -33,6 +35,7 @@ public static class RightsCommand
     }
 
     /// <summary>Permanently revokes a key's rights. Requires the right to administer.</summary>
+    /// <remarks>From typed format 2, it affects only the grants that the caller's own authority gives to the key.</remarks>
     public static byte[] Revoke(ReadOnlySpan<byte> clientKey)
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(clientKey.Length, SegmentProof.KeySize, nameof(clientKey));
@@ -40,6 +43,12 @@ public static class RightsCommand
     }
 
     internal static bool Is(ReadOnlySpan<byte> command) => command.StartsWith(Mark);
+
+    /// <summary>The unverified <see cref="ClientGrant.Owner"/> of the grant that a command presents; null for other commands.</summary>
+    internal static string? OwnerClaimedBy(ReadOnlySpan<byte> command) =>
+        Is(command) && ContentOf(command) is [Use, .. { Length: > SegmentProof.SignatureSize and <= MaxUseBytes } use]
+            ? ClientGrant.TryDecode(use[SegmentProof.SignatureSize..].ToArray())?.Owner
+            : null;
 
     /// <summary>Strips the prefix. <see cref="Is"/> must hold.</summary>
     internal static ReadOnlySpan<byte> ContentOf(ReadOnlySpan<byte> command) => command[Mark.Length..];

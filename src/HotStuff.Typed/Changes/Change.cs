@@ -12,6 +12,9 @@ public sealed class Change
     /// <summary>The <see cref="Name"/> of a change that starts a version. No record can have this name.</summary>
     internal const string VersionStart = "version-start";
 
+    /// <summary>The <see cref="Name"/> of a hidden change. No record can have this name.</summary>
+    internal const string HiddenName = "hidden-change";
+
     internal Change()
     {
     }
@@ -20,7 +23,7 @@ public sealed class Change
     public long Number => Position.Number;
 
     /// <summary>The place at which a subscriber that has handled this change continues.</summary>
-    public ChangePosition Position { get; internal init; }
+    public ChangePosition Position { get; internal set; }
 
     /// <summary>The height of its block.</summary>
     public Height Height { get; internal init; }
@@ -43,6 +46,12 @@ public sealed class Change
     /// <summary>Whether the change is the start of <see cref="Version"/>. Its rows are those that <c>Begin</c> wrote.</summary>
     public bool StartsVersion => Cause == ChangeCause.VersionStart;
 
+    /// <summary>
+    /// Whether a <see cref="ChangeFilter"/> hides the change from this client. It has only a position, a height and a time. Store the
+    /// position as usual, or the subscriber falls behind while others make changes.
+    /// </summary>
+    public bool IsHidden => Name == HiddenName;
+
     /// <summary>Whether a timer ran the command. Always false in typed format 1.</summary>
     public bool IsFromTimer => Cause == ChangeCause.Timer;
 
@@ -50,7 +59,8 @@ public sealed class Change
     public ChangeCaller? Caller { get; internal set; }
 
     /// <summary>
-    /// The rows that the change wrote or removed, ordered by table and key. Null if they exceed 1 MiB, and in typed format 1.
+    /// The rows that the change wrote or removed, ordered by table and key, without those that a <see cref="ChangeFilter"/> hides. Null if
+    /// they exceed 1 MiB, and in typed format 1.
     /// </summary>
     public IReadOnlyList<RowChange>? Rows { get; internal set; }
 
@@ -75,7 +85,7 @@ public sealed class Change
 }
 
 /// <summary>The client that caused a change. Any authority can issue any name, so only both together identify a client.</summary>
-/// <param name="Authority">The public key of the authority that issued the client's grant, in hexadecimal.</param>
+/// <param name="Authority">The <see cref="ClientGrant.Owner"/> of the client's grant: its authority's key in hexadecimal.</param>
 /// <param name="Name">The name in the grant.</param>
 public sealed record ChangeCaller(string Authority, string Name);
 

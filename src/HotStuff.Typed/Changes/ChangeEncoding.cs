@@ -23,14 +23,52 @@ internal sealed class ChangeEncoding(Declarations declarations)
     // Format 1 starts with a height, whose first byte is below 128.
     private const byte Format2 = 0x82;
 
+    // Never stored: a client gets it in place of a change that it may not see.
+    private const byte HiddenChange = 0x83;
+
+    private const byte NoRows = 0;
+    private const byte AllRows = 1;
+    private const byte SomeRows = 2;
+
     private const int AuthorityBytes = 32;
     private const int BlockBytes = 8;
 
     private readonly ArrayBufferWriter<byte> _rows = new();
     private readonly ArrayBufferWriter<byte> _key = new();
 
-    public static long HeightOf(ReadOnlySpan<byte> change) =>
-        BinaryPrimitives.ReadInt64BigEndian(change[0] == Format2 ? change[1..] : change);
+    public static long HeightOf(ReadOnlySpan<byte> change) => BinaryPrimitives.ReadInt64BigEndian(HeightAndTimeOf(change));
+
+    /// <summary>
+    /// The <see cref="ChangePosition.History"/> for a client that sees only a part of the change. It stays valid when the filter changes,
+    /// and reveals nothing about the rest.
+    /// </summary>
+    public static long PartialHistoryOf(ReadOnlySpan<byte> change) => ChangePosition.HistoryOf(HeightAndTimeOf(change));
+
+    public static byte[] Hidden(ReadOnlySpan<byte> stored) => [HiddenChange, .. HeightAndTimeOf(stored)];
+
+    /// <summary>Removes rows from a stored change, of which <paramref name="change"/> is the parsed form.</summary>
+    public static byte[] WithRowsWhere(byte[] stored, Change change, Func<RowChange, bool> isShown)
+    {
+        var all = change.Rows ?? [];
+        var shown = all.Where(isShown).ToList();
+        if (shown.Count == all.Count)
+            return stored;
+        var head = stored.Length - all.Sum(SizeOf) - 1;
+        var bytes = new byte[head + 1 + shown.Sum(SizeOf)];
+        var writer = new CanonicalWriter(bytes);
+        writer.Bytes(stored.AsSpan(0, head));
+        writer.Byte(SomeRows);
+        foreach (var row in shown)
+        {
+            WriteSized(ref writer, Encoding.ASCII.GetBytes(row.Table));
+            WriteSized(ref writer, row.Key.Span);
+            WriteSized(ref writer, row.Row.Span);
+        }
+
+        return bytes;
+
+        static int SizeOf(RowChange row) => (3 * 4) + row.Table.Length + row.Key.Length + row.Row.Length;
+    }
 
     public static byte[] InFormat1(Height height, long time, ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer)
     {
@@ -47,9 +85,12 @@ internal sealed class ChangeEncoding(Declarations declarations)
     public static Change? TryRead(long number, ReadOnlySpan<byte> bytes)
     {
         var isFormat2 = bytes is [Format2, ..];
-        var reader = new CanonicalReader(isFormat2 ? bytes[1..] : bytes);
+        var isHidden = bytes is [HiddenChange, ..];
+        var reader = new CanonicalReader(isFormat2 || isHidden ? bytes[1..] : bytes);
         var height = reader.Int64();
         var time = reader.Int64();
+        if (isHidden)
+            return reader.AtEnd ? HiddenAt(new ChangePosition(number, PartialHistoryOf(bytes)), height, time) : null;
         var call = reader.Take(reader.Int32());
         if (reader.Failed || !Envelope.IsCall(call))
             return null;
@@ -62,8 +103,8 @@ internal sealed class ChangeEncoding(Declarations declarations)
             Command = Envelope.JsonOf(call).ToArray(),
             Answer = reader.Take(isFormat2 ? reader.Int32() : reader.Remaining).ToArray(),
         };
-        if (isFormat2)
-            ReadDetails(ref reader, change);
+        if (isFormat2 && ReadDetails(ref reader, change) == SomeRows)
+            change.Position = new ChangePosition(number, PartialHistoryOf(bytes));
         return reader.Failed ? null : change;
     }
 
@@ -91,10 +132,24 @@ internal sealed class ChangeEncoding(Declarations declarations)
         writer.Int32(clock.Version);
         writer.Byte((byte)cause);
         WriteSized(ref writer, caller);
-        writer.Byte(hasRows ? (byte)1 : (byte)0);
+        writer.Byte(hasRows ? AllRows : NoRows);
         writer.Bytes(rows);
         return bytes;
     }
+
+    private static ReadOnlySpan<byte> HeightAndTimeOf(ReadOnlySpan<byte> change) =>
+        change.Slice(change[0] is Format2 or HiddenChange ? 1 : 0, 8 + 8);
+
+    private static Change HiddenAt(ChangePosition position, long height, long time) => new()
+    {
+        Position = position,
+        Height = new Height(height),
+        Time = DateTimeOffset.FromUnixTimeMilliseconds(time),
+        Name = Change.HiddenName,
+        Command = "null"u8.ToArray(),
+        Answer = "null"u8.ToArray(),
+        Rows = [],
+    };
 
     private static void WriteSized(ref CanonicalWriter writer, ReadOnlySpan<byte> bytes)
     {
@@ -102,15 +157,17 @@ internal sealed class ChangeEncoding(Declarations declarations)
         writer.Bytes(bytes);
     }
 
-    private static void ReadDetails(ref CanonicalReader reader, Change change)
+    /// <summary>Returns which rows the bytes have.</summary>
+    private static byte ReadDetails(ref CanonicalReader reader, Change change)
     {
         reader.Take(BlockBytes);
         change.Version = reader.Int32();
         change.Cause = (ChangeCause)reader.Byte();
         if (reader.Take(reader.Int32()) is { Length: >= AuthorityBytes } caller)
             change.Caller = new(Convert.ToHexStringLower(caller[..AuthorityBytes]), Encoding.UTF8.GetString(caller[AuthorityBytes..]));
-        if (reader.Byte() != 1)
-            return;
+        var extent = reader.Byte();
+        if (extent is not (AllRows or SomeRows))
+            return NoRows;
         var rows = new List<RowChange>();
         while (!reader.Failed && reader.Remaining > 0)
         {
@@ -119,6 +176,7 @@ internal sealed class ChangeEncoding(Declarations declarations)
         }
 
         change.Rows = rows;
+        return extent;
     }
 
     private bool TryEncodeRows(CommandStore state)

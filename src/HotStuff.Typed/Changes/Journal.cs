@@ -52,7 +52,7 @@ internal static class Journal
     /// <summary>
     /// Writes a page of results: the response kind, whether more changes follow (1), and each change's number (8), length (4) and bytes.
     /// </summary>
-    public static void WritePage(EntryStore store, in Clock clock, PageRequest request, IBufferWriter<byte> page)
+    public static void WritePage(EntryStore store, in Clock clock, PageRequest request, ChangeFilter? filter, IBufferWriter<byte> page)
     {
         if (request is { After: PageRequest.Last, History: not null })
             request = new PageRequest(Math.Max(0, LastBelow(store, clock, request.From) - 1), 0, request.From - 1);
@@ -64,9 +64,14 @@ internal static class Journal
 
         var changes = new ArrayBufferWriter<byte>();
         var number = request.After >= 0 ? request.After : LastBelow(store, clock, request.From);
-        while (changes.WrittenCount < PageBytes && number < clock.LastChange
+        // Hidden changes count in full, so that a page takes bounded work.
+        var read = 0;
+        while (read < PageBytes && number < clock.LastChange
             && store.Entries.TryGet(KeyOf(++number), out var change) && ChangeEncoding.HeightOf(change) <= request.UpTo)
         {
+            read += 8 + 4 + change.Length;
+            if (filter is not null)
+                change = filter.Apply(number, change.ToArray());
             var writer = new CanonicalWriter(changes.GetSpan(8 + 4));
             writer.Int64(number);
             writer.Int32(change.Length);
@@ -74,7 +79,7 @@ internal static class Journal
             changes.Write(change);
         }
 
-        page.Write([(byte)AnswerKind.Answer, changes.WrittenCount >= PageBytes ? (byte)1 : (byte)0]);
+        page.Write([(byte)AnswerKind.Answer, read >= PageBytes ? (byte)1 : (byte)0]);
         page.Write(changes.WrittenSpan);
     }
 
@@ -116,7 +121,9 @@ internal static class Journal
             return null;
         if (!store.Entries.TryGet(KeyOf(request.After), out var change))
             return AnswerKind.Gone;
-        return ChangePosition.HistoryOf(change) == history ? null : AnswerKind.OtherHistory;
+        return ChangePosition.HistoryOf(change) == history || ChangeEncoding.PartialHistoryOf(change) == history
+            ? null
+            : AnswerKind.OtherHistory;
     }
 
     private static byte[] KeyOf(long number) => OwnKeys.Of(OwnEntry.Change, number);

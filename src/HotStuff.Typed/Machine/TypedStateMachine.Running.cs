@@ -42,12 +42,15 @@ public abstract partial class TypedStateMachine
         _lastVersion = _clock.Version;
     }
 
-    void IStateMachine.Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result)
+    void IStateMachine.Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result) => ((IStateMachine)this).Query(default, query, result);
+
+    void IStateMachine.Query(in QueryContext context, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
     {
-        (_clock, Caller) = (Clock.Read(_store), null);
+        _clock = Clock.Read(_store);
         var request = Envelope.Read(query);
+        Caller = context.SeparatesAuthorities || request.Kind == RequestKind.Changes ? context.Grant : null;
         if (request.Kind == RequestKind.Changes)
-            Journal.WritePage(_store, _clock, PageRequest.Read(request.Body), result);
+            WriteChanges(PageRequest.Read(request.Body), result);
         else
             result.Write(request.Kind == RequestKind.Query ? RunQuery(request.Body) : [(byte)AnswerKind.NotUnderstood]);
     }
@@ -78,6 +81,19 @@ public abstract partial class TypedStateMachine
         catch (Exception exception) when (!IsOfMachine(exception))
         {
             return null;
+        }
+    }
+
+    private void WriteChanges(PageRequest request, IBufferWriter<byte> page)
+    {
+        State.Begin(isCommand: false);
+        try
+        {
+            Journal.WritePage(_store, _clock, request, Caller is { } grant ? ChangeFilterFor(grant) : null, page);
+        }
+        finally
+        {
+            State.End();
         }
     }
 
@@ -306,8 +322,6 @@ public abstract partial class TypedStateMachine
 
     private string? WhyNotQuery(ClientGrant grant, in Envelope query)
     {
-        if (query.Kind == RequestKind.Changes && grant.Scope.Length > 0)
-            return $"changes show more than the scope \"{grant.Scope}\" of {grant.Name}";
         (_clock, Caller) = (Clock.Read(_store), grant);
         var request = query.Kind == RequestKind.Changes ? new ReadChanges()
             : query.Kind == RequestKind.Query ? TryRead(query.Body, isQuery: true)?.Request
@@ -315,6 +329,8 @@ public abstract partial class TypedStateMachine
         State.Begin(isCommand: false);
         try
         {
+            if (request is ReadChanges && grant.Scope.Length > 0 && ChangeFilterFor(grant) is null)
+                return $"changes show more than the scope \"{grant.Scope}\" of {grant.Name}";
             return request is null ? null : WhyDenied(grant, request);
         }
         catch (Refusal refusal)
